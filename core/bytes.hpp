@@ -48,8 +48,10 @@ inline char* put_fixed64(char* out, std::uint64_t value) {
 // tags, so a ByteReader must read the same types in the same order.
 class ByteWriter {
  public:
+  // Creates a writer that appends to `out`, which must outlive the writer.
   explicit ByteWriter(std::string& out) : out_(out) {}
 
+  // Appends `value` as one byte.
   void byte(std::uint8_t value) { out_.push_back(static_cast<char>(value)); }
 
   // Appends one byte, 1 for true or 0 for false.
@@ -100,8 +102,8 @@ class ByteReader {
   // memory use. The longest list that a member sends has a quarter of this many items.
   static constexpr std::uint64_t items_max = 1 << 20;
 
-  // Creates a reader of `bytes`. `items` limits the sum of all list lengths that list_size() reads;
-  // beyond it, the reader fails.
+  // Creates a reader of `bytes`, which must outlive the reader. `items` is the most list items that
+  // the input may hold, summed over all lists; list_size() fails the reader beyond that.
   explicit ByteReader(std::string_view bytes, std::uint64_t items = items_max)
       : input_(bytes), items_left_(items) {}
 

@@ -23,22 +23,27 @@ class Payload {
  public:
   Payload() = default;
 
+  // Copies `bytes` into a new buffer, which copies of this Payload share.
   Payload(std::string_view bytes)
       : bytes_(std::make_shared_for_overwrite<char[]>(bytes.size())), size_(bytes.size()) {
     std::copy(bytes.begin(), bytes.end(), bytes_.get());
   }
 
+  // Copies `bytes` into a new buffer, which copies of this Payload share.
   Payload(const std::string& bytes) : Payload(std::string_view(bytes)) {}
 
+  // Copies the null-terminated string `bytes`, without the terminator.
   Payload(const char* bytes) : Payload(std::string_view(bytes)) {}
 
   // Returns the bytes. The view is valid as long as this Payload or a copy of it holds them.
   std::string_view view() const { return {bytes_.get(), size_}; }
 
+  // Returns a view of the bytes, which is valid as long as this Payload or a copy holds them.
   operator std::string_view() const { return view(); }
 
   std::size_t size() const { return size_; }
 
+  // Returns true if the bytes are equal, whether or not they are in the same buffer.
   bool operator==(const Payload& other) const { return view() == other.view(); }
 
  private:

@@ -9,6 +9,7 @@ struct Overloaded : Fs... {
   using Fs::operator()...;
 };
 
+// The deduction guide that lets `Overloaded{lambda1, lambda2}` omit its template arguments.
 template <class... Fs>
 Overloaded(Fs...) -> Overloaded<Fs...>;
 

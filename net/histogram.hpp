@@ -13,8 +13,10 @@ namespace graftd::net {
 // writer, add() needs no atomic read-modify-write and costs as much as a plain increment.
 class Counter {
  public:
+  // Increases the counter by `amount`. Only one thread may call it.
   void add(std::uint64_t amount = 1) { value_.store(value() + amount, std::memory_order_relaxed); }
 
+  // Returns the current count. Any thread may call it.
   std::uint64_t value() const { return value_.load(std::memory_order_relaxed); }
 
  private:

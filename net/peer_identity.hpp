@@ -9,7 +9,7 @@ namespace graftd::net {
 struct PeerIdentity {
   std::string name;        // The common name (CN): a user name or a node ID.
   bool is_member = false;  // The certificate was issued to a member of the cluster.
-  // The certificate was issued to a server that is no member, such as vizor.
+  // The certificate was issued to a non-member server, such as the vizor dashboard.
   bool is_server = false;
 };
 

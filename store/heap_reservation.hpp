@@ -18,8 +18,10 @@ namespace graftd::store {
 // adjusting its mmap threshold (see mallopt(3)).
 class HeapReservation {
  public:
-  // Grows the heap by about `bytes`, but at most 1 GiB.
+  // Grows the malloc heap in advance by about `bytes`, but at most 1 GiB, and requests transparent
+  // huge pages for the new space. This speeds up the many small allocations that follow.
   explicit HeapReservation(std::size_t bytes);
+  // Restores malloc's default heap growth step (M_TOP_PAD). Allocated memory stays valid.
   ~HeapReservation();
   HeapReservation(const HeapReservation&) = delete;
   HeapReservation& operator=(const HeapReservation&) = delete;
@@ -39,11 +41,13 @@ class HugePageHeap {
   // The amount by which the heap grows at a time once huge pages are enabled.
   static constexpr std::size_t step_bytes = 16 << 20;
 
-  // Records the current end of the heap, from which growth is measured.
+  // Records the current end of the malloc heap, from which update() measures the heap's growth.
+  // Does not request huge pages yet.
   HugePageHeap();
 
-  // Requests huge pages for the heap if its size has changed since the last call and it has grown
-  // by `threshold_bytes` in total. Call it about once per second.
+  // Requests transparent huge pages for the malloc heap once it has grown by `threshold_bytes`
+  // since construction. Does nothing if the heap's size is unchanged since the last call. Call it
+  // about once per second.
   void update();
 
  private:

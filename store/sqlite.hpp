@@ -174,6 +174,7 @@ class Transaction {
  public:
   // Begins the transaction. `database` must outlive this object and have no open transaction.
   explicit Transaction(Database& database);
+  // Rolls the transaction back unless commit() has succeeded. Ignores errors.
   ~Transaction();
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;

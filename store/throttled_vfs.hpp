@@ -25,15 +25,17 @@ constexpr int sync_step_bytes_max = 1024 * 1024;
 // which leaves the disk to the Raft log most of the time. Instances must not be nested.
 class ScopedThrottle {
  public:
-  // `sleep_budget` limits the total time slept, so that a very large write, or a shutdown that
-  // waits for it, is not delayed much. Once the budget is used up, writes continue without pauses.
+  // Makes this thread's writes through throttled_vfs() sleep after each intermediate fsync. The
+  // sleeps total at most `sleep_budget`, so that a very large write is not delayed much; after
+  // that, writes continue without pauses.
   explicit ScopedThrottle(std::chrono::nanoseconds sleep_budget = std::chrono::seconds(1));
+  // Ends the throttling: this thread's writes no longer sleep after an fsync.
   ~ScopedThrottle();
   ScopedThrottle(const ScopedThrottle&) = delete;
   ScopedThrottle& operator=(const ScopedThrottle&) = delete;
 
-  // Returns how much of the sleep budget has been used. Call it on the thread that created the
-  // object.
+  // Returns the total time that throttled writes have slept since this object was created. Call it
+  // on the thread that created the object.
   std::chrono::nanoseconds time_slept() const;
 
   // The ratio of each sleep to the duration of the fsync before it.

@@ -14,7 +14,8 @@ namespace graftd::store {
 // Only SQLite calls the methods, and they return SQLite result codes.
 class FileShim {
  public:
-  // `real` is the underlying file of the default VFS. It outlives the shim, but is not open yet.
+  // Creates a shim that forwards to `real`, the file object of the underlying SQLite VFS, and keeps
+  // a reference to it. `real` outlives the shim, but is not open yet during construction.
   explicit FileShim(sqlite3_file& real) : real_(real) {}
 
   virtual ~FileShim() = default;

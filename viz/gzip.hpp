@@ -15,7 +15,8 @@ struct z_stream_s;
 
 namespace graftd::viz {
 
-// Decompresses one or more concatenated streams that arrive in pieces of any size.
+// An incremental decompressor for gzip or zlib data. The input may arrive in pieces of any size and
+// may consist of several concatenated compressed streams.
 class Inflater {
  public:
   // The container format around the DEFLATE data.
@@ -30,6 +31,7 @@ class Inflater {
   // Creates a decompressor for `format`. If zlib cannot be initialized, every write() returns
   // false.
   explicit Inflater(Format format);
+  // Frees the zlib state. Does not report truncated input; check at_end() for that.
   ~Inflater();
   Inflater(const Inflater&) = delete;
   Inflater& operator=(const Inflater&) = delete;
@@ -38,7 +40,8 @@ class Inflater {
   // corrupt or the sink aborts; do not call write() again after that.
   bool write(std::string_view input, const Sink& sink);
 
-  // Returns true if the input so far ends exactly at the end of a stream.
+  // Returns true if the input passed to write() ends with a complete gzip or zlib stream. Check it
+  // after the last write() to detect truncated input.
   bool at_end() const { return at_end_; }
 
  private:

@@ -66,8 +66,9 @@ std::optional<std::uint64_t> get_uint(const boost::json::object& object, std::st
 // is missing or has another type.
 bool get_bool(const boost::json::object& object, std::string_view name);
 
-// Returns a JSON string without quotes, and a number or boolean as its JSON text. Returns an empty
-// string for a null pointer, a JSON null, an array or an object.
+// Converts a scalar JSON value to text: the contents of a string, without quotes, or the JSON text
+// of a number or boolean. Returns an empty string for a null pointer, a JSON null, an array or an
+// object.
 std::string scalar_to_string(const boost::json::value* value);
 
 // Returns `text` as a JSON string, with invalid UTF-8 replaced by U+FFFD. Use it for all text from

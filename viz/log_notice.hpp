@@ -15,8 +15,10 @@ struct LogNotice {
 
   // A key-value pair that is appended to the log line, such as `port=8080`.
   struct Field {
+    // Creates the log field `name=text`.
     Field(std::string name, std::string text) : key(std::move(name)), value(std::move(text)) {}
 
+    // Creates the numeric log field `name=count`, with `count` in decimal.
     Field(std::string name, std::uint64_t count)
         : key(std::move(name)), value(std::to_string(count)), is_number(true) {}
 

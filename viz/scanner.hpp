@@ -14,6 +14,7 @@ inline constexpr std::size_t npos = std::string_view::npos;
 // does not own the text, and the returned views point into that text.
 class Scanner {
  public:
+  // Starts at the beginning of `text`, which is not copied and must outlive the scanner.
   explicit Scanner(std::string_view text) : text_(text) {}
 
   // Consumes `prefix` and returns true if the remaining text starts with it; otherwise returns
@@ -29,6 +30,7 @@ class Scanner {
   // Returns an empty view and consumes nothing if the delimiter does not occur.
   std::string_view consume_until(std::string_view delimiter);
 
+  // Returns the text that has not been consumed yet.
   std::string_view remaining() const { return text_; }
 
  private:

@@ -12,6 +12,7 @@ namespace graftd::bench {
 // Chooses the key of each benchmark request, as a number, following Options::distribution.
 class KeyGenerator {
  public:
+  // Creates a generator that chooses among `options.keys` keys according to `options.distribution`.
   explicit KeyGenerator(const Options& options);
 
   // Returns the next key number, in the range [0, Options::keys).
@@ -32,8 +33,9 @@ class KeyGenerator {
 // values and request types is determined by the options, including their seed.
 class RequestGenerator {
  public:
-  // If `local` is true, reads are served from the receiving node's own state and may be stale;
-  // otherwise they are linearizable.
+  // Creates a generator for the workload in `options`, which is copied. If `local` is true, reads
+  // are served from the receiving node's own state and may be stale; otherwise they are
+  // linearizable.
   RequestGenerator(const Options& options, bool local);
 
   // Replaces `text` with the next complete HTTP request, with `host` as its Host header. Returns
@@ -47,7 +49,7 @@ class RequestGenerator {
   // Returns the key of the most recently generated request.
   const std::string& key() const { return key_; }
 
-  // Returns the number of the key of the most recently generated request.
+  // Returns the number in the key of the most recently generated request: 42 for "bench-42".
   std::uint64_t key_number() const { return key_number_; }
 
   // Returns the value that the most recently generated request writes; empty for a read.

@@ -24,6 +24,7 @@ class LatencyHistogram {
   // Returns the mean of the recorded latencies, or 0 if there are none.
   Duration mean() const;
 
+  // Returns the largest recorded latency, or 0 if there is none.
   Duration max() const { return max_; }
 
   // Returns the smallest latency that at least `percent` percent of the samples do not exceed,

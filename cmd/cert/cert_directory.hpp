@@ -39,7 +39,8 @@ constexpr const char* token_client_directory = "anybody";
 // std::runtime_error with a message for the operator.
 class CertificateDirectory {
  public:
-  // Does not access `root`, which need not exist until add() creates it.
+  // Manages the certificate directory at `root`, which need not exist until add() creates it. The
+  // constructor does not access the disk.
   explicit CertificateDirectory(std::filesystem::path root) : root_(std::move(root)) {}
 
   // Creates a subdirectory with a key and a certificate, valid for `days` days, for each subject.
@@ -60,8 +61,8 @@ class CertificateDirectory {
   // Throws if trust_next_ca() has run but switch_ca() has not.
   void retire_old_cas() const;
 
-  // Returns the trusted CA certificates, followed by the issued certificates in order of name. The
-  // root may also be the subdirectory of a single node or client.
+  // Returns the trusted CA certificates, followed by the issued certificates in order of name. Also
+  // works if this object was created for the subdirectory of a single node or client.
   std::vector<tls::CertificateInfo> list() const;
 
  private:

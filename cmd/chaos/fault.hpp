@@ -47,8 +47,8 @@ struct Shaping {
   bool all_frames = false;
   // If no peers are selected, affect all IPv6 packets as well as all IPv4 packets.
   bool include_ipv6 = false;
-  // Run exactly `tc qdisc add dev D root netem ...`, without filters, as the Go demo that preceded
-  // graftd did. Unrelated to random seeds.
+  // Run exactly `tc qdisc add dev D root netem ...`, without filters. "Seed" refers to the Go demo
+  // that preceded graftd and used this command, not to a random seed.
   bool seed_compatible = false;
   // Drop incoming packets in the tc filter instead of queuing them in netem. Used for partitions
   // with `-backend tc`.

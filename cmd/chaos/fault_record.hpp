@@ -48,6 +48,7 @@ class RecordLock {
  public:
   // Blocks until the lock is acquired. `directory` must exist. Throws Error on an I/O error.
   explicit RecordLock(const std::filesystem::path& directory);
+  // Releases the lock on the fault record directory.
   ~RecordLock();
   RecordLock(const RecordLock&) = delete;
   RecordLock& operator=(const RecordLock&) = delete;
@@ -66,8 +67,8 @@ class RecordStore {
     std::vector<std::string> unreadable;  // Paths of invalid files, which are never deleted.
   };
 
-  // Does not access the disk. Stores `directory` as an absolute path, because a background process
-  // that undoes a fault later changes its working directory.
+  // Creates a store for the fault records in `directory`, which need not exist yet. A relative path
+  // is made absolute now, so a later change of the working directory has no effect.
   explicit RecordStore(const std::filesystem::path& directory)
       : directory_(std::filesystem::absolute(directory)) {}
 

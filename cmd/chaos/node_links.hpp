@@ -62,7 +62,8 @@ ExitCode clear_on_node(Host& host,
                        const NodeTarget& target,
                        const std::vector<std::string>& ids,
                        const Output& output);
-// Prints the requests with which clear_on_node() would remove the faults, and returns ok.
+// Implements `chaos clear -dry-run` for a node: prints the HTTP requests that would remove the Raft
+// message faults `ids` from `target`, without sending them. Returns ExitCode::ok.
 ExitCode dry_run_clear_on_node(const NodeTarget& target,
                                const std::vector<std::string>& ids,
                                const Output& output);

@@ -29,7 +29,7 @@ struct Options {
   bool json = false;
   bool force = false;
   bool all_frames = false;
-  bool seed_compatible = false;  // See Shaping::seed_compatible in fault.hpp.
+  bool seed_compatible = false;  // Attach netem as the root qdisc, without tc filters.
   bool ipv6 = false;
   std::uint64_t limit = 100'000;      // netem's queue limit in packets.
   std::string distribution;           // The distribution of the jitter.
@@ -39,9 +39,13 @@ struct Options {
   std::string delay;                  // For `reorder`: the delay of the other packets.
   std::optional<std::uint32_t> gap;   // For `reorder`: reorder every Nth packet.
   std::optional<std::uint64_t> seed;  // Random seed.
+  // The Raft messages to affect: "any", "append" or "vote".
   std::string rpc = "any";
+  // How a partition blocks packets: "drop", "reject" or "reset".
   std::string mode = "drop";
+  // The direction that a partition blocks: "in", "out" or "both".
   std::string direction = "both";
+  // The tool that implements a partition: "nft", "iptables" or "tc".
   std::string backend = "nft";
   bool all = false;  // For `clear`: remove all faults.
   std::string vizor_url;

@@ -53,7 +53,7 @@ struct ObservedState {
   Qdisc root;                     // The device's root qdisc.
   bool has_clsact = false;        // The device has a clsact qdisc.
   bool has_ingress = false;       // The device has an ingress qdisc.
-  std::optional<Qdisc> ifb_root;  // The root qdisc of gc-ifb0, if that device exists.
+  std::optional<Qdisc> ifb_root;  // The root qdisc of graftd's ifb device, if the device exists.
   std::vector<Fault> active;      // The recorded faults of this network namespace, oldest first.
 };
 
@@ -130,9 +130,9 @@ std::vector<Fault> egress_faults(const std::vector<Fault>& active,
                                  const std::string& device,
                                  const std::string& except_id);
 
-// Returns the tc class ID of one fault's band in the prio qdisc `prio_handle`. `position` is the
-// fault's index among the device's outgoing faults. Bands 1 to 3 carry unaffected packets. For
-// example, ("6a10:", 0) yields "6a10:4".
+// Returns the tc class ID for the packets of one fault. The prio qdisc `prio_handle` has one class
+// (band) per fault, after classes 1 to 3 for unaffected packets. `position` is the fault's index
+// among the device's outgoing faults. For example, ("6a10:", 0) yields "6a10:4".
 std::string band_class_id(const std::string& prio_handle, std::size_t position);
 
 // Returns the tc steps that apply `fault` to outgoing packets. They replace the device's root qdisc
@@ -159,11 +159,13 @@ std::vector<Step> remove_egress_steps(const Fault& fault,
 std::vector<Step> add_ingress_steps(const Fault& fault,
                                     const ObservedState& observed,
                                     const PlanPolicy& policy);
-// Returns the steps that remove the tc fault `fault` from incoming packets: they delete the
-// device's clsact qdisc and, if the fault uses it, the ifb device.
+// Returns the commands that stop the tc fault `fault` from affecting incoming packets. They delete
+// the device's clsact qdisc, which holds the fault's filters, and the virtual ifb device if the
+// fault redirects packets to it.
 std::vector<Step> remove_ingress_steps(const Fault& fault);
-// Returns true if `old` and `next` redirect the same incoming packets to the ifb device, so that
-// changing one into the other only requires replacing the netem qdisc there.
+// Returns true if the fault `old` can be changed into `next` by replacing only the netem qdisc for
+// incoming packets. This requires that both redirect the same packets to the ifb device, the
+// virtual device that holds this qdisc.
 bool can_swap_ingress_qdisc(const Fault& old, const Fault& next);
 
 // The direction of packets as seen from this machine: outgoing (egress) or incoming (ingress).
@@ -177,10 +179,10 @@ struct FilterMatch {
   std::vector<std::string> args;  // The classifier's name and its match arguments.
 };
 
-// Returns the tc filter matches for the packets to (egress) or from (ingress) the peers in
-// `selector`, restricted to `fault.port` if that is set. Prefers a classifier in `available`. IPv4
-// filters get `priority` and IPv6 filters `priority` + 1, because tc allows only one protocol and
-// one classifier per priority.
+// Returns the match arguments of the tc filters that select the packets sent to (egress) or
+// received from (ingress) the peers in `selector`. If `fault.port` is set, only that port matches.
+// `available` lists the tc classifiers to choose from. IPv4 filters get `priority` and IPv6 filters
+// `priority` + 1, because tc allows only one protocol per priority.
 std::vector<FilterMatch> build_filter_matches(const PacketSelector& selector,
                                               const Fault& fault,
                                               Direction direction,

@@ -59,8 +59,9 @@ std::map<std::string, std::uint64_t> parse_block_counters(const std::string& jso
 // if tc is missing, fails or does not print JSON; the exit code is not_found for an unknown device.
 std::vector<QdiscStats> read_qdiscs(Host& host, const std::string& device);
 
-// Runs tc to read the qdiscs of `device` and of graftd's ifb device, and returns them together with
-// the recorded faults `active` as the input for planning. Throws Error if tc fails.
+// Runs tc to read the qdiscs of `device` and of graftd's ifb device (the virtual device that shapes
+// incoming packets). Returns them together with the recorded faults `active`, as the input for
+// plan_apply() and plan_undo(). Throws Error if tc fails.
 ObservedState observe_device(Host& host, const std::string& device, std::vector<Fault> active);
 
 }  // namespace graftd::chaos

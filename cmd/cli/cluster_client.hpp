@@ -109,8 +109,9 @@ class ClusterClient {
   bool has_node_responded_ = false;
 };
 
-// Returns a one-line error message for a failed request that names `endpoint` and gives the node's
-// error, the status of a response that came from some other server, or the transport error.
+// Returns a one-line error message for a failed request to `endpoint`. The message includes the
+// error that the graftd node returned, or only the HTTP status if another server responded. If no
+// response arrived, it includes the transport error.
 std::string describe_failure(const HostPort& endpoint, const HttpResult& result);
 
 // Returns the message in the JSON error body of `response`, or a text such as "HTTP status 502 Bad

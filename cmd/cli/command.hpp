@@ -65,6 +65,7 @@ class Command : public CLI::App {
   // runs the action of its nearest ancestor that has one.
   Command& add_command(CommandSpec spec, Action action = {});
 
+  // Sets the function that runs when the command line selects this command.
   void set_action(Action action) { action_ = std::move(action); }
 
   // Creates a default-constructed State that lives as long as this command, and returns it. Use it
@@ -121,6 +122,7 @@ class Command : public CLI::App {
   // Declares -config, which names a file with values for the other flags (config_file.hpp).
   CLI::Option* config_option(const std::string& help);
 
+  // Returns the command's name, help texts and parsing rules.
   const CommandSpec& spec() const { return spec_; }
 
   // Returns the parent command, or null for the root.
@@ -149,8 +151,8 @@ class Command : public CLI::App {
   // Returns the flags that this command's help lists, beginning with the inherited ones.
   std::vector<const CLI::Option*> listed_flags() const;
 
-  // Returns the flag `name` (without dashes) that the command accepts, inherited or its own, or
-  // null.
+  // Returns the flag `name` (without dashes), whether this command declares or inherits it. Returns
+  // null if the command does not accept such a flag.
   const CLI::Option* find_flag(const std::string& name) const;
 
   // Returns a flag `name` (without dashes) that is declared on this command or a descendant, or
@@ -180,8 +182,8 @@ class Command : public CLI::App {
   std::vector<std::shared_ptr<void>> states_;  // The objects created by make_state().
 };
 
-// Makes the value of `flag` optional and returns `flag`: -name means -name=auto, and any other
-// value must follow '='.
+// Lets `flag` be given without a value, in which case its value is "auto". An explicit value must
+// then be written as -name=value, not as a separate argument. Returns `flag`.
 CLI::Option* make_value_optional(CLI::Option* flag);
 
 // Returns the name of `flag` without dashes, such as "election-timeout".

@@ -49,8 +49,8 @@ struct CommandSpec {
   bool defaults_to_help = false;
   // Subcommands accept this command's flags, but their help does not list them.
   bool unlisted_in_subcommands = false;
-  // The operands are user data. -h after an operand is an error, because `del "$key"` must not exit
-  // with 0 and do nothing if the key is "-h".
+  // The operands are user data, so -h after an operand is an error. Otherwise a script that passes
+  // "-h" as data would print the help and exit with 0 without doing anything.
   bool operands_are_data = false;
   // The operands are KEY VALUE pairs. If the last argument follows a KEY, it is taken as the VALUE
   // even if it looks like a flag, so that `put KEY "$value"` is safe. Only -flag=value remains a

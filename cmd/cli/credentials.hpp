@@ -45,8 +45,9 @@ std::string resolve_token(const CredentialFlags& flags,
 std::shared_ptr<tls::Certificates> load_client_certificates(const std::string& directory,
                                                             const std::string& log_prefix);
 
-// Throws UsageError if `text`, the value of `flag`, contains an https:// address but `directory`,
-// the value of -certs, is empty.
+// Checks that an https:// address comes with certificates: throws UsageError if `text` contains
+// such an address and `directory` is empty. `text` is the value of `flag`, and `directory` is the
+// value of -certs.
 void require_certs_for(std::string_view flag, std::string_view text, const std::string& directory);
 
 // Sets the certificates and the token that this process uses for outgoing requests. A null or empty

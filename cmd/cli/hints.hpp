@@ -31,10 +31,10 @@ std::string third_party_flag_hint(const Command& command, const std::string& typ
 // command. Both names are without dashes. Never suggests a dangerous flag such as -force.
 std::string similar_flag(const Command& command, const std::string& name);
 
-// Throws UsageError if an environment variable looks misspelled. `variables` are the names of those
-// that are set. A name looks misspelled if no graftd command reads it, but it resembles the
-// variable of a flag that is not set. Only the flags of `command.program()`, the top-level command,
-// are compared. Call it after parsing.
+// Throws UsageError if a name in `variables`, the environment variables that are set, looks like a
+// typo. A typo is a name that no graftd command reads and that resembles the variable of an unset
+// flag. The flags considered are those of the top-level command that `command` belongs to. Call it
+// after parsing.
 void reject_misspelled_variables(const Command& command, const std::vector<std::string>& variables);
 
 // Returns the element of `names` with the smallest edit distance to `word`, or an empty string if

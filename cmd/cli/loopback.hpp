@@ -12,8 +12,8 @@ namespace graftd::cli {
 // The default listen address of a server that has neither -certs nor -insecure.
 constexpr const char* loopback_address = "127.0.0.1";
 
-// Returns the last part of the errors that reject a non-loopback address: why graftd listens only
-// on loopback without certificates, and which flags lift the restriction.
+// Returns text to append to an error about a non-loopback listen address. The text explains that
+// graftd listens only on loopback without certificates, and suggests -certs or -insecure.
 std::string loopback_only_hint();
 
 // Throws UsageError unless `address`, the value of `flag`, is a loopback address. "localhost" is

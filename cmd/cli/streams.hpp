@@ -34,7 +34,9 @@ std::string colorize(const Streams& streams, Color color, const std::string& tex
 // Prints nothing unless standard error is a terminal, so that logs stay clean.
 class ProgressLine {
  public:
+  // Prints nothing until update() is called. `streams.err` must outlive this object.
   explicit ProgressLine(const Streams& streams);
+  // Erases the progress message from the terminal, if one is displayed.
   ~ProgressLine();
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;

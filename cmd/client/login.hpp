@@ -18,8 +18,9 @@ std::string load_login_token(const Options& options, const cli::Environment& env
 // of `user` and turns off echo.
 std::string read_password(Context& context, const std::string& user);
 
-// Formats the permissions in `object`, a role or user as the HTTP API returns it, in the form
-// "read=a/ write=b/ observe". Returns "-" if there are none.
+// Formats the permissions of `object`, a role or user as the HTTP API returns it. For example,
+// "read=a/ write=b/ observe" lists a readable key prefix, a writable key prefix and the named
+// permission "observe". Returns "-" if there are none.
 std::string format_permissions(const boost::json::value& object);
 
 // Returns the definition of `graftd client login`, which exchanges a password for a token and saves

@@ -17,7 +17,9 @@ namespace graftd::client {
 struct Subcommand {
   cli::CommandSpec spec;
   int (*run)(Context& context);  // Returns the exit code.
-  bool is_read_only = false;     // Allows -w (repeat), except for nested commands.
+  // True if the -w flag may run the subcommand repeatedly. -w is still rejected for its nested
+  // commands, such as `members add`.
+  bool is_read_only = false;
 };
 
 // Returns all subcommands of `graftd client`, in the order in which the help lists them.

@@ -45,8 +45,8 @@ class LessonServer final : public viz::server::LessonCluster {
   // The largest key, and the largest value, that a put command accepts.
   static constexpr std::size_t text_bytes_max = 100;
 
-  // Boots the cluster, runs it until it has a leader, and starts the timer that advances it on
-  // `loop`. `env` provides the clock and receives the event lines.
+  // Boots the simulated cluster, runs it until it has a leader, and starts a timer on `loop` that
+  // advances it. `env` provides the clock and receives the cluster's events as lines of JSON.
   LessonServer(boost::asio::io_context& loop, viz::sources::Env env);
 
   // Returns the body of GET /api/lessons: all lessons with their completed steps, the node names,

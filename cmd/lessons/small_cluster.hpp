@@ -52,8 +52,8 @@ class SmallCluster {
   // Cuts the links in both directions between the node and `peer`, or between the node and all
   // other nodes if `peer` is nullopt. Does nothing if that partition already exists.
   void partition(std::size_t node_index, std::optional<std::size_t> peer = std::nullopt);
-  // Heals every partition that was created for this node or with this node as its `peer`. Another
-  // node that is isolated from all nodes stays isolated.
+  // Heals the partitions created by partition() calls that named this node, as either argument. The
+  // node still cannot reach a node that was itself cut off from all others.
   void reconnect(std::size_t node_index);
   // Undoes the node's faults: heals its partitions, resumes it, and restarts it if it was stopped.
   void restore(std::size_t node_index);
@@ -88,8 +88,8 @@ class SmallCluster {
   // Returns the index of the node that considers itself leader in the highest term, even if it is
   // partitioned. Ignores paused nodes. Returns nullopt if there is no leader.
   std::optional<std::size_t> leader() const;
-  // Returns true if a partition() that was called with this node as `node_index` is still in
-  // effect.
+  // Returns true if a partition created by partition(node_index, ...) is still in effect. Being the
+  // `peer` of another node's partition does not count.
   bool is_partitioned(std::size_t node_index) const;
   // Returns true if there is a leader and no partition, and every member is running, is not paused,
   // follows that leader, and has committed the leader's whole log.

@@ -33,8 +33,8 @@ namespace graftd::logging {
 // minimum level and the format. It may be called again, but not while other threads log.
 void initialize(const std::string& node, Level min_level, Format format = Format::text);
 
-// Returns true if the log is JSON or goes to the systemd journal, so that plain lines must not be
-// mixed into it.
+// Returns true if the log is in JSON format or goes to the systemd journal. The caller should then
+// not print plain text to standard error.
 bool is_machine_readable();
 
 // Writes `message` to the log, unless `level` is below the configured minimum. Thread-safe.
@@ -54,8 +54,8 @@ void log_persistent_warning(const std::string& text, const Fields& fields = {});
 // message `text` at `level`, with the callback's argument in the field `detail`.
 std::function<void(const std::string&)> detail_logger(Level level, const std::string& text);
 
-// Detects messages that were logged recently. It remembers many messages, not only the last one,
-// because the reports of two lasting problems alternate. Not thread-safe.
+// Remembers which log messages were written recently, so that the caller can suppress repeats. Each
+// distinct message is tracked separately. Not thread-safe.
 class Deduplicator {
  public:
   using Clock = std::chrono::steady_clock;
@@ -65,8 +65,8 @@ class Deduplicator {
   // The maximum number of remembered messages. Beyond it, the one logged longest ago is evicted.
   static constexpr std::size_t messages_max = 256;
 
-  // Returns true, and records `message` as logged at `now`, unless it was recorded within the last
-  // `repeat_interval`.
+  // Returns false if `message` was already recorded within the last `repeat_interval`. Otherwise
+  // records it as logged at `now` and returns true.
   bool is_new(const std::string& message, Clock::time_point now = Clock::now());
 
  private:

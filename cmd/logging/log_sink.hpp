@@ -8,16 +8,17 @@
 
 namespace graftd::logging {
 
-// Writes log lines to a file descriptor without waiting for its reader, because a full pipe must
-// not stall a node: failure case R9 (docs/internals/reliability.md). A line that cannot be written
-// at once is dropped, and a notice with the number of dropped lines precedes the next line that is
-// written. Not thread-safe.
+// Writes log lines to a file descriptor without waiting for its reader, so that a full pipe does
+// not stall a node (see R9 in docs/internals/reliability.md). A line that cannot be written at once
+// is dropped, and a notice with the number of dropped lines precedes the next line that is written.
+// Not thread-safe.
 class NonBlockingSink {
  public:
   // Returns the line that reports `count` dropped lines, including its line break.
   using DropNoticeFormatter = std::function<std::string(std::uint64_t count)>;
 
-  // Does not take ownership of `descriptor`, which may be in blocking mode.
+  // Creates a sink that writes to `descriptor`, which it does not own and which may be in blocking
+  // mode. `format_drop_notice` builds the line that reports how many lines were dropped.
   NonBlockingSink(int descriptor, DropNoticeFormatter format_drop_notice)
       : descriptor_(descriptor), format_drop_notice_(std::move(format_drop_notice)) {}
 

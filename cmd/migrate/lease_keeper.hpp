@@ -20,6 +20,7 @@ class LeaseKeeper {
  public:
   // Starts the renewal thread. `endpoints` are the client addresses of the graftd nodes.
   explicit LeaseKeeper(std::vector<HostPort> endpoints);
+  // Stops and joins the renewal thread. The leases are not revoked; they expire after their TTL.
   ~LeaseKeeper();
   LeaseKeeper(const LeaseKeeper&) = delete;
   LeaseKeeper& operator=(const LeaseKeeper&) = delete;

@@ -25,18 +25,19 @@ class Target {
   // `cluster` must outlive this object.
   explicit Target(cli::ClusterClient& cluster);
 
-  // Buffers a put of `kv` and returns true, or returns false if the key or value exceeds the
-  // cluster's size limit. For an oversized value it buffers a delete instead, so that no stale
-  // value remains.
+  // Buffers a put of `kv` and returns true. Returns false if the key or value exceeds the cluster's
+  // size limit; for an oversized value it buffers a delete of the key, so that no stale value
+  // remains. May call flush() first, which blocks and can throw std::runtime_error.
   bool put(const KeyValue& kv);
-  // Buffers a delete of `key` (base64).
+  // Buffers a delete of `key` (base64). If the buffer is full or already has that key, calls
+  // flush() first, which blocks and can throw std::runtime_error.
   void delete_key(const std::string& key);
   // Sends the buffered puts and deletes as one transaction and waits for it to commit. Does nothing
   // if the buffer is empty.
   void flush();
 
-  // Returns true if `count` more operations fit into the buffered transaction, which may have 128.
-  // Does not consider their size in bytes.
+  // Returns true if `count` more puts or deletes fit into the buffered transaction, which is
+  // limited to 128 operations. Does not consider their size in bytes.
   bool has_capacity(std::size_t count) const;
 
   // Returns true if a put or delete of `key` (base64) is waiting to be flushed.

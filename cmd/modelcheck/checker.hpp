@@ -42,13 +42,13 @@ namespace graftd::modelcheck {
 // watches did not deliver all revisions up to that write.
 Report check_history(const History& history);
 
-// Compares the reads of `history` with `timeline`, checks that the revisions in all response
-// headers are consistent with real time, and checks compactions and lease revocations. Adds the
-// violations and the counts of checked items to `report`. Step 2 of check_history().
+// Checks the reads, compactions and lease revocations in `history` against `timeline`, the store's
+// reconstructed contents at each revision. Also checks that the revisions in response headers
+// follow real-time order. Adds the violations and the counts of checked items to `report`.
 void check_calls(const History& history, const Timeline& timeline, Report& report);
-// Compares the events, progress notifications and cancellations that each of `watches` received
-// with the changes in `timeline`. Adds the violations and the counts of checked items to `report`.
-// Step 3 of check_history().
+// Checks the events, progress notifications and cancellations that each of `watches` received
+// against `timeline`, the store's reconstructed contents at each revision. Adds the violations and
+// the counts of checked items to `report`.
 void check_watches(const History& history,
                    const Timeline& timeline,
                    const std::vector<WatchLog>& watches,

@@ -34,8 +34,8 @@ struct Report {
            const std::string& expected,
            const std::string& actual);
 
-  // Returns `fail` if any rule was violated, otherwise `inconclusive` if the list of that name is
-  // not empty, otherwise `pass`.
+  // Returns `fail` if any rule was violated. Otherwise returns `inconclusive` if a reason was
+  // recorded why the run cannot count as a pass, and `pass` if none was.
   Verdict verdict() const;
 };
 

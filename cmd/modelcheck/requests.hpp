@@ -35,7 +35,8 @@ class RequestGenerator {
   // 0.
   pb::RequestOp put(const std::string& name, std::int64_t lease = 0);
 
-  // Returns a transaction that puts unique values to all twelve keys, in random order.
+  // Returns a transaction that puts a unique value to each of the workload's twelve keys (a0 to c3
+  // under its key prefix), in random order.
   pb::RequestOp put_all();
 
   // Returns true with a probability of `percent` percent.

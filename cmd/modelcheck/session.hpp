@@ -54,6 +54,7 @@ class Session {
   // number. `run` must outlive this object.
   Session(Run& run, std::size_t first_endpoint) : run_(run), endpoint_(first_endpoint) {}
 
+  // Closes the watch stream, if one is open, and records it in the run's history.
   ~Session() { close_watch(); }
 
   // Closes the watch stream and the connection, and selects the next endpoint. Does nothing if

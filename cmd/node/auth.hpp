@@ -16,8 +16,8 @@ class AuthStateUpdater {
   AuthStateUpdater(auth::AuthService& service, const replica::Replica& replica)
       : service_(service), replica_(replica) {}
 
-  // Passes the applied auth state to the service. Call it before responses are sent, so that a
-  // change is in effect by the time it is acknowledged.
+  // Copies the replica's applied auth state to the auth service. Call it before client responses
+  // are sent, so that an auth change is in effect by the time it is acknowledged.
   void refresh();
 
   // Once the replica has caught up with the cluster, passes its users, roles and tokens to the auth

@@ -15,6 +15,7 @@ namespace graftd::node {
 // Use it only on the loop's thread. The loop must not run again after this object is destroyed.
 class BackgroundTask {
  public:
+  // Starts no thread yet. Results are delivered on `loop`, which must outlive this object.
   explicit BackgroundTask(boost::asio::io_context& loop) : loop_(loop) {}
 
   // Cancels the running function and waits until it returns.

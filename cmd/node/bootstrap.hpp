@@ -33,9 +33,9 @@ namespace graftd::node {
 // if the port cannot be opened.
 std::vector<peers::ClusterMismatch> listen_for_claims(const Options& options);
 
-// `claim` is a peer handshake from another cluster that lists this node as a member; anyone can
-// forge one. Queries up to 8 of its client addresses, and returns those at which a node of that
-// cluster really responds, possibly none. Blocks, and stops early once `canceled` is true.
+// Returns the client addresses in `claim` at which a node of the claimed cluster really responds,
+// possibly none. `claim` is a peer handshake, possibly forged, from another cluster that lists this
+// node as a member. Queries at most 8 addresses. Blocks, and stops early once `canceled` is true.
 std::vector<HostPort> verify_claim_endpoints(const peers::ClusterMismatch& claim,
                                              const std::atomic<bool>& canceled);
 
@@ -95,12 +95,11 @@ constexpr const char* wiping_marker = "wiping";
 // Returns the size of a majority of `peers`, the addresses in -peers; 1 if the list is empty.
 std::size_t quorum_size(const std::vector<HostPort>& peers);
 
-// Queries the client addresses `others` for a cluster that this node should join instead of
-// `own_cluster`, a new cluster with `own_members` members that a majority of -peers has not joined
-// yet. A cluster is better if it has keys, has more members, or is equally large and older, so two
-// new clusters never leave for each other. Returns the first such cluster that has a leader, or
-// nullopt, and logs a warning about clusters that do not qualify. Blocks, and stops early once
-// `canceled` is true.
+// Searches the client addresses `others` for a cluster that this node should join instead of its
+// own. `own_cluster` is new, has `own_members` members, and still waits for a majority of -peers.
+// Another cluster is better if it has keys, has more members, or is equally large and older.
+// Returns the first better cluster that has a leader, or nullopt. Logs a warning about clusters
+// that do not qualify. Blocks, and stops early once `canceled` is true.
 std::optional<OtherCluster> find_better_cluster(const std::vector<HostPort>& others,
                                                 const ClusterId& own_cluster,
                                                 std::size_t own_members,

@@ -39,10 +39,11 @@ class BootstrapDriver {
   // the replica.
   std::optional<replica::ClientResponse> intercept(const kv::Request& request);
 
-  // Checks, with the replica's current `status`, whether a majority of -peers has joined this new
-  // cluster, whether those peers have another cluster that this node should join instead, and
-  // whether the local log has committed entries that the cluster has lost. May start a background
-  // query, which can stop the node later. Call it about once a second.
+  // Runs the periodic checks with the replica's current `status`; call it about once a second. For
+  // a new cluster started with -peers, checks whether a majority has joined, and searches for
+  // another cluster that this node should join instead. Also checks whether the local log has
+  // committed entries that the cluster has lost. May start a background query, which can stop the
+  // node later.
   void on_tick(const kv::StatusResponse& status);
   // Handles a handshake from a peer of another cluster that lists this node as a member. If this
   // node may have bootstrapped a duplicate cluster, verifies the claim in the background, and may

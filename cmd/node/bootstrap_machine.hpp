@@ -57,7 +57,8 @@ struct OtherCluster {
 
 // The facts that the data directory records about the bootstrap of its cluster.
 struct BootstrapRecord {
-  bool awaiting_quorum = false;    // The quorum marker file exists.
+  // A marker file shows that this new cluster still waits for a majority of -peers to join.
+  bool awaiting_quorum = false;
   bool bootstrapped_here = false;  // This node created the cluster, in this run or an earlier one.
   // Whether the cluster ever had a second member. Matters only if bootstrapped_here is set.
   bool had_other_members = false;
@@ -111,14 +112,17 @@ class BootstrapMachine {
   // number of addresses in -peers, including this node's; 0 without that flag.
   BootstrapMachine(ClusterId cluster, std::size_t peers, const BootstrapRecord& record);
 
+  // Returns the current state, which determines whether the node serves clients and stays in its
+  // cluster.
   State state() const { return state_; }
 
   // Returns the cluster to join in the state `leaving`, otherwise nullopt. This is the node's own
   // cluster if the node must rejoin because it has committed entries that the cluster has lost.
   const std::optional<OtherCluster>& destination() const { return destination_; }
 
-  // Returns false if on_request() would accept every request without effect, which is almost always
-  // the case. The caller can then skip that call.
+  // Returns true if client requests must be passed to on_request(), because it may reject them or
+  // must record the cluster's first write. While this is false, which is the usual case, the caller
+  // can skip that call.
   bool inspects_requests() const {
     return state_ == State::awaiting_quorum || state_ == State::leaving ||
            (state_ == State::bootstrapped && history_ == History::empty);
@@ -134,10 +138,12 @@ class BootstrapMachine {
   // the cluster ever had more than one.
   void on_members_changed(std::size_t members);
 
-  // Returns the next periodic action for a new -peers cluster. Until a majority of -peers are
-  // voters or the store has keys, returns search_peers, provided that the configuration is known
-  // and committed. After that, returns remove_quorum_marker until on_quorum_marker_removed() is
-  // called. Otherwise returns none. Call it about once a second.
+  // Returns the next periodic action for a new cluster started with -peers. While the cluster
+  // awaits its initial quorum, returns search_peers (look for another cluster to join) if the
+  // configuration is known and committed. The wait ends once a majority of -peers are voters or the
+  // store has keys. It then returns remove_quorum_marker (delete the file that records the wait)
+  // until on_quorum_marker_removed() is called. Otherwise returns none. Call it about once a
+  // second.
   Action on_tick(const View& view);
 
   // Reports that the caller has deleted the awaiting-quorum marker file, so that on_tick() stops
@@ -157,11 +163,11 @@ class BootstrapMachine {
   // its state is `bootstrapped`, and it is alone or `cluster` is older than its own. Otherwise
   // returns none.
   Action on_claim(const ClusterId& cluster, const View& view) const;
-  // Reports that the leader of `other` has confirmed that this node is one of its members. Returns
-  // leave if this node has always been alone in its cluster and has accepted no writes. Returns
-  // exit if it is alone but has accepted writes or had other members, or if its cluster has several
-  // members but is newer and smaller than `other`. Returns none in all other cases, and always if
-  // this node did not bootstrap its cluster.
+  // Handles the confirmation, by the leader of cluster `other`, that this node is one of its
+  // members. Returns none unless this node bootstrapped its own cluster, which may thus be a
+  // duplicate. A node that is alone gets `leave` (join `other`) if it never had writes or other
+  // members, and otherwise `exit` (stop and keep the data). A node with other members gets `exit`
+  // if its cluster is both newer and smaller than `other`, and otherwise none.
   Action on_claim_verified(const OtherCluster& other, const View& view);
 
   // Reports, about once a second, whether Raft considers the local log diverged, that is, to

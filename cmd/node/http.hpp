@@ -153,6 +153,7 @@ class ClientServer {
   // Opens the port at `options.http_listen`, but serves no requests until start(). `callbacks` must
   // deliver their responses on `loop`. Throws std::runtime_error if the port cannot be opened.
   ClientServer(boost::asio::io_context& loop, const Options& options, HttpCallbacks callbacks);
+  // Stops the auth service's hashing thread before the server is destroyed.
   ~ClientServer();
   ClientServer(const ClientServer&) = delete;
   ClientServer& operator=(const ClientServer&) = delete;

@@ -34,16 +34,16 @@ class LocalMember {
   void connect(Configuration known_members);
 
   // Asks the members at `options.join`, in the background, to add this node or record its
-  // addresses. If that list is empty or the node is the only member, submits a changed address
-  // through the local replica. Pass `must_join` if the node is not a member yet; it then stops if
-  // the join fails. An existing member stops only if the cluster rejects it.
+  // addresses. If that list is empty or this node is the only member, submits any address change to
+  // the local replica instead. Pass true for `must_join` if the node is not a member yet: any
+  // failure to join then stops the node. With false, only a rejection by the cluster stops it.
   void join(bool must_join);
 
   // Makes a background join request give up at its next retry. Does not wait for it.
   void cancel_join() { join_task_.cancel(); }
 
-  // Applies the replica's configuration to the peer connections. Returns true if known_members()
-  // has changed. Does not allocate while the configuration is committed and unchanged.
+  // Updates the peer connections to match the replica's cluster configuration. Returns true if that
+  // changed known_members(). Does not allocate while the configuration is committed and unchanged.
   bool refresh();
 
   // Checks whether the node was removed from the cluster, and if so stops it with exit code 0. Call

@@ -17,6 +17,7 @@ namespace graftd::node {
 // used, 2 for an invalid configuration, 3 if no member responded, or 4 (exit_rejected) if the
 // cluster rejects the node.
 struct StartupError : std::runtime_error {
+  // `code` is the exit code for the process, and `message` the error for the operator.
   StartupError(int code, const std::string& message)
       : std::runtime_error(message), exit_code(code) {}
 
@@ -36,8 +37,9 @@ struct OpenedStore {
   std::vector<HostPort> join;
   // True if the node has never been a member, so it must stop unless the cluster adds it.
   bool must_join = false;
-  BootstrapRecord bootstrap{};
-  // Deletes the file awaiting_quorum_marker (bootstrap.hpp). Blocks; thread-safe.
+  BootstrapRecord bootstrap{};  // Whether this node created the cluster, and its history since.
+  // Deletes the marker file which records that a new cluster still waits for a majority of -peers
+  // to join. Blocks; thread-safe.
   std::function<void()> remove_quorum_marker{};
 };
 

@@ -36,6 +36,8 @@ class Process {
   // Opens the client port before the store is opened, so that a port conflict leaves the data
   // untouched. Throws std::runtime_error if the port cannot be opened.
   explicit Process(const Options& options);
+  // Releases the client port and the event loop. Does not shut the node down gracefully; run() does
+  // that before it returns.
   ~Process();
   Process(const Process&) = delete;
   Process& operator=(const Process&) = delete;

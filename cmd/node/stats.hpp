@@ -35,6 +35,7 @@ class StatsCollector {
     const sinks::EventStream& events;
   };
 
+  // Keeps references to the components in `sources`, which must outlive this object.
   explicit StatsCollector(Sources sources) : sources_(sources) {}
 
   // Records that a write to the Raft log began at `now`, so that a stalled write can be reported.
@@ -46,8 +47,9 @@ class StatsCollector {
   // Counts a peer message that was dropped for `reason`, which becomes a metric label.
   void on_message_dropped(const std::string& reason) { ++dropped_messages_[reason]; }
 
-  // Returns an event with the memory use, the event queue's counters, and the CPU use and slowest
-  // log write since the previous call. Call it once per `interval`.
+  // Returns an event with the current memory use and the event queue's counters, plus the CPU use
+  // and the slowest log write since the previous call. Call it once a second
+  // (StatsCollector::interval).
   event::NodeStat sample();
 
   // Returns the input for OperatorLog::on_tick(): `status`, the status of the members, the start of

@@ -20,6 +20,7 @@ class SystemdNotifier {
   // Connects to NOTIFY_SOCKET, and reads WATCHDOG_USEC and WATCHDOG_PID, from `environment`. A
   // failure to connect disables all notifications.
   explicit SystemdNotifier(const EnvironmentLookup& environment);
+  // Closes the notification socket without sending anything.
   ~SystemdNotifier();
   SystemdNotifier(const SystemdNotifier&) = delete;
   SystemdNotifier& operator=(const SystemdNotifier&) = delete;

@@ -32,24 +32,26 @@ class Administrator {
   // one member is left. If the outcome is unknown, the node is joined again.
   void remove_member();
   // Crashes a random member, gives it an empty disk and joins it again under the same node ID. Does
-  // nothing if losing a voter's data is unsafe: with fewer than three voters, or during a
-  // membership change (see the class comment).
+  // nothing if losing a voter's data is unsafe, for example with fewer than three voters or during
+  // a membership change.
   void wipe_member();
   // Crashes a random member, corrupts its files and checks that recovery either fails or returns
-  // the complete data; the check needs the production storage code (see Storage). Then gives the
-  // node an empty disk and joins it again. Does nothing if wipe_member() would do nothing.
+  // the complete data. The check is skipped unless the run uses the production storage code. Then
+  // gives the node an empty disk and joins it again. Does nothing if losing a voter's data is
+  // unsafe, for example with fewer than three voters or during a membership change.
   void corrupt_member_disk();
   // Crashes a random member and restarts it on the copy of its disk that was made before its last
-  // start. Does nothing if wipe_member() would do nothing, or if the other members could not detect
-  // the rollback (see Cluster::can_roll_back_disk()).
+  // start. Does nothing if losing a voter's data is unsafe, for example with fewer than three
+  // voters or during a membership change. Also does nothing if the other members could not detect
+  // the rollback.
   void roll_back_member_disk();
   // Crashes one member or all of them and joins them again with different Raft addresses: either
   // unused ones or each other's. Does nothing while a join is in progress.
   void change_addresses();
   // Sends a join request for a second node that has the ID of a random member but a different data
-  // directory. The cluster may accept the request if that member is unreachable. Unless the request
-  // is rejected, the member is therefore wiped and joined again. Does nothing if wipe_member()
-  // would do nothing.
+  // directory. If the request is not rejected, the second node may have taken over the ID, so the
+  // original member is wiped and joined again. Does nothing if losing a voter's data is unsafe, for
+  // example with fewer than three voters or during a membership change.
   void join_duplicate_id();
   // Sends a leadership transfer request to a random running node. The request usually names a
   // random node as the target; otherwise the leader chooses one. The outcome is ignored.
@@ -58,16 +60,18 @@ class Administrator {
   // emits NodeStop and exits. Does nothing if the node is down, paused or already shutting down.
   void stop_member(std::size_t node_index);
 
-  // Returns true if the node's latest stop_member() shutdown was for the process `generation`, a
-  // value of Node::generation(), which changes at every start and crash.
+  // Returns true if stop_member() was asked to shut down this run of the node. `generation`
+  // identifies the run: it is a value of Node::generation(), which changes at every start and
+  // crash. Only the latest request for each node is remembered.
   bool is_shutdown_requested(std::size_t node_index, std::uint64_t generation) const;
-  // Returns true if stop_member() has passed the final NodeStop event to the node's process
-  // `generation`, a value of Node::generation(). A stalled disk can still hold the event back. Only
-  // the latest such process of each node is remembered.
+  // Returns true if a clean shutdown by stop_member() has submitted the final NodeStop event for
+  // this run of the node. `generation`, a value of Node::generation(), identifies the run. A
+  // stalled disk can still delay the event's output. Only each node's latest shutdown is
+  // remembered.
   bool has_emitted_stop(std::size_t node_index, std::uint64_t generation) const;
 
-  // Returns the simulated time at which the last request of transfer_leadership() ended, the
-  // current time while one is pending, or a negative time if there has been none.
+  // Returns the simulated time at which the latest leadership transfer request completed. Returns
+  // the current time while a request is pending, and a negative time if none has been sent.
   Duration last_transfer_time() const {
     return pending_transfers_ > 0 ? cluster_.scheduler.now() : last_transfer_;
   }

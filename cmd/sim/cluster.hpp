@@ -57,9 +57,9 @@ class Cluster final : public NodeObserver {
     print_ = std::move(print);
   }
 
-  // Sends the nodes' events to `emitter`, which must outlive the run. If `stream_checker_only` is
-  // true, violations that `checker` finds in messages, events and log writes are ignored, so that
-  // vizor's checker has to find them in the event lines.
+  // Sends the nodes' events to `emitter`, which must outlive the run. `stream_checker_only` tests
+  // the invariant checker of vizor, the web UI: the simulator then ignores the violations that its
+  // own Checker finds in messages, events and log writes, so vizor must find them in the events.
   void set_event_emitter(EventEmitter& emitter, bool stream_checker_only) {
     event_emitter_ = &emitter;
     stream_checker_only_ = stream_checker_only;

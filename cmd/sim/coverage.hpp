@@ -102,10 +102,12 @@ std::string_view name_of(Counter counter);
 // truncation: one count per Counter, initially 0, for one run or the sum of several runs.
 class Coverage {
  public:
+  // Records that the simulation reached the situation `counter` another `amount` times.
   void add(Counter counter, std::uint64_t amount = 1) {
     values_[static_cast<std::size_t>(counter)] += amount;
   }
 
+  // Returns how often the simulation has reached the situation `counter`.
   std::uint64_t get(Counter counter) const { return values_[static_cast<std::size_t>(counter)]; }
 
   // Adds every count of `other` to this object's.

@@ -56,8 +56,9 @@ class Disk {
   Incarnation lost_incarnation() const { return lost_incarnation_; }
 
   // Returns true if this disk was restored from an old copy and the cluster has not yet readmitted
-  // the node. `member` is the node's entry in a configuration; readmission raises its
-  // min_incarnation above lost_incarnation().
+  // the node. `member` is the node's entry in a cluster configuration. The node counts as
+  // readmitted once `member.min_incarnation` exceeds the number of its last start before the
+  // restore.
   bool is_rolled_back(const Member& member) const {
     return lost_incarnation_ != Incarnation{} && member.min_incarnation <= lost_incarnation_;
   }
@@ -79,28 +80,32 @@ class Disk {
   // incomplete snapshot. Throws InvariantViolation if the stored data is inconsistent.
   replica::RecoveredState recover();
 
+  // Returns the Raft hard state (term and vote) that has been made durable.
   const raft::HardState& hard_state() const { return hard_state_; }
 
-  // Returns the index of the last log entry, or that of base() if the log is empty.
+  // Returns the index of the last log entry. If the log is empty, returns the index up to which it
+  // was compacted or replaced by a snapshot, or 0 if it never was.
   Index last_index() const { return {base_.index.value + entries_.size()}; }
 
   // Returns the position just before the first log entry; zero if the log was never compacted or
   // reset.
   const Position& base() const { return base_; }
 
-  // Returns the position at which the log would end after recover(): that of the last entry, or the
-  // snapshot's if recovery would discard the log.
+  // Returns the index and term at which the log would end after a restart. This is normally the
+  // last log entry. If the log does not contain the snapshot's last entry, recovery discards the
+  // log, so the result is the snapshot's position.
   Position last_position() const;
 
   // Returns the metadata of the stored snapshot. Its index is 0 if there is no snapshot.
   const kv::SnapshotMetadata& snapshot() const { return snapshot_; }
 
-  // Returns the position of the entry at `index` if the entry is in the log, is base(), or is the
-  // last entry of the snapshot. Otherwise returns nullopt. Index 0 of an uncompacted log gives the
-  // zero position.
+  // Returns the position (index and term) of the entry at `index`, or nullopt if the disk does not
+  // know it. The disk knows the entries in the log, the entry just before the log, and the last
+  // entry of the snapshot. Index 0 of an uncompacted log gives the zero position.
   std::optional<Position> position_at(Index index) const;
 
-  // Returns the stored log entries, which begin just after base().
+  // Returns the stored log entries in index order, without the compacted ones. The first has the
+  // index base().index + 1.
   const std::deque<Entry>& entries() const { return entries_; }
 
   // A cluster configuration with the index of the log entry that introduced it.
@@ -109,8 +114,9 @@ class Disk {
     Configuration configuration;
   };
 
-  // Returns the latest stored configuration at or before `index`. If there is none, returns an
-  // empty configuration, or the snapshot's if the log was reset to a snapshot.
+  // Returns the latest stored cluster configuration at or before log index `index`. If there is
+  // none, the result is empty. However, if a snapshot has replaced the log, an earlier `index`
+  // gives the snapshot's configuration.
   const ConfigurationEntry& configuration_at(Index index) const;
 
   // Returns the latest stored configuration, committed or not. The result is empty if there is

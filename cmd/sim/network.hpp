@@ -72,6 +72,7 @@ class Network {
     std::uint64_t partitioned = 0;  // Discarded because the link was cut.
   };
 
+  // Returns the packet counts since the network was created.
   const Stats& stats() const { return stats_; }
 
  private:

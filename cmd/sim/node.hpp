@@ -100,7 +100,7 @@ class Node {
   // Starts a new replica with the state that recover() has read. Requires: the node is down.
   void start(const ClusterId& cluster, replica::Options options);
   // Ends the process at once, discards all volatile state, and passes `reason` to the observer.
-  // In-flight writes are lost, except that on a Storage they may or may not be durable. Does
+  // In-flight writes are lost; with the production storage code (Storage), they may survive. Does
   // nothing if the node is down. May be called from an observer callback.
   void crash(std::string_view reason);
 
@@ -152,6 +152,7 @@ class Node {
   // Returns true between start() and crash(), even while the node is paused.
   bool running() const { return process_ != nullptr && !process_->crashed; }
 
+  // Returns true while the process is suspended by pause(), as by SIGSTOP.
   bool paused() const { return paused_; }
 
   // Returns the simulated time at which the node's last pause ended, or 0 if it was never resumed.
@@ -187,9 +188,9 @@ class Node {
   // to timestamp events.
   void record_step_times() { records_step_times_ = true; }
 
-  // Returns the simulated time of the step in which the node's monotonic clock read `instant`, or
-  // the current time if record_step_times() was not called. Discards the records of earlier steps,
-  // so call it in event order.
+  // Converts `instant`, the node's monotonic clock reading during a replica step, to the simulated
+  // time of that step. Returns the current simulated time unless record_step_times() was called.
+  // Discards the records of earlier steps, so call it in event order.
   Duration step_time_at(Instant instant);
 
   // Returns the current readings of the node's monotonic and wall clocks.

@@ -61,7 +61,7 @@ struct ClientPlan {
   Duration timeout_min{};     // Each request's timeout is drawn from this range.
   Duration timeout_max{};
   std::uint64_t get_ppm = 0;          // Gets per million gets, puts and deletes.
-  std::uint64_t delete_ppm = 0;       // Deletes per million of the same. The rest are puts.
+  std::uint64_t delete_ppm = 0;       // Deletes per million gets, puts and deletes.
   std::uint64_t local_get_ppm = 0;    // Local (possibly stale) reads per million gets.
   std::uint64_t pairs_max = 1;        // Most keys written by one put.
   std::uint64_t value_bytes_max = 0;  // Most padding bytes added to a value.

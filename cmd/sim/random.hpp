@@ -8,6 +8,7 @@ namespace graftd::sim {
 // million, so that floating-point rounding cannot differ between builds.
 class Rng {
  public:
+  // Creates a generator. The same `seed` always produces the same sequence of numbers.
   explicit Rng(std::uint64_t seed) : random_(seed) {}
 
   // Returns true with a probability of `ppm` in a million.

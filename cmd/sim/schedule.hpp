@@ -83,8 +83,8 @@ class Clock {
   Clock(std::int64_t rate_ppm, Duration mono_start, Duration wall_offset)
       : rate_ppm_(rate_ppm), mono_at_rate_change_(mono_start), wall_offset_(wall_offset) {}
 
-  // Returns the readings of both clocks at the simulated time `time`, which must not precede the
-  // last rate change.
+  // Returns what the node's monotonic clock and wall clock show at the simulated time `time`.
+  // Requires: `time` is not before the time of the last set_rate().
   Timestamps read(Duration time) const {
     const Duration mono = to_monotonic(time);
     return {Instant(mono), WallInstant(mono + wall_offset_)};
@@ -98,8 +98,8 @@ class Clock {
                       : rate_changed_at_ + Duration((ahead * million + rate_ppm_ - 1) / rate_ppm_);
   }
 
-  // Changes the clocks' speed to `rate_ppm` from the simulated time `time` on, without a jump in
-  // their readings.
+  // Changes the speed of the node's monotonic and wall clocks from the simulated time `time` on,
+  // without a jump in their readings. A `rate_ppm` of 1,000,000 is the speed of simulated time.
   void set_rate(Duration time, std::int64_t rate_ppm) {
     mono_at_rate_change_ = to_monotonic(time);
     rate_changed_at_ = time;

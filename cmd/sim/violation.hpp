@@ -10,6 +10,8 @@ namespace graftd::sim {
 // Thrown when a simulator check fails, which ends the run. what() returns "invariant: detail".
 class InvariantViolation : public std::runtime_error {
  public:
+  // `invariant` states the rule that was violated, and `detail` describes this failure. what()
+  // returns "invariant: detail".
   InvariantViolation(const std::string& invariant, const std::string& detail)
       : std::runtime_error(fmt::format("{}: {}", invariant, detail)) {}
 };

@@ -220,7 +220,7 @@ struct SnapshotInstall {
   Position position;  // The last entry that the snapshot includes.
   Digest state_hash;
   NodeId from;
-  bool kept_suffix = false;  // Whether log entries after the snapshot were kept; always false.
+  bool kept_suffix = false;  // Always false: graftd discards its log on installing a snapshot.
 };
 
 // Event `log.persist`: the Raft log was written to disk up to the entry `last`.
@@ -305,7 +305,7 @@ struct ClientRequest {
 struct ReadIndex {
   std::string op;            // The request ID, as in ClientRequest::op.
   Index index;               // The leader's commit index when the read began.
-  std::vector<NodeId> acks;  // Always empty.
+  std::vector<NodeId> acks;  // Part of the event format, but never filled in by graftd.
 };
 
 // Event `client.resp`: the node responded to a client's request.

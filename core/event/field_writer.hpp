@@ -20,8 +20,8 @@ struct TruncationLimits {
 };
 
 // Appends the fields of `body` to `out` as a JSON object, truncated to `limits`. Returns true if a
-// string or a list was truncated. A truncated stored value does not count, because its full length
-// is always written as "vlen".
+// string or a list was truncated. Truncating the value of a key (the field "val") does not count,
+// because its full length is always written as "vlen".
 bool append_body(const Body& body, const TruncationLimits& limits, std::string& out);
 
 // Writes one JSON object of an event, field by field, in printable ASCII. It truncates strings and

@@ -57,9 +57,9 @@ struct ClientHeader {
   std::string_view client;        // The client's name, written as the field "node".
   std::uint64_t incarnation = 1;  // Distinguishes runs of clients with the same name.
   std::uint64_t seq = 0;          // The event's number within the incarnation.
-  std::int64_t wall_us = 0;
-  std::int64_t mono_us = 0;
-  std::string_view clock;  // Identifies the monotonic clock that `mono_us` was read from.
+  std::int64_t wall_us = 0;       // Wall-clock time since the Unix epoch.
+  std::int64_t mono_us = 0;       // Monotonic time.
+  std::string_view clock;         // Identifies the monotonic clock that `mono_us` was read from.
 };
 
 // Event `op.invoke`: a client started an operation.

@@ -49,8 +49,9 @@ class Recorder {
                        std::string_view file = __builtin_FILE(),
                        int line = __builtin_LINE());
 
-  // Records an event and makes it the cause of the following events of this step. If the trace
-  // level excludes the event, nothing is recorded and the cause stays the same.
+  // Records an event like record(), and sets it as Event::cause of the events that follow in the
+  // current Replica::step(). If the trace level excludes the event, nothing is recorded and the
+  // cause stays the same.
   void record_as_cause(Context& ctx,
                        Body&& body,
                        std::string_view file = __builtin_FILE(),

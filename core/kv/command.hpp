@@ -128,10 +128,10 @@ struct BumpRevision {
   bool operator==(const BumpRevision&) const = default;
 };
 
-// Returns the revision to which `bump` moves a store that is at `revision`: `revision` plus
-// bump.amount, or bump.wall_us if the amount is 0. The clock is normally ahead of every revision
-// used so far, because no store writes a million revisions per second. If it is not ahead, the
-// store jumps by at least 10^9. The result is capped at 2^40 below json_safe_limit, but is always
+// Returns the revision to which `bump` moves a store that is at `revision`. If bump.amount is not
+// 0, the result is `revision` plus that amount. Otherwise it is bump.wall_us, the Unix time in
+// microseconds, which normally exceeds every revision used so far; if it does not, the store jumps
+// by at least 10^9. The result is capped at 2^53 - 2^40 to stay exact in JSON, but is always
 // greater than `revision`.
 Revision bumped_revision(Revision revision, const BumpRevision& bump);
 
@@ -168,9 +168,9 @@ std::optional<Command> decode_command(std::string_view payload);
 // Returns true if decode_command() would accept `payload`. Puts and deletes are checked without
 // copying their keys and values.
 bool is_decodable(std::string_view payload);
-// Appends the puts and deletes of an encoded Put or Delete to `writes`, with `revision` and without
-// metadata. The results point into `payload`. Appends nothing for other commands, including
-// transactions. Requires: is_decodable(payload).
+// Appends one KeyWrite to `writes` for each key of the encoded Put or Delete command in `payload`.
+// Each KeyWrite gets `revision` and empty metadata, and points into `payload`. Appends nothing for
+// other commands, including transactions. Requires: is_decodable(payload).
 void append_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes);
 // Returns true if `payload` is tagged as a SessionWrite. Does not decode or validate the command.
 bool is_session_write(std::string_view payload);

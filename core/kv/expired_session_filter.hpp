@@ -30,8 +30,8 @@ class ExpiredSessionFilter {
   // the false positive rate is then about 1 in 40.
   static constexpr std::uint64_t generation_capacity = std::uint64_t{1} << 20;
 
-  // Identifies one page of the filter. Generations are numbered consecutively, so a page keeps its
-  // key when a new generation begins.
+  // Identifies one page, the unit in which the filter is saved. The filter consists of two Bloom
+  // filters, called generations, which are numbered consecutively as newer ones replace older ones.
   struct PageKey {
     std::uint64_t generation = 0;
     std::uint64_t number = 0;  // The page's number within its generation, from 0 to 1023.
@@ -51,8 +51,8 @@ class ExpiredSessionFilter {
   // is full and older than `ttl_us`, the session TTL, first drops the older one and starts a new
   // one. `time_us` is the current time on the SessionClock.
   void add(Digest name, std::int64_t time_us, std::int64_t ttl_us);
-  // Returns true if the hash of a client name may have been added to either generation. False
-  // positives are possible, but false negatives are not.
+  // Returns true if `name`, the hash of a client name, may be in the Bloom filter. False positives
+  // are possible. An added name is always found until add() drops it with the other old names.
   bool may_contain(Digest name) const;
 
   // Returns a hash of the bits in all pages. It is a sum over the set bits, so add() updates it
@@ -61,12 +61,14 @@ class ExpiredSessionFilter {
 
   // ---- Snapshots ----
 
-  // Returns the counters of the current generation, which a snapshot stores along with the pages.
+  // Returns the number, name count and start time of the Bloom filter to which names are currently
+  // added. A snapshot stores them along with the pages.
   const Counters& counters() const { return counters_; }
 
   // Returns the keys of all pages that have a bit set, in ascending order.
   std::vector<PageKey> pages() const;
-  // Returns the encoded page, or nullopt if the page has no bit set or was dropped.
+  // Returns the bytes that a snapshot stores for one page (a fixed-size part) of the Bloom filter.
+  // Returns nullopt if the page has no bit set or was dropped.
   std::optional<std::string> encode_page(PageKey key) const;
   // Returns the keys of the pages that add() has changed or dropped since the previous call, and
   // resets that set. There are at most a few thousand.
@@ -79,7 +81,8 @@ class ExpiredSessionFilter {
   // valid page.
   static std::optional<Digest> digest_of_page(PageKey key, std::string_view bytes);
 
-  // Restores the counters of the current generation from a snapshot.
+  // Restores the values that counters() returned when a snapshot was saved: the number, name count
+  // and start time of the Bloom filter to which names are added.
   void load(const Counters& counters) { counters_ = counters; }
 
   // Compares the pages and counters. Ignores which pages are marked as changed.

@@ -45,8 +45,9 @@ struct KeyChange {
 // thread-safe.
 class History {
  public:
-  // Appends `change`, links it to the key's previous change, and sets its previous_revision and
-  // order. Requires: revisions are added in order and are newer than compacted().
+  // Appends `change` and links it to the key's previous change. Fills in the fields
+  // `previous_revision` and `order` (its position within the revision). Requires: revisions are
+  // added in ascending order and are newer than compacted().
   void add(KeyChange change);
   // Sorts the changes of the newest revision by key. Call it after adding the changes of a
   // revision, before any lookup.
@@ -66,16 +67,17 @@ class History {
   // The maximum number of changes that one call of discard_compacted() frees, so that compaction
   // does not stall the replica.
   static constexpr std::size_t discard_batch_max = 2000;
-  // Advances retained() to the lesser of compacted() and `keep_from`, and frees up to
-  // discard_batch_max older changes. `keep_from` is the oldest revision that a watch or a snapshot
-  // transfer still needs; the default means that none is needed. Returns true if no change older
-  // than compacted() is left.
+  // Frees the memory of compacted changes, at most discard_batch_max per call, and advances
+  // retained(). Keeps the changes from revision `keep_from` on, which a watch or a snapshot
+  // transfer still needs; the default means that none is needed. Returns true if all changes older
+  // than compacted() are now freed.
   bool discard_compacted(Revision keep_from = {json_safe_limit});
   // Discards all changes and makes `revision` the compacted revision. Used when BumpRevision moves
   // the store to `revision`, which has no changes of its own.
   void restart_at(Revision revision);
-  // Skips the oldest `changes` changes and returns the revision of the next one, or of the newest
-  // change if none is left. Returns compacted() if the history is empty.
+  // Returns the revision of the change at index `changes` in changes(), where 0 is the oldest.
+  // Returns the revision of the newest change if the index is past the end, or compacted() if the
+  // history is empty.
   Revision revision_after(std::size_t changes) const;
 
   // Returns the estimated memory use, including compacted changes that are not freed yet.
@@ -84,8 +86,9 @@ class History {
   // Returns the number of changes, including compacted ones that are not freed yet.
   std::size_t size() const { return changes_.size(); }
 
-  // Returns all changes in memory, sorted by revision, then key, then order. Every revision between
-  // the first and the last has at least one change.
+  // Returns all changes in memory, sorted by revision, then by key, then by the order of the
+  // operations within the revision. Every revision between the first and the last has at least one
+  // change.
   const std::deque<KeyChange>& changes() const { return changes_; }
 
   // Returns the index in changes() of the first change at or after `revision`, or size() if there

@@ -52,8 +52,9 @@ class Leases {
   // Creates a lease without keys. `grant_index` is the log entry that grants it, or 0 for a lease
   // from a backup. Requires: `id` is not 0 and is not in use.
   void grant(LeaseId id, Duration ttl, Index grant_index = {});
-  // Advances the lease clock and stores the deadlines of a checkpoint. Skips leases that do not
-  // exist or were granted after checkpoint.as_of.
+  // Applies the leader's record of the lease countdown: advances clock() and stores each listed
+  // lease's deadline. Skips leases that do not exist or were granted after the log index
+  // checkpoint.as_of.
   void apply(const LeaseCheckpoint& checkpoint);
   // Removes a lease. Requires: the lease exists and all its keys have been detached.
   void revoke(LeaseId id);
@@ -76,6 +77,7 @@ class Leases {
   // each key covers its lease ID.
   Digest digest() const { return {digest_}; }
 
+  // Compares the leases and the lease clock. Ignores which leases are marked for the next snapshot.
   bool operator==(const Leases& other) const {
     return leases_ == other.leases_ && clock_ == other.clock_;
   }
@@ -97,8 +99,9 @@ class Leases {
   // Restores a lease, or the lease clock if `id` is 0, from its snapshot record. Returns false if
   // the record is malformed or was already loaded.
   bool load(LeaseId id, std::string_view bytes);
-  // Call after an older snapshot, whose leases are `saved`, has replaced the one on disk. Marks
-  // every lease of either set as changed, so that the next save rewrites or deletes its record.
+  // Call after an older snapshot has replaced the one on disk. `saved` holds the leases of that
+  // older snapshot. Marks every lease in `saved` or in this object as changed, so that the next
+  // save rewrites or deletes its record.
   void rebase_on(const Leases& saved);
 
   // Returns the snapshot record of `lease`: its TTL, grant index and deadline, but not its keys.

@@ -134,9 +134,9 @@ class Sessions {
   // snapshot. The cost depends on the number of changes, not on the number of sessions.
   StateRecordChanges drain_changes();
 
-  // Call after the snapshot on disk has been replaced by one that is older than this table. `saved`
-  // holds that snapshot's sessions. Once such a session has expired in this table, drain_changes()
-  // reports its record as deleted.
+  // Call after an older snapshot has replaced the one on disk. `saved` holds the sessions of that
+  // older snapshot. Notes which session records are now on disk, so that drain_changes() reports
+  // such a record as deleted once its session has expired in this table.
   void rebase_on(const Sessions& saved);
 
   // Returns all records of the sessions, the expired-session filter and the clock, for a full

@@ -103,8 +103,8 @@ class SnapshotView {
   // that key.
   void preserve(std::string_view key, const std::optional<VersionedValue>& old);
 
-  // Returns true if preserve() would save a value for `key`. Check it first to avoid a needless
-  // copy.
+  // Returns true if the view still needs the old value of `key`, because it has neither read nor
+  // saved that key. Check it before preserve() to avoid a needless copy.
   bool needs(std::string_view key) const;
 
   // Returns the next keys in order, with the values that they had when the view was opened, up to
@@ -196,8 +196,8 @@ class StateMachine {
     return {digest_ + leases_.digest().value + digest_of(revisions()).value};
   }
 
-  // Returns the amount that the current revision contributes to digest(): 0 at revision 1. The
-  // compacted revision is ignored.
+  // Returns the part of the store's hash, digest(), that covers the revision: a hash of
+  // revisions.current, or 0 at the initial revision 1. revisions.compacted is not hashed.
   static Digest digest_of(const Revisions& revisions);
 
   // Returns the amount that one key, with its value and metadata, contributes to digest().
@@ -209,8 +209,8 @@ class StateMachine {
   // revision. Does nothing if the key already exists.
   void load(std::string_view key, VersionedValue versioned);
   // Replays a saved put or delete while a snapshot is being loaded from disk, without recording
-  // history. A write with no value but a nonzero version is a put of a large value, which
-  // update_value() supplies later.
+  // history. A `write` without a value is a delete if its metadata.version is 0. Otherwise it is a
+  // put of a large, separately stored value, which the caller must then pass to update_value().
   void update(const KeyWrite& write);
   // Sets the value and modification revision of `key` while a snapshot is being loaded from disk,
   // for a large value that is stored separately. Keeps the key's other metadata, or creates the key
@@ -224,11 +224,13 @@ class StateMachine {
   // Returns the leases, with write access for saving snapshots.
   Leases& leases() { return leases_; }
 
+  // Returns the store's leases, with their TTLs and attached keys.
   const Leases& leases() const { return leases_; }
 
   // Returns the MVCC history, with write access for saving snapshots and freeing compacted changes.
   History& history() { return history_; }
 
+  // Returns the MVCC history, which serves watches and reads at past revisions.
   const History& history() const { return history_; }
 
   // Opens a copy-on-write view of the current keys, for sending a snapshot to the follower `reader`

@@ -90,9 +90,9 @@ struct UpdateOp {
   bool operator==(const UpdateOp&) const = default;
 };
 
-// An operation that creates a lease, which expires after `ttl` without a keep-alive. It must be the
-// first operation that the transaction executes. The transaction fails with lease_exists otherwise,
-// or if `id` is in use.
+// An operation that creates a lease, which expires after `ttl` without a keep-alive. The
+// transaction fails with lease_exists if `id` is in use, or if this is not the first operation that
+// the transaction executes.
 struct GrantLeaseOp {
   LeaseId id{};  // 0 lets the store choose the ID.
   Duration ttl{};

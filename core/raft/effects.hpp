@@ -29,10 +29,12 @@ struct ReceivedMessage {
 // The input that reports that a LogWrite is durable. The last entry is identified by both index and
 // term, so that Raft can ignore a late report about an entry that has since been overwritten.
 struct Persisted {
-  Index last_index;           // The index of the last entry written; 0 if the write had no entries.
-  Term last_term;             // The term of that entry.
-  Term hard_state_term;       // The term of the HardState written; 0 if the write had none.
-  bool without_vote = false;  // True if the write had a HardState that contains no vote.
+  Index last_index;      // The index of the last entry written; 0 if the write had no entries.
+  Term last_term;        // The term of that entry.
+  Term hard_state_term;  // The term of the HardState written; 0 if the write had none.
+  // True if the write had a HardState without a vote. A vote that was cast later in the same term
+  // is then not durable yet.
+  bool without_vote = false;
 };
 
 // The input that reports that the connection from a peer has opened or broken. It is only a hint
@@ -46,10 +48,10 @@ struct PeerLinkChange {
 // sends to peers in the handshake. Older incarnations cannot be checked for a rollback.
 constexpr std::size_t incarnation_history_max = 64;
 
-// Returns true if `incarnation` (a process start) is in `incarnations`, the history of a data
-// directory, newest first. Also returns true if it is too old to check, because the history is full
-// and begins after it. False means that the directory was rolled back to a copy from before that
-// start (see incarnations.cpp).
+// Returns true if a data directory remembers the process start `incarnation`. `incarnations` is the
+// directory's bounded history of starts, newest first. A start that is older than a full history
+// cannot be checked and also yields true. False means that the directory was rolled back to a copy
+// from before that start (see incarnations.cpp).
 bool includes_incarnation(const std::vector<Incarnation>& incarnations, Incarnation incarnation);
 
 // The input that reports a completed handshake with a peer, on an inbound or outbound connection.

@@ -12,13 +12,13 @@ namespace graftd::raft {
 // protocol.
 class LeaderCommitTracker {
  public:
-  // Records the leader's commit index. Call it for every AppendEntries request. At most one sample
-  // is kept per `period`.
+  // Records `commit`, the leader's commit index, as a sample for recent_commit(). Call it for every
+  // AppendEntries request. At most one sample is kept per `period`.
   void observe(Instant now, Index commit, Duration period);
 
-  // Returns the leader's commit index from the second-newest sample, which is normally one to two
-  // periods old. Right after the first contact or a long silence, returns the newest sample
-  // instead. Returns nullopt if observe() was never called.
+  // Returns the leader's commit index of a short while ago, which a healthy follower has applied by
+  // now. It is normally one to two sampling periods old (see observe()), but is the newest sample
+  // right after the first contact or a long silence. Returns nullopt if observe() was never called.
   std::optional<Index> recent_commit() const {
     return samples_ ? std::optional(samples_->previous) : std::nullopt;
   }

@@ -30,6 +30,8 @@ class Progress {
   // Starts in the probe state with a match index of 0. `next` is the first index to send.
   explicit Progress(Index next) : next_(next) {}
 
+  // Returns how the leader sends to this follower: one request at a time until the logs match
+  // (`probe`), pipelined (`replicate`), or no entries until it has a snapshot (`snapshot`).
   State state() const { return state_; }
 
   // Returns the highest index that the follower is known to store (matchIndex), or 0.
@@ -57,18 +59,21 @@ class Progress {
   // sent. A probe blocks further requests; a pipelined request advances next() and takes room in
   // the window. Requires: the state is not `snapshot`.
   void on_sent(Index last, std::uint64_t bytes);
-  // Handles a reply that acknowledges the log up to `match`. Raises match(), frees room in the
-  // pipelining window, and enters the replicate state unless the request was sent before the
-  // current probe. `request_round`, the heartbeat round that the reply echoes, decides that; the
-  // default skips the check. `message` is the reply's ID, kept for is_ack_retracted(); the default
-  // records none.
+  // Handles a reply that acknowledges the log up to `match`: raises match(), frees room in the
+  // pipelining window, and enters the replicate state.
+  //
+  // `request_round` is the heartbeat round that the reply echoes. A round before the one given to
+  // set_probe_round() does not end the probe state; the default always does. `message` is the
+  // reply's ID, by which is_ack_retracted() recognizes later replies.
   void on_accepted(Index match, MessageId message = {}, std::uint64_t request_round = latest_round);
-  // Handles the rejection of an AppendEntries request whose prev_index was `prev`. `hint` is the
-  // last index at which the logs may agree. Enters the probe state, moves next() back and returns
-  // true. Returns false and changes nothing if the follower is waiting for a snapshot or the reply
-  // is stale: `prev` is already acknowledged or no longer outstanding, or `request_round` (the
-  // heartbeat round that the reply echoes) is before the one given to set_probe_round(). The
-  // default `request_round` skips the round check.
+  // Handles the rejection of an AppendEntries request whose prev_index was `prev`. Enters the probe
+  // state, moves next() back using `hint`, the last index at which the logs may agree, and returns
+  // true.
+  //
+  // Returns false and changes nothing in the snapshot state or for a stale reply. A reply is stale
+  // if `prev` is already acknowledged or no longer outstanding. It is also stale if
+  // `request_round`, the heartbeat round that it echoes, is before the one given to
+  // set_probe_round().
   bool on_rejected(Index prev, Index hint, std::uint64_t request_round = latest_round);
 
   // Records the heartbeat round in which the probe after a rejection is sent. Replies that echo an

@@ -98,9 +98,9 @@ struct CommandInspector {
 // and events to `ctx.out`, which the caller must execute as described at Effects. Not thread-safe.
 class Raft {
  public:
-  // Starts as a follower with the state recovered from disk. `snapshot` describes the
-  // snapshot on disk, which must end at the base of the log or at one of its entries. `options` and
-  // `recorder` must outlive this object.
+  // Starts as a follower with the state recovered from disk. `snapshot` describes the snapshot on
+  // disk, which must end at the base of the log or at one of its entries. `commands` validates and
+  // describes entry payloads. `options` and `recorder` must outlive this object.
   Raft(const Identity& identity,
        const Options& options,
        CommandInspector commands,
@@ -308,11 +308,13 @@ class Raft {
   // Reports that a snapshot up to `position` is durable, which allows compact() to remove the
   // entries that it includes. Ignored if a newer snapshot was reported before.
   void on_snapshot_written(Position position);
-  // Compacts the log by removing up to 1,024 of its oldest entries; does nothing if `ctx.out`
-  // already holds a compaction. Only entries that the snapshot on disk includes are removed, and up
-  // to Options::trailing_logs of those are retained. If `needed_after` is set, the entries after it
-  // are kept for a follower that is receiving a snapshot, unless the log exceeds ten times the sum
-  // of Options::snapshot_bytes_max and Options::trailing_bytes_max.
+  // Removes up to 1,024 of the oldest log entries that the snapshot on disk includes. Up to
+  // Options::trailing_logs of the included entries stay for lagging followers. Does nothing if
+  // `ctx.out` already holds a compaction.
+  //
+  // If `needed_after` is set, the entries after it stay for a follower that is receiving a
+  // snapshot. That request is ignored once the log exceeds 10 * (snapshot_bytes_max +
+  // trailing_bytes_max).
   void compact(StepContext& ctx, std::optional<Index> needed_after);
 
   // Returns true if this server's log has a committed entry at `position.index` with a different

@@ -21,8 +21,9 @@ class AppliedState {
     LeaseId revoked_lease{};  // The lease that the entry revoked, or 0.
   };
 
-  // Moves the store and the sessions out of `snapshot`, and leaves its metadata unchanged.
-  // Requires: the contents match the state hash in that metadata.
+  // Moves the store and the sessions out of `snapshot`, and leaves its metadata unchanged. The
+  // clock that timestamps session writes resumes at `now`. Requires: the contents match the state
+  // hash in the metadata.
   AppliedState(kv::Snapshot& snapshot, Instant now);
 
   // Applies the committed entry that follows index(). A write that its session has already executed
@@ -34,10 +35,10 @@ class AppliedState {
   // free incrementally.
   kv::StateMachine restore(Index index, kv::StateMachine store, kv::Sessions sessions, Instant now);
 
-  // Makes the next drain_unsaved() return the changes relative to `store` and `sessions`. Call it
-  // when a snapshot with those contents was received and written to disk, but was not installed
-  // because the log had caught up. The applied state itself is unchanged. See failure cases S3 and
-  // S4 (docs/internals/reliability.md).
+  // Declares that the snapshot on disk now holds `store` and `sessions`, so that the next
+  // incremental save (drain_unsaved()) is computed against them. Call it when a snapshot from the
+  // leader was written to disk but not installed, because the log caught up meanwhile. The applied
+  // state is unchanged. See failure cases S3 and S4 (docs/internals/reliability.md).
   void rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions);
 
   // Returns the changes since the previous call, as the disk write that brings the snapshot on disk
@@ -63,6 +64,7 @@ class AppliedState {
   // compacted history. Replicated changes must go through apply().
   kv::StateMachine& store() { return store_; }
 
+  // Returns the client sessions, which deduplicate retried writes (thesis §6.3).
   const kv::Sessions& sessions() const { return sessions_; }
 
  private:

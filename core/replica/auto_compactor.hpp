@@ -19,12 +19,14 @@ namespace graftd::replica {
 // limit of ten times that size. Every member frees compacted history incrementally.
 class AutoCompactor {
  public:
+  // Keeps references to all arguments, which must outlive this object.
   AutoCompactor(const Options& options, raft::Raft& raft, AppliedState& state)
       : options_(options), raft_(raft), state_(state) {}
 
-  // Frees part of the memory of compacted MVCC history, but no revision from `keep_from` on, which
-  // watches or snapshot transfers still read. Once all of it is freed, the leader proposes the next
-  // compaction if one is due and the previous one has been applied.
+  // Performs one step of automatic MVCC compaction. Every member frees a batch of already compacted
+  // revisions, but keeps `keep_from` and later ones for watches and snapshot transfers. When
+  // nothing is left to free, the leader proposes a new compaction if the history exceeds
+  // Options::history_bytes_max. At most one such proposal is outstanding.
   void advance(StepContext& ctx, Revision keep_from);
 
   // Returns true if the MVCC history is larger than its hard limit, which is ten times

@@ -18,8 +18,9 @@ namespace graftd::replica {
 // caller.
 class Forwarder {
  public:
-  // `self` is this member's ID. `raft` must not have processed any input yet, because its term is
-  // taken as the last one in which a request may have been accepted before the restart.
+  // `self` is this member's ID; the other arguments must outlive this object. Construct it before
+  // `raft` processes any input: accept() rejects forwarded requests up to the term that `raft` has
+  // now, because this member may have executed them before it restarted.
   Forwarder(const NodeId& self,
             raft::Raft& raft,
             const AppliedState& state,
@@ -56,7 +57,9 @@ class Forwarder {
   // it again, and responds to the other ones with kv::UnknownOutcome.
   void on_disconnected(StepContext& ctx, const NodeId& peer);
 
-  // Queues all retryable forwarded requests again. The others wait for their reply or deadline.
+  // Handles a change of leader. Forwarded requests that are safe to repeat (is_retryable()) return
+  // to phase::Queued, and the caller must dispatch them. The others keep waiting for the old
+  // leader's reply or for their deadline.
   void on_leader_changed();
 
   // ---- On the member that receives a forwarded request ----
@@ -66,9 +69,9 @@ class Forwarder {
   // would claim that it had no effect. See failure cases K1 and K3 (docs/internals/reliability.md).
   bool accept(const raft::Message& message, StorageId storage_id);
 
-  // Makes accept() reject all requests up to the current term. Call it when the data directory
-  // turns out to be rolled back to an older copy, because this member may have executed any of
-  // them.
+  // Makes accept() reject forwarded requests that were sent in the current term or earlier. Call it
+  // when this member's data directory turns out to be an older copy, because the member may already
+  // have executed those requests.
   void on_state_lost() { untracked_term_ = raft_.term(); }
 
  private:

@@ -24,6 +24,8 @@ struct LeaderView {
 // Detects leader changes and the loss of the leader, and keeps the statistics on both.
 class LeaderTracker {
  public:
+  // Starts without a known leader. The leader counts as lost if none appears within three election
+  // timeouts of `now`. `raft` must outlive this object.
   LeaderTracker(const Options& options, const raft::Raft& raft, Instant now);
 
   // Returns this member's role, term and leader according to Raft's present state, which may be
@@ -33,7 +35,8 @@ class LeaderTracker {
   // Returns this member's role, term and leader as of the last update_view().
   const LeaderView& view() const { return view_; }
 
-  // Refreshes view(). Returns the previous view if it has changed, otherwise nullopt.
+  // Copies this member's role, term and leader from Raft into view(). Returns the previous view if
+  // it differs from the new one, otherwise nullopt.
   std::optional<LeaderView> update_view(Instant now);
 
   // Refreshes contact() from Raft's state. Returns true if this member has just reached three
@@ -51,7 +54,9 @@ class LeaderTracker {
   // update_contact().
   bool is_lost() const { return contact_ == LeaderContact::lost; }
 
-  // Returns when an absent leader will count as lost; nullopt unless contact() is `absent`.
+  // While this member has no live leader, returns when that will have lasted three election
+  // timeouts (LeaderContact::lost). Returns nullopt if it has a leader or the leader already counts
+  // as lost.
   std::optional<Instant> next_deadline() const;
 
   // Returns when this member last received a message from any leader, or nullopt if it never has.

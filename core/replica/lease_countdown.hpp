@@ -28,6 +28,8 @@ namespace graftd::replica {
 // no log writes, apart from one after each election.
 class LeaseCountdown {
  public:
+  // Creates a countdown that is inactive until start(). Keeps a reference to `options`, which must
+  // outlive this object.
   explicit LeaseCountdown(const Options& options) : options_(options) {}
 
   // Starts a timer for each of `leases`, from the deadline that an earlier leader saved in the log
@@ -37,18 +39,20 @@ class LeaseCountdown {
   // Drops all timers. The countdown stays inactive until the next start().
   void stop();
 
+  // Returns true from start(), when this member begins to time leases as the leader, until stop().
   bool is_started() const { return is_started_; }
 
   // Returns true if no lease has a timer.
   bool empty() const { return timers_.empty(); }
 
-  // Advances the lease clock to `now`, or leaves it paused if the leader is not in contact with a
-  // quorum. Must be called before the other functions whenever time has passed.
+  // Advances the clock on which leases expire by the time since the previous call, but by at most
+  // two heartbeat intervals. The clock stands still if `has_quorum` is false. Whenever time has
+  // passed, call this before the other functions.
   void advance(Instant now, bool has_quorum);
 
-  // Returns when the next lease expires or, early in a term, when poll_checkpoint() should next
-  // run, if that is sooner. Returns nullopt if no timer is running, the lease clock is paused for
-  // lack of a quorum, or that time has already passed.
+  // Returns when the caller should next run drain_expired() and poll_checkpoint(). That is the
+  // earliest lease expiry or, early in a term, an earlier checkpoint check. Returns nullopt if no
+  // timer is running, the leader has no quorum, or a lease is already overdue.
   std::optional<Instant> next_deadline() const;
 
   // Starts the timer of a lease with its full TTL.
@@ -65,9 +69,9 @@ class LeaseCountdown {
   // committed first. Requires: time_left(id) has a value.
   std::optional<kv::LeaseCheckpoint> renew(LeaseId id, const kv::Lease& lease, Index applied);
 
-  // Stops the timer of a lease until resume() finds the entry at index `renewal` applied. The
-  // holder is waiting for that entry, so a slow commit must not use up its TTL. Requires: the lease
-  // has a timer.
+  // Stops the timer of a lease while its keep-alive waits for the log entry at index `renewal`, so
+  // that a slow commit does not use up the TTL. resume() restarts the timer once that entry is
+  // applied. Requires: the lease has a timer.
   void suspend(LeaseId id, Index renewal);
   // Restarts, with its full TTL, the timer of each lease that suspend() stopped for an entry at or
   // before the applied index `applied`.
@@ -75,9 +79,9 @@ class LeaseCountdown {
 
   // Removes and returns up to `limit` expired leases. The caller must propose their revocation.
   std::vector<LeaseId> drain_expired(std::size_t limit);
-  // Returns a checkpoint of the lease clock and of lease deadlines if one is due, otherwise
-  // nullopt. `applied` is the leader's applied index. The caller must propose the checkpoint as the
-  // entry at `index`.
+  // Returns a checkpoint if one is due, otherwise nullopt. A checkpoint is a log entry that saves
+  // lease deadlines and the elapsed lease time for the next leader. `applied` is the leader's
+  // applied index. The caller must propose the checkpoint as the entry at `index`.
   std::optional<kv::LeaseCheckpoint> poll_checkpoint(Index applied, Index index);
 
  private:

@@ -16,6 +16,7 @@ namespace graftd::replica {
 // expires when the lessor proposes its revocation and that entry is applied.
 class Lessor {
  public:
+  // Keeps references to all arguments, which must outlive this object.
   Lessor(const Options& options, raft::Raft& raft, const AppliedState& state)
       : raft_(raft), state_(state), countdown_(options) {}
 
@@ -36,14 +37,15 @@ class Lessor {
   // timer is running.
   std::optional<Instant> next_deadline() const { return countdown_.next_deadline(); }
 
-  // Handles a keep-alive. A quorum must have confirmed the leader since the request arrived,
-  // because a deposed leader must not extend a lease. See failure case L1
-  // (docs/internals/reliability.md).
+  // Handles a keep-alive by restarting the lease's timer. Returns a kv::KeepAliveResponse, or
+  // kv::NotFound if the lease is unknown or has expired.
   //
-  // Returns a kv::KeepAliveResponse, kv::NotFound if the lease is unknown or has expired, or a
-  // checkpoint if the log holds a deadline for the lease, which that checkpoint clears. The caller
-  // then proposes the checkpoint, calls suspend(), and responds with keep_alive_response() once the
-  // entry is applied.
+  // If a deadline for the lease was saved in the log for the next leader, returns instead a
+  // checkpoint entry that clears that deadline. The caller must propose it, call suspend(), and
+  // respond with keep_alive_response() once it is applied.
+  //
+  // Requires: a quorum has confirmed the leader since the request arrived, because a deposed leader
+  // must not extend a lease. See failure case L1 (docs/internals/reliability.md).
   std::variant<kv::Response, kv::LeaseCheckpoint> renew(LeaseId id);
 
   // Stops the timer of a lease until the entry that is now last in the log is applied, and then
@@ -62,9 +64,9 @@ class Lessor {
   LeaseCountdown countdown_;
 };
 
-// Returns the response to a keep-alive for lease `id` that had to wait for a log entry, which has
-// just been applied to `leases`: a kv::KeepAliveResponse, or kv::NotFound if the lease is gone or
-// the entry did not clear its logged deadline.
+// Returns the response to a keep-alive that had to wait for a log entry to clear the saved deadline
+// of lease `id` (see Lessor::renew()). Call it once that entry is applied to `leases`. The result
+// is a kv::KeepAliveResponse, or kv::NotFound if the lease is gone or still has a saved deadline.
 kv::Response keep_alive_response(const kv::Leases& leases, LeaseId id);
 
 }  // namespace graftd::replica

@@ -18,6 +18,7 @@ namespace graftd::replica {
 // until it can be proposed or answered. All progress is kept in the request's phase.
 class MembershipController {
  public:
+  // Keeps references to all arguments, which must outlive this object.
   MembershipController(const raft::Identity& identity,
                        const Options& options,
                        raft::Raft& raft,

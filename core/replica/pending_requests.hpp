@@ -146,8 +146,9 @@ class PendingRequests {
   // Returns the pending requests that were proposed at or below this log index, in log order.
   std::vector<PendingId> proposed_up_to(Index index) const;
 
-  // Returns the forwarded request whose held response (phase::Applying) waits for the lowest log
-  // index, if that is at most `index`. Otherwise returns nullopt.
+  // Returns a forwarded request whose response can be sent once this member has applied the log up
+  // to `index` (phase::Applying), or nullopt if there is none. Of several, returns the one that
+  // waits for the lowest index.
   std::optional<PendingId> find_applying(Index index) const;
 
   // Returns the requests whose deadline is at or before `now`, earliest first.
@@ -156,8 +157,8 @@ class PendingRequests {
   // Returns the earliest deadline, or nullopt if the table is empty.
   std::optional<Instant> next_deadline() const;
 
-  // Returns the requests in phase P, oldest first. Proposed, Reading and Applying have their own
-  // lookups above and cannot be used here.
+  // Returns the requests in phase P, such as phase::Queued, oldest first. P must not be Proposed,
+  // Reading or Applying; for those, use proposed_up_to(), reads() and find_applying().
   template <class P>
   std::vector<PendingId> in_phase() const {
     const IdSet& pending_ids = ids_in_phase<P>();

@@ -13,6 +13,7 @@ namespace graftd::replica {
 // the entry at that index is applied.
 class Proposer {
  public:
+  // Keeps references to all arguments, which must outlive this object.
   Proposer(const Options& options,
            raft::Raft& raft,
            const AppliedState& state,

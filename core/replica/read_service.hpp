@@ -19,6 +19,7 @@ namespace graftd::replica {
 // leader after a quorum has confirmed its leadership (ReadIndex, thesis §6.4).
 class ReadService {
  public:
+  // Keeps references to all arguments, which must outlive this object.
   ReadService(raft::Raft& raft,
               const AppliedState& state,
               PendingRequests& pending,

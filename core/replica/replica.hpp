@@ -84,8 +84,8 @@ class Replica {
   // Returns the current cluster configuration, which may be uncommitted. It is empty if this server
   // has not joined a cluster. The reference is valid until the next step.
   const Configuration& configuration() const;
-  // Returns true if the current configuration is committed. It can then no longer be rolled back,
-  // and it equals peers_to_connect().
+  // Returns true if the log entry of the current cluster configuration is committed, so that a new
+  // leader can no longer revert it.
   bool configuration_is_committed() const;
   // Returns the servers to keep peer connections to: the current members, and any member whose
   // removal is not committed yet.

@@ -11,6 +11,7 @@ namespace graftd::replica {
 // unless the trace level is event::TraceLevel::full. Long values and lists of keys are truncated.
 class RequestTracer {
  public:
+  // Records events through `recorder`, which must outlive this object.
   explicit RequestTracer(event::Recorder& recorder) : recorder_(recorder) {}
 
   // Records an event::ClientRequest for a newly arrived request, as the cause of the later events

@@ -12,6 +12,7 @@ namespace graftd::replica {
 // client, or to the follower that forwarded the request. All responses pass through this class.
 class Responder {
  public:
+  // Responses carry the hash of `cluster`. The other arguments must outlive this object.
   Responder(const ClusterId& cluster,
             raft::Raft& raft,
             const AppliedState& state,

@@ -27,6 +27,8 @@ kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const Applie
 // only when it is durable. See failure case S9 (docs/internals/reliability.md).
 class SnapshotManager {
  public:
+  // Schedules the first periodic check for a due snapshot, counting from `now`. `self` is this
+  // member's ID. `options`, `raft`, `state` and `recorder` must outlive this object.
   SnapshotManager(const NodeId& self,
                   const Options& options,
                   raft::Raft& raft,
@@ -34,12 +36,13 @@ class SnapshotManager {
                   event::Recorder& recorder,
                   Timestamps now);
 
-  // Counts a newly applied entry toward Options::snapshot_bytes_max, at which a snapshot is saved.
+  // Adds the size of a newly applied entry to the bytes applied since the last snapshot. A snapshot
+  // is due when they reach Options::snapshot_bytes_max.
   void on_applied(const Entry& entry) { unsaved_bytes_ += approximate_bytes(entry); }
 
-  // Starts saving a snapshot if one is due, compacts the log, and frees part of a store that an
-  // installed snapshot replaced. Entries after `keep_log_after` are kept for followers unless the
-  // log grows too large. Call it after every input.
+  // Starts saving a snapshot if one is due, and compacts the log. Entries after `keep_log_after`,
+  // if set, are kept for followers unless the log grows too large. If a snapshot from the leader
+  // has replaced the store, also frees a batch of the old store's keys. Call it after every input.
   void advance(StepContext& ctx, std::optional<Index> keep_log_after);
 
   // Returns when advance() must run next, for the periodic check whether a snapshot is due.

@@ -22,6 +22,7 @@ namespace graftd::replica {
 // is in flight per follower, and the next is sent when the follower has made it durable.
 class SnapshotSender {
  public:
+  // Keeps references to all arguments, which must outlive this object.
   SnapshotSender(const Options& options, raft::Raft& raft, AppliedState& state)
       : options_(options), raft_(raft), state_(state) {}
 

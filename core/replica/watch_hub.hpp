@@ -28,6 +28,7 @@ class WatchHub {
     kv::Response response;
   };
 
+  // Serves watches from the MVCC history of `store`, which must outlive this object.
   explicit WatchHub(const kv::StateMachine& store) : store_(store) {}
 
   // Returns the response to a watch request, or parks the request under `pending_id` and returns
@@ -39,17 +40,19 @@ class WatchHub {
                                     Instant now,
                                     bool leader_lost);
 
-  // Returns the responses for the waiting (parked) watches whose keys have changed since the last
-  // call, in order of arrival, and removes those watches. `leader_lost` is true if the member has
-  // had no leader for three election timeouts. Call it after the store has changed and before
-  // compacted history is freed.
+  // Removes the waiting (parked) watches whose keys have changed since the last call, and returns
+  // their responses in order of arrival. If `leader_lost` is true (no leader for three election
+  // timeouts), a watch that requires a leader fails instead of waiting longer. Call it after the
+  // store has changed and before compacted history is freed.
   std::vector<Result> notify(Instant now, bool leader_lost);
 
-  // Ends a parked watch at its deadline. Returns an empty batch with the revision to continue at.
+  // Removes a waiting (parked) watch request whose deadline has passed. Returns its response, which
+  // has no events and names the revision at which the next request continues.
   kv::Response expire(PendingId pending_id, Instant now);
 
-  // Unparks the watches that require a leader and returns a `no_quorum` error for each, in order of
-  // arrival. Call it when the member has had no leader for three election timeouts.
+  // Removes the waiting watches that set `require_leader`, and returns a `no_quorum` error for
+  // each, in order of arrival. Call it when the member has had no leader for three election
+  // timeouts.
   std::vector<Result> on_leader_lost();
 
   // Returns the oldest revision that must stay in memory for watches, or json_safe_limit (higher

@@ -39,9 +39,9 @@ class BackupThrottle {
   explicit BackupThrottle(const kv::StatusResponse& initial)
       : initial_revisions_(initial.revisions), initial_history_percent_(initial.history_percent) {}
 
-  // Returns true if the backup should pause for pause_duration before its next chunk, and counts
-  // that pause. Returns false, from then on, once total_pause_max is used up or the member's
-  // current `status` shows that compaction is approaching the backup's revision.
+  // Returns true if the backup should pause for `pause_duration` before its next chunk, to let
+  // writes through. Pausing ends for good once the pauses add up to `total_pause_max`, or once the
+  // member's current `status` shows that compaction is approaching the backup's revision.
   bool should_pause(const kv::StatusResponse& status);
 
  private:

@@ -18,8 +18,9 @@ auth::Credentials credentials_of(const http::Request& request);
 // query and any part of the path that may be a token secret, and limits the path to 200 bytes.
 std::string describe_for_audit(const http::Request& request);
 
-// Renders a kv::Error or kv::UnknownOutcome that comes without replica metadata, such as an
-// authentication failure. The HTTP response has no X-Graftd-* headers.
+// Converts `failure`, a kv::Error or kv::UnknownOutcome, to an HTTP error response without the
+// X-Graftd-* headers. Use it when there is no replica response to take those headers from, as after
+// an authentication failure.
 http::Response render_failure(const kv::Response& failure);
 
 // The input of a login, user, role or token handler: a request that has passed its route's
@@ -31,8 +32,9 @@ struct AuthCall {
   http::Responder respond;
 };
 
-// Serves a call of kind RouteKind::auth by running its `auth_handler`, which responds through
-// `respond`. Requires: `auth_context` is not null, and its authenticate() has succeeded.
+// Serves a parsed request to a login, user, role or token route (RouteKind::auth) by running
+// `call.auth_handler`, which responds through `respond`. Requires: `auth_context` is not null, and
+// its authenticate() has succeeded.
 void handle_auth_call(Call call,
                       const std::shared_ptr<auth::AuthContext>& auth_context,
                       const http::Responder& respond);

@@ -29,8 +29,9 @@ ParseResult parse_watch(const RouteRequest& input);
 http::Response render_watch_start(const RouteContext& route,
                                   const kv::WatchBatch& batch,
                                   Revision current);
-// Renders `batch` as server-sent events or NDJSON lines, one message per revision. An empty batch
-// yields one progress notification, whose revision is at most `current`, the store's revision.
+// Renders `batch` as server-sent events or NDJSON lines, as `format` selects, with one message per
+// revision. An empty batch yields one progress notification. `current` is the store's revision,
+// which caps the revision in that notification.
 std::string render_watch_events(const ResponseFormat& format,
                                 const kv::WatchBatch& batch,
                                 Revision current);

@@ -97,13 +97,14 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // this member's current users, roles and tokens. Returns nullopt if access is allowed, otherwise
   // the error. Does not write to the audit log.
   AuthResult authorize_route();
-  // Writes the denial of this request to the audit log and returns `error` unchanged. The message
-  // must have the form "REASON; ADVICE" or contain no "; ", because only the text before the last
-  // "; " is logged.
+  // Writes the denial of this request to the audit log and returns `error` unchanged. If
+  // `error.message` has the form "REASON; ADVICE", only REASON is logged. The message is split at
+  // its last "; ", and is logged whole if it has none.
   kv::Error audit_denial(kv::Error error);
   // Writes `action` to the audit log as an allowed action of this client.
   void audit_allowed(std::string action);
 
+  // Returns the Authorizer of the thread that serves this request.
   Authorizer& authorizer() { return authorizer_; }
 
   // Returns the permission that the request's HTTP route or etcd method requires.
@@ -123,7 +124,8 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // client has not been identified.
   const std::string& user() const { return user_; }
 
-  // Returns the ID part of the presented token, valid or not; empty if it is absent or malformed.
+  // Returns the ID part of the client's "ID.SECRET" token, even if the token has not been verified.
+  // Returns an empty string if the token is absent or malformed.
   const std::string& token_id() const { return token_id_; }
 
   // Returns true if the client sent an authorization value, valid or not.

@@ -38,8 +38,9 @@ using AuthEdit = std::function<std::optional<kv::Error>(AuthState&)>;
 // Receives a token that was issued successfully, including its secret.
 using TokenCallback = std::function<void(const IssuedToken&)>;
 
-// Reads the latest auth state with a linearizable read and passes it to `done`. Calls `op.fail`
-// instead if the read fails or if that state denies the client's route.
+// Reads the latest users, roles and tokens with a linearizable read and passes them to `done`.
+// Calls `op.fail` instead if the read fails, or if the result shows that the client lacks the
+// permission that its request requires.
 void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAuthState&)> done);
 
 // Applies `edit` to the latest auth state and replicates the result by compare-and-swap, retrying
@@ -75,9 +76,10 @@ struct LoginRequest {
   bool reuse_token = false;
 };
 
-// Verifies the password and passes `done` a token that expires after login_token_ttl (sooner if it
-// is reused). Calls `op.fail` with `unauthenticated` for an unknown user and a wrong password
-// alike, with `conflict` if authentication is disabled, or with the error of a failed step.
+// Verifies the password in `login` and passes a token to `done`. A new token expires after
+// login_token_ttl; with `login.reuse_token`, an earlier token may be returned. Calls `op.fail` with
+// `unauthenticated` if the user name or password is wrong, and with `conflict` if authentication is
+// disabled. Other errors, such as `busy`, also go to `op.fail`.
 void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done);
 
 }  // namespace graftd::auth

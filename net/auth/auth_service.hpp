@@ -53,6 +53,7 @@ class AuthService {
   AuthService(const AuthService&) = delete;
   AuthService& operator=(const AuthService&) = delete;
 
+  // Returns whether TLS is disabled, optional or required on this node.
   TlsMode tls_mode() const { return tls_mode_; }
 
   // Decodes `encoded`, the value of kv::auth_state_key with the mod revision `revision`, makes it
@@ -91,8 +92,9 @@ class AuthService {
   // before destroying an Authorizer, because the jobs refer to it.
   void stop_hash_worker();
 
-  // Passes `record` to the audit sink. Drops a denial if denials_per_second_max have already been
-  // logged in the current one-second window, which is measured with `now`.
+  // Writes `record` to the audit log. Denials are rate-limited: beyond denials_per_second_max in
+  // one second, they are only counted, and the count is logged with a later record. `now` is the
+  // current monotonic time.
   void audit(const AuditRecord& record, Instant now);
 
  private:

@@ -74,16 +74,19 @@ class Authorizer {
   Authorizer(const Authorizer&) = delete;
   Authorizer& operator=(const Authorizer&) = delete;
 
+  // Returns the service that holds the node's users, roles, tokens and audit log for all threads.
   AuthService& service() { return service_; }
 
+  // Returns the functions through which this object reads the clocks, submits requests to the
+  // replica and posts tasks to its own thread.
   const Callbacks& callbacks() const { return callbacks_; }
 
   // Returns the newest auth state that this node knows, without contacting the leader. The
   // reference is valid until the next call of this function.
   const ActiveAuthState& current_state();
 
-  // Returns true if this node has no TLS certificates and knows of no users, roles or tokens ever
-  // having been stored. Every client is allowed then, so submit() needs no AuthContext.
+  // Returns true if every client is allowed, so that submit() needs no AuthContext. That is the
+  // case while TLS is disabled and this node has never seen stored users, roles or tokens.
   bool can_skip_auth() const {
     return service_.tls_mode() == TlsMode::disabled && service_.revision() == Revision{};
   }
@@ -120,9 +123,9 @@ class Authorizer {
   // Returns whether `secret` matches the token hash `hash`, using only the cache of verified
   // secrets. Returns nullopt if nothing is cached for `hash`; call verify_secret() then.
   std::optional<bool> check_cached_secret(std::string_view secret, const std::string& hash) const;
-  // Checks `secret` against `hash` on the hash worker and caches it if it matches. `done` receives
-  // nullopt whether or not the secret matches, or `busy` if the hash queue is full. Afterwards
-  // check_cached_secret() returns true if the secret matched.
+  // Checks the token secret `secret` against `hash` on the hash worker thread, and caches a match.
+  // `done` receives nullopt once the check has run, or `busy` if the hash queue is full. `done`
+  // does not receive the verdict: call check_cached_secret(), which returns true after a match.
   void verify_secret(const std::string& secret, const std::string& hash, AuthCallback done);
 
   // Runs `job` on the hash worker thread, then calls `done` with nullopt on this thread. If the

@@ -26,8 +26,8 @@ constexpr std::string_view name_of(RequiredPermission required) {
   return names.at(static_cast<std::size_t>(required));
 }
 
-// Returns true for admin, join and chaos. Requests that need one of these permissions are written
-// to the audit log even when they are allowed.
+// Returns true if `required` is `admin`, `join` (adding a node to the cluster) or `chaos` (fault
+// injection). Requests that need one of these are written to the audit log even when allowed.
 constexpr bool is_administrative(RequiredPermission required) {
   return required <= RequiredPermission::chaos;
 }

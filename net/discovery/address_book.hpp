@@ -56,6 +56,7 @@ class AddressBook {
   // Returns the entry for the server `id`, or null if there is none.
   const PeerAddress* find(const NodeId& id) const;
 
+  // Returns the last known addresses of the servers in the book, by node ID.
   const std::map<NodeId, PeerAddress>& entries() const { return entries_; }
 
   bool operator==(const AddressBook&) const = default;

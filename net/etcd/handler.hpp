@@ -60,7 +60,8 @@ using Responder = std::function<void(std::variant<Response, grpc::Status>)>;
 // client's credentials, whether the client requires a leader, and the response encoding.
 struct CallOptions {
   auth::Credentials credentials;
-  // True if the client sent the metadata "hasleader: true".
+  // True if the client sent etcd's "hasleader: true" metadata, which asks the member to fail the
+  // call while it has no leader.
   bool requires_leader = false;
   // Serializes a response in the format of the transport.
   std::string (*encode)(const ProtoMessage& response) = nullptr;
@@ -77,10 +78,13 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
                                        const std::shared_ptr<ServiceContext>& context,
                                        CallOptions options);
 
-  // Parses a request in protobuf's binary format. Aborts the call if it is too large or malformed.
+  // Parses `bytes`, a request in protobuf's binary format, and passes it to on_parsed_message().
+  // Fails the call with INVALID_ARGUMENT if the request is too large or malformed.
   void on_message(std::string_view bytes) final;
 
-  // Accepts a request that the transport has parsed. It must have the method's request type.
+  // Passes a request that the transport has already parsed to the RPC's method, or buffers it until
+  // authentication has finished. `request` must have the method's request type. Does nothing if the
+  // call has ended.
   void on_parsed_message(std::unique_ptr<ProtoMessage> request);
 
   // Records that the client will send no more requests.

@@ -63,6 +63,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // permission checks.
   const std::shared_ptr<auth::AuthContext>& auth_context() const { return auth_context_; }
 
+  // Returns the Authorizer through which this context submits requests to the replica.
   auth::Authorizer& authorizer() { return authorizer_; }
 
   // Authorizes `request` and submits it to the replica with the default request_timeout. `done`
@@ -91,6 +92,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // without a leader for three election timeouts.
   void end_leader_bound_streams();
 
+  // Returns this node's settings for the etcd API, such as the key and value size limits.
   const Options& options() const { return options_; }
 
  private:

@@ -41,6 +41,7 @@ ValidationError convert_txn(kv::Txn& out,
 // was truncated. The TxnResult must outlive the cursor.
 class ResultCursor {
  public:
+  // Creates a cursor at the first operation result of `txn_result`, which must outlive the cursor.
   explicit ResultCursor(const kv::TxnResult& txn_result) : txn_result_(txn_result) {}
 
   // Returns the next result and advances. Requires: there is one, and its type is `Result`.

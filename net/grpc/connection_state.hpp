@@ -39,6 +39,7 @@ class Connection : public http::UpgradedConnection,
         limits_(limits),
         call_factory_(std::move(factory)) {}
 
+  // Frees the nghttp2 session.
   ~Connection() override { nghttp2_session_del(session_); }
 
   Connection(const Connection&) = delete;

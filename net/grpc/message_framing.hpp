@@ -36,14 +36,15 @@ class MessageDecoder {
 
 // The state of one RPC, which is one HTTP/2 stream of a Connection.
 struct Stream {
+  // Creates the state of a new RPC on the HTTP/2 stream `stream_id`.
   explicit Stream(std::int32_t stream_id) : id(stream_id) {}
 
   const std::int32_t id;
   HeaderParser header_parser;
   std::size_t header_bytes = 0;  // Total size of the header names and values received.
 
-  AcceptedCall handler;
-  MessageDecoder decoder;
+  AcceptedCall handler;    // Serves the RPC; created once the request headers have arrived.
+  MessageDecoder decoder;  // Reassembles the request messages.
   // The request message of a unary call that is waiting to start.
   std::optional<std::string> queued_request;
 

@@ -63,6 +63,7 @@ class Client {
          Duration connect_timeout,
          ClientLimits limits = {},
          Credentials credentials = {});
+  // Closes the connection, if there is one.
   ~Client();
   Client(Client&& other) noexcept;
   Client& operator=(Client&& other) noexcept;

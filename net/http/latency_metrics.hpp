@@ -48,6 +48,7 @@ class LatencyMetrics {
 // request spent behind the others. Use it only on the loop's thread.
 class LoopClock {
  public:
+  // Creates a clock for the iterations of `loop`, which must outlive this object.
   explicit LoopClock(boost::asio::io_context& loop) : loop_(loop) {}
 
   // Returns the approximate start of the current loop iteration: the time of the first call to this

@@ -49,8 +49,9 @@ bool is_browser_header(std::string_view header);
 // response if it comes from another site's page, or a 421 response if its Host is not one of the
 // server's names. Requires: the path is set, and the Host header is valid or absent.
 std::optional<Response> check_origin(const Request& request, const OriginCheckOptions& options);
-// Returns the audit log reason for a rejection by check_origin(), or nullopt for any other error
-// response of parse_request_header(). The reason contains no text supplied by the client.
+// Returns the text for the audit log if `rejection`, an error response of parse_request_header(),
+// came from the CSRF and DNS rebinding check (check_origin()). Returns nullopt for other errors.
+// The text contains nothing supplied by the client.
 std::optional<std::string> origin_rejection_reason(const Response& rejection);
 
 // Returns true if `host`, with or without a port, is a loopback address, "localhost", or one of the

@@ -29,6 +29,7 @@ class ResponseParser {
     std::function<void(std::string_view)> on_body{};
   };
 
+  // Creates a parser that expects the start of a response and enforces the limits in `options`.
   explicit ResponseParser(Options options);
   ~ResponseParser();
   ResponseParser(const ResponseParser&) = delete;

@@ -239,15 +239,17 @@ class Server {
   // Stops accepting and closes all connections immediately, without answering pending requests.
   void close();
 
-  // Returns the number of open connections of all servers that share this Load. Thread-safe.
+  // Returns the number of open connections, summed over this server and those constructed with the
+  // same Load object. Thread-safe.
   std::size_t connections() const;
-  // Returns the number of requests in flight on all servers that share this Load. Thread-safe.
+  // Returns the number of requests in flight, summed over this server and those constructed with
+  // the same Load object. Thread-safe.
   std::size_t in_flight_requests() const;
-  // Returns the size of the request and response bodies in flight on all servers that share this
-  // Load. Thread-safe.
+  // Returns the size of the request and response bodies currently held, summed over this server and
+  // those constructed with the same Load object. Thread-safe.
   std::size_t in_flight_bytes() const;
-  // Returns how many connections and requests all servers that share this Load have rejected for
-  // lack of capacity. Thread-safe.
+  // Returns how many connections and requests were rejected for lack of capacity, summed over this
+  // server and those constructed with the same Load object. Thread-safe.
   std::uint64_t rejections() const;
 
   // Returns the latency histograms of this server alone. Any thread may take a snapshot of them.

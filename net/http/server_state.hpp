@@ -35,8 +35,9 @@ struct Server::State : std::enable_shared_from_this<State> {
   // Starts a session for the accepted socket and accepts again, after a backoff if the process is
   // out of descriptors or memory.
   void on_accept(boost::system::error_code ec, Socket::TcpSocket socket);
-  // Creates and starts a Session for a new connection. At the connection limit, evicts an idle
-  // session, uses a reserved slot, or rejects the connection.
+  // Creates and starts a Session for a new connection. At the connection limit, first tries to
+  // evict an idle session, then to use one of ServerOptions::connections_reserved. If both fail,
+  // rejects the connection.
   void start_session(Socket::TcpSocket socket);
   // Closes the session that has been idle the longest. Returns false if none has been idle for
   // ServerOptions::idle_eviction_after.
@@ -58,14 +59,17 @@ struct Server::State : std::enable_shared_from_this<State> {
   // Returns the connections that were handed off to HTTP/2 and still exist.
   std::vector<std::shared_ptr<UpgradedConnection>> live_upgraded_connections();
 
-  // Arranges for sweep() to run after sweep_interval, unless it is already scheduled.
+  // Schedules sweep(), which closes timed-out connections, to run after sweep_interval. Does
+  // nothing if it is already scheduled.
   void schedule_sweep();
-  // Checks the deadline of every session, and schedules the next sweep while sessions remain.
+  // Closes the HTTP/1.x connections that have timed out, with a 408 response if a request has
+  // partly arrived. Schedules itself again while sessions remain.
   void sweep();
 
   // Drops the server's references to a session that has closed or switched protocols.
   void remove_session(const std::shared_ptr<Session>& session);
-  // Posts on_drained to the loop if stop() was called and no connections remain.
+  // Completes a graceful shutdown: if stop() was called and no connections remain, posts the
+  // callback that was passed to stop() to the event loop.
   void finish_if_drained();
 
   boost::asio::io_context& loop;
@@ -107,7 +111,10 @@ struct Server::State : std::enable_shared_from_this<State> {
 // Session holds it and passes it on when the connection switches to WebSocket or HTTP/2.
 class ConnectionSlot {
  public:
+  // Counts one more open connection of the server `state`, until this object is destroyed.
   explicit ConnectionSlot(std::shared_ptr<Server::State> state);
+  // Decrements the count of open connections. If the server is stopping and this was its last
+  // connection, schedules the callback that was passed to Server::stop().
   ~ConnectionSlot();
   ConnectionSlot(const ConnectionSlot&) = delete;
   ConnectionSlot& operator=(const ConnectionSlot&) = delete;
@@ -121,7 +128,7 @@ class ConnectionSlot {
 
 // Performs the WebSocket handshake for the upgrade `request` on `socket`, and passes the new
 // connection to `handler`. If the handshake is invalid, rejects it and closes the connection
-// without calling `handler`.
+// without calling `handler`. `slot` keeps the connection counted toward the server's limit.
 void accept_websocket(const std::shared_ptr<Server::State>& state,
                       std::unique_ptr<ConnectionSlot> slot,
                       Socket socket,

@@ -30,13 +30,19 @@ class OperationMemory {
    public:
     using value_type = T;
 
+    // Creates an allocator that uses `memory`, which must outlive the allocator and its copies.
     explicit Allocator(OperationMemory& memory) : memory_(&memory) {}
 
+    // Converts from an allocator for another type. Both then use the same OperationMemory.
     template <class U>
     Allocator(const Allocator<U>& other) : memory_(other.memory_) {}
 
+    // Returns uninitialized storage for `count` objects: the inline block of the OperationMemory if
+    // that is free and large enough, otherwise heap memory.
     T* allocate(std::size_t count) { return static_cast<T*>(memory_->allocate(count * sizeof(T))); }
 
+    // Releases `block`, a result of allocate(): marks the inline block as free, or frees heap
+    // memory.
     void deallocate(T* block, std::size_t /*count*/) { memory_->deallocate(block); }
 
     bool operator==(const Allocator& other) const = default;
@@ -92,19 +98,19 @@ class Session : public std::enable_shared_from_this<Session> {
   void start();
   // Sends `response` for the request `request_id`. Ignores a late or duplicate response.
   void respond(std::uint64_t request_id, Response response);
-  // Sends the next chunk of a streamed response. Ignores the chunk unless the session is waiting
-  // for one under `request_id`.
+  // Sends `chunk` as the next part of the streamed response to the request `request_id`. Ignores
+  // the chunk if that response is not waiting for one, for example because it has ended.
   void write_chunk(std::uint64_t request_id, Chunk chunk);
-  // If the session's deadline has passed, responds with 408 to a partially received request, or
-  // otherwise closes the connection.
+  // Enforces the connection's current timeout; does nothing if that has not expired at `now`.
+  // Responds with 408 if a request has partly arrived, and otherwise closes the connection.
   void check_deadline(SteadyClock::time_point now);
   // Begins a graceful shutdown: closes an idle connection, ends a stream that is waiting for its
   // next chunk, and answers a long poll (Response::deferred) with 503. Any other request in flight
   // may finish.
   void close_when_idle();
-  // Returns false while the handler is processing a request or its response is being written, and
-  // true otherwise, even if a request has partly arrived. Only if it is true may the server close
-  // this connection to free one of ServerOptions::connections_reserved.
+  // Returns true unless a request is being handled or its response is being written. A request that
+  // has only partly arrived does not count. The server uses this to choose a connection to evict
+  // when all of ServerOptions::connections_reserved are taken.
   bool has_no_request() const;
   // Returns the time since which the connection has been idle, or time_point::max() if it is not
   // idle.

@@ -17,8 +17,8 @@ bool is_printable_ascii(std::string_view text);
 // Returns true if `header` contains a control character other than tab, CR and LF, or a CR that is
 // not followed by LF.
 bool has_forbidden_byte(std::string_view header);
-// Returns true if a continuation line in `header` begins with a space or tab (obs-fold, RFC 9112
-// §5.2).
+// Returns true if a line of `header` after the first begins with a space or tab, which is the
+// obsolete way to continue a header field (obs-fold, RFC 9112 §5.2).
 bool has_folded_line(std::string_view header);
 // Returns true if the request line at the start of `header` has three parts, of which the last has
 // the form "HTTP/<digit>.<digit>".

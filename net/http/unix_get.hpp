@@ -23,9 +23,9 @@ struct UnixGetHandlers {
 };
 
 // One asynchronous GET request on its own Unix socket connection, with a response of any length.
-// vizor uses it to query the Docker daemon and to follow container logs. Use it only on the loop's
-// thread. Destroying it cancels the request without further callbacks, and a callback may destroy
-// it.
+// vizor, graftd's cluster dashboard, uses it to query the Docker daemon and to follow container
+// logs. Use it only on the loop's thread. Destroying it cancels the request without further
+// callbacks, and a callback may destroy it.
 //
 // This class shares ResponseParser with Client but is asynchronous: vizor follows the log of every
 // container on one event loop and must pause or cancel a stream at any time. A blocking client
@@ -40,6 +40,7 @@ class UnixGet {
           const std::string& target,
           Duration timeout,
           UnixGetHandlers handlers);
+  // Cancels the request if it is still running. No handler is called afterward, not even on_end.
   ~UnixGet();
   UnixGet(const UnixGet&) = delete;
   UnixGet& operator=(const UnixGet&) = delete;

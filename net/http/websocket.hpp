@@ -20,6 +20,8 @@ class WebSocket {
 
   // Wraps a connection whose handshake has completed. Only the server calls this.
   explicit WebSocket(std::shared_ptr<Session> session);
+  // Starts the closing handshake with code 1001 (going away). No callback runs afterward, not even
+  // the one set with on_close().
   ~WebSocket();
   WebSocket(const WebSocket&) = delete;
   WebSocket& operator=(const WebSocket&) = delete;

@@ -61,6 +61,7 @@ struct HelloResponse {
   discovery::AddressBook addresses{};             // The member addresses that the responder knows.
   std::uint8_t max_version = raft::wire_version;  // The responder's newest wire protocol version.
 
+  // Returns true if the responder accepted the handshake.
   bool accepted() const { return status == HelloStatus::accepted; }
 };
 
@@ -89,8 +90,9 @@ raft::PeerHandshake to_peer_handshake(const HelloResponse& response);
 // `self_identity` has no valid Raft address.
 discovery::AddressBook self_addresses(const raft::Identity& self_identity);
 
-// Returns true if `payload` starts with the handshake's magic prefix, which no Raft message does.
-// After the handshake, this distinguishes address updates from Raft messages.
+// Returns true if the frame `payload` starts with the handshake's magic prefix, which no Raft
+// message does. After the handshake, such a frame is a HelloResponse that announces member
+// addresses. Does not validate the rest of the payload.
 bool is_hello_response(std::string_view payload);
 
 // Appends the encoding of `hello` to `out`, without a frame header. It starts with a magic prefix

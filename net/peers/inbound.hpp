@@ -25,7 +25,7 @@ namespace graftd::peers {
 class InboundLink;
 
 // The callbacks from an InboundLink to its owner. All must be set. They run on the event loop
-// thread, and not after the owner has called close().
+// thread. After close(), only on_drop is called, for each further send().
 struct InboundHandlers {
   // Decides whether to accept a well-formed Hello, and returns the response to send.
   std::function<HelloResponse(const Hello&)> on_hello;
@@ -57,8 +57,8 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   // Starts the handshake timeout, performs the TLS handshake unless `certificates` is null, and
   // waits for the peer's Hello. Call it once.
   void start(InboundHandlers handlers, const std::shared_ptr<tls::Certificates>& certificates);
-  // Queues `message` for the peer. Passes it to on_drop instead if the link is not accepted, the
-  // message is too large, or the queue is full.
+  // Queues `message` for the peer. Passes it to on_drop instead if the handshake is incomplete, the
+  // link is closed, the message is too large, or the queue is full.
   void send(raft::Message message);
   // Sends `update`, a complete frame with a HelloResponse that carries member addresses, ahead of
   // the queued messages. Replaces an unsent update. Does nothing unless the link is accepted.
@@ -72,7 +72,8 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
     stream_->set_traffic_counter(std::move(traffic));
   }
 
-  // Returns the peer's Hello, or a default-constructed one until a Hello has been accepted.
+  // Returns the handshake message (Hello) in which the peer identified itself. It is
+  // default-constructed until the handshake has been accepted.
   const Hello& hello() const { return hello_; }
 
   // Returns the peer's node ID, which is empty until its Hello has been accepted.
@@ -138,7 +139,8 @@ struct AcceptorHandlers {
 // Not thread-safe: use it only on the event loop thread. Must be owned by a shared_ptr.
 class Acceptor : public std::enable_shared_from_this<Acceptor> {
  public:
-  // Creates an acceptor that does not listen yet. `certificates` is null if TLS is disabled.
+  // Creates an acceptor for peer connections to this server (`self_identity`); call listen() next.
+  // `loop` must outlive it. `certificates` is null if TLS is disabled.
   Acceptor(boost::asio::io_context& loop,
            const raft::Identity& self_identity,
            const Limits& limits,

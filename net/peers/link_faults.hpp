@@ -90,6 +90,7 @@ class LinkFaults {
   // Replaces the callbacks that are notified when a fault begins or ends.
   void set_listeners(LinkFaultListeners listeners) { listeners_ = std::move(listeners); }
 
+  // Returns true if no fault is installed.
   bool empty() const { return faults_.empty(); }
 
   // Installs `fault` under `id`, with its TTL counted from `now`. An existing fault with that ID is
@@ -147,7 +148,7 @@ struct DelayedMessage {
   LinkDirection direction = LinkDirection::out;  // Never `both`.
   NodeId peer;
   raft::Message message;
-  StorageId from;  // The sender's storage ID; set only for incoming messages.
+  StorageId from;  // The ID of the sender's data directory; set only for incoming messages.
 };
 
 // Holds the messages that injected faults delay, for all links, until they are due. Messages with
@@ -161,6 +162,7 @@ class DelayedMessages {
                            std::size_t bytes_max = std::size_t{64} << 20)
       : messages_max_(messages_max), bytes_max_(bytes_max) {}
 
+  // Returns true if no message is being held, whether due or not.
   bool empty() const { return messages_.empty(); }
 
   // Returns true if a message for this direction and peer is being held. A new message must then be

@@ -22,7 +22,7 @@
 namespace graftd::peers {
 
 // The callbacks from an OutboundLink to its owner, and its traffic counter. All must be set. They
-// run on the event loop thread, and not after the owner has called close().
+// run on the event loop thread. After close(), only on_drop is called, for each further send().
 struct OutboundHandlers {
   // Receives a Raft message that the peer sent on this link, with the peer's storage ID.
   std::function<void(raft::Message, StorageId from)> on_message;
@@ -53,8 +53,9 @@ struct OutboundHandlers {
 // Not thread-safe: use it only on the event loop thread. Must be owned by a shared_ptr.
 class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
  public:
-  // Creates a link to `peer`, which does not dial until set_target() is called. `certificates` is
-  // null if TLS is disabled.
+  // Creates a link from this server (`self_identity`) to `peer`. It does not dial until
+  // set_target() is called. `loop` must outlive the link. `certificates` is null if TLS is
+  // disabled.
   OutboundLink(boost::asio::io_context& loop,
                const raft::Identity& self_identity,
                NodeId peer,
@@ -74,8 +75,8 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   // the queued messages. Replaces an unsent update. Does nothing if the link is not up or is
   // draining.
   void send_address_update(std::string update);
-  // Skips the remaining backoff delay and dials immediately; does nothing in any other state. Call
-  // it when the peer is known to be alive.
+  // If the link is waiting to redial after a failure, dials immediately. Does nothing otherwise, or
+  // if drain() has been called. Call it when the peer is known to be alive.
   void dial_now();
 
   // Returns the queue of messages that have not been passed to the socket yet.
@@ -87,15 +88,15 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   // Returns true if the link is connected and the peer has accepted the handshake.
   bool is_up() const { return state_ == State::up; }
 
-  // Returns true if the link is not up and its last attempt failed or its last connection broke
-  // soon after it was established.
+  // Returns true if the link is down because of a recent failure: the last dial failed, or the last
+  // connection broke soon after it was established.
   bool is_unreachable() const { return state_ != State::up && redial_delay_ > Duration::zero(); }
 
   // Stops accepting messages, tries to send the queued ones within Limits::drain_timeout, and then
   // closes the link. Unsent messages are reported to on_drop. Used when the peer leaves the
   // configuration.
   void drain();
-  // Closes the link permanently and discards the queued messages without calling any handler.
+  // Closes the link permanently. Queued messages are never sent and are not reported to on_drop.
   void close();
 
  private:

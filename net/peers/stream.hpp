@@ -91,8 +91,8 @@ void configure_socket(boost::asio::ip::tcp::socket& socket, Duration dead_peer_t
 // a fixed overhead.
 std::size_t approximate_message_bytes(const raft::Message& message);
 
-// A FIFO queue of the Raft messages waiting to be sent to one peer, limited in number and bytes,
-// plus at most one pending address update. Not thread-safe.
+// A FIFO queue of the Raft messages waiting to be sent to one peer, limited in number and bytes. It
+// also holds at most one address update, a frame that announces member addresses. Not thread-safe.
 class SendQueue {
  public:
   // Creates a queue for at most `messages_max` messages and `bytes_max` bytes, as estimated by
@@ -100,7 +100,8 @@ class SendQueue {
   SendQueue(std::size_t messages_max, std::size_t bytes_max)
       : messages_max_(messages_max), bytes_max_(bytes_max) {}
 
-  // Returns true if neither a message nor an address update is waiting.
+  // Returns true if there is nothing to send: no Raft message, and no frame that announces member
+  // addresses (see set_address_update()).
   bool empty() const { return messages_.empty() && address_update_.empty(); }
 
   // Returns the number of queued messages.
@@ -113,15 +114,16 @@ class SendQueue {
   // would exceed a limit. A queue without messages accepts a message of any size.
   bool push(raft::Message& message);
 
-  // Stores `frame`, a complete address update frame, to be sent before all queued messages.
-  // Replaces an update that has not been sent yet.
+  // Stores `frame`, an encoded frame that announces member addresses to the peer, to be sent before
+  // all queued messages. Replaces an earlier such frame that has not been sent yet.
   void set_address_update(std::string frame) { address_update_ = std::move(frame); }
 
-  // Appends any address update to `out`, then dequeues messages and appends them as frames until
-  // `out` has at least `bytes_max` bytes or the queue is empty.
+  // Moves queued data to `out` as wire frames: first the frame stored by set_address_update(), if
+  // any, then messages until `out` has at least `bytes_max` bytes or the queue is empty.
   void encode(std::string& out, std::size_t bytes_max);
 
-  // Removes and returns all queued messages, oldest first. Keeps a pending address update.
+  // Removes and returns all queued messages, oldest first. A frame stored by set_address_update()
+  // stays queued.
   std::deque<raft::Message> drain();
 
  private:

@@ -97,9 +97,10 @@ class EventStream {
   // background threads, possibly concurrently.
   using GapCallback = std::function<void(event::TraceGap)>;
 
-  // Opens the sinks named in `options` and starts the background threads. `on_gap` may be empty.
-  // Throws std::runtime_error with a message for the operator if the file cannot be opened or the
-  // vizor URL is invalid.
+  // Opens the sinks named in `options` and starts the background threads. `encode` turns each event
+  // into a line. `on_gap`, which may be empty, receives each range of dropped events. Throws
+  // std::runtime_error with a message for the operator if the output file cannot be opened or the
+  // URL of vizor (the cluster visualizer) is invalid.
   EventStream(const Options& options, Encoder encode, GapCallback on_gap);
   // Stops the threads without retrying failed deliveries. Call flush_and_stop() first to give the
   // sinks time.

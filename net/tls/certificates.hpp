@@ -66,6 +66,7 @@ class Certificates {
   // Loads and validates the files in `options.directory`. Throws std::runtime_error with a message
   // that says what is wrong and how to fix it.
   explicit Certificates(CertificatesOptions options);
+  // Stops the thread that watches the certificate directory, if any, and waits for it to exit.
   ~Certificates();
   Certificates(const Certificates&) = delete;
   Certificates& operator=(const Certificates&) = delete;

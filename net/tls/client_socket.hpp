@@ -26,6 +26,7 @@ class ClientSocket {
                const std::shared_ptr<Certificates>& certificates,
                std::string_view protocol,
                Deadline deadline);
+  // Closes the connection. Bytes that send() has buffered but not yet sent are discarded.
   ~ClientSocket();
   ClientSocket(const ClientSocket&) = delete;
   ClientSocket& operator=(const ClientSocket&) = delete;

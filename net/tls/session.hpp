@@ -68,12 +68,13 @@ class Session {
   // Creates a session cheaply; OpenSSL is set up by the first handshake(). For Role::client, `host`
   // is the name or address for which the server's certificate must be valid.
   Session(std::shared_ptr<Certificates> certificates, Role role, std::string host = {});
+  // Frees the OpenSSL state. Sends nothing; call send_close_notify() first for a clean shutdown.
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  // Returns the buffer into which the owner receives the next encrypted bytes from the socket,
-  // followed by commit_input(). Call it only when handshake() or read() needs more input.
+  // Returns free space for encrypted input. The caller reads from the socket into it, then passes
+  // the byte count to commit_input(). Call it only when handshake() or read() needs more input.
   std::span<char> input_buffer();
   // Reports that the owner has stored `bytes` received bytes at the start of input_buffer().
   void commit_input(std::size_t bytes);

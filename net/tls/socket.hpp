@@ -33,6 +33,7 @@ class Socket {
   // Takes ownership of `socket`. The stream starts without TLS.
   explicit Socket(TcpSocket socket) : socket_(std::move(socket)) {}
 
+  // Returns the Asio executor of the underlying TCP socket.
   executor_type get_executor() noexcept { return socket_.get_executor(); }
 
   // Returns the underlying TCP socket. Reading or writing it directly bypasses TLS.
@@ -118,8 +119,10 @@ class Socket {
   template <class Handler>
   static std::unique_ptr<Completion> wrap_handler(Handler handler) {
     struct HandlerCompletion final : Completion {
+      // Stores the caller's Asio completion handler until complete() invokes it.
       explicit HandlerCompletion(Handler&& initial) : wrapped(std::move(initial)) {}
 
+      // Calls the stored Asio handler with the error and byte count of the finished read or write.
       void complete(const IoResult& result) override { wrapped(result.error, result.size); }
 
       Handler wrapped;

@@ -69,15 +69,15 @@ void create_log_database(DataDirectory& directory,
 // StoreError if that file is missing or corrupt.
 NodeId read_node_id(const DataDirectory& directory);
 
-// Opens raft.db, reads the whole log, and verifies it together with the WAL and the `identity` and
-// `incarnations` files. Changes no file. Throws StoreError at the first problem, or if the
-// directory does not belong to `expected_node`.
+// Opens raft.db, reads the whole log, and verifies it together with the WAL, the `identity` file
+// (the directory's owner) and the `incarnations` file (the recent process starts). Changes no file.
+// Throws StoreError at the first problem, or if the directory does not belong to `expected_node`.
 std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
                                                  const NodeId& expected_node);
 
-// Records a new start of the node by advancing its incarnation to one more than the greater of the
-// stored value and `min_previous`. Updates `log`, then raft.db, the `incarnations` file and the
-// `identity` file, in that order. Throws StoreError if a write fails.
+// Records a new start of the node by setting its incarnation (start counter) to
+// max(stored value, `min_previous`) + 1. Updates `log`, then raft.db, the `incarnations` file and
+// the `identity` file, in that order. Throws StoreError if a write fails.
 //
 // The incarnation is 0 until the first call, which distinguishes a directory that has never been
 // started from one that has lost files.

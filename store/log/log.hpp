@@ -66,10 +66,9 @@ class LogStore {
   static LogStore create(DataDirectory& directory,
                          raft::Identity identity,
                          const raft::RecoveredLog& initial);
-  // Opens and verifies an existing log, then durably records a new incarnation (the number that
-  // identifies this start of the node). It is one more than the greater of the stored one and
-  // `min_previous`, so the default just increments it. Throws StoreError if the data is missing or
-  // corrupt, or does not belong to `expected_node`.
+  // Opens and verifies an existing log, then durably records a new incarnation, the number that
+  // identifies this start of the node: max(stored incarnation, `min_previous`) + 1. Throws
+  // StoreError if the data is missing or corrupt, or does not belong to `expected_node`.
   static LogStore open(DataDirectory& directory,
                        const NodeId& expected_node,
                        Incarnation min_previous = {});
@@ -78,17 +77,19 @@ class LogStore {
   // after a crash.
   ~LogStore();
   LogStore(LogStore&&) noexcept;
+  // Closes this log as the destructor does, recording a clean shutdown, then takes over the other.
   LogStore& operator=(LogStore&&) noexcept;
 
-  // Returns the node's cluster ID, node ID, storage ID and current incarnation.
+  // Returns the node's cluster ID, node ID, storage ID (the ID of its data directory) and
+  // incarnation (the number of this process start).
   const raft::Identity& identity() const;
   // Returns the position just before the first entry of the log. Compaction advances it.
   Position base() const;
   // Makes the log consistent with the recovered snapshot, whose last entry is at
-  // `snapshot_position`. If the log contains that position or has it as its base, does nothing.
-  // Otherwise durably discards all entries and makes it the base. This is needed after a crash
-  // between installing a leader's snapshot and resetting the log. Call it before
-  // release_recovered() and before any write.
+  // `snapshot_position`. Does nothing if the log contains that position or starts right after it.
+  // Otherwise durably discards all entries, so that the log starts after the snapshot. This is
+  // needed after a crash between installing a leader's snapshot and resetting the log. Call it
+  // before release_recovered() and before any write.
   void align_with_snapshot(const Position& snapshot_position);
   // Moves out what was read at startup: the hard state, the entries and each peer's last known
   // incarnation (start number). Call it once, before the first write(). The snapshot is not

@@ -36,7 +36,7 @@ Digest row_checksum(const Entry& entry);
 // Returns the checksum stored in the `state` table. It covers the term, vote and end position.
 Digest row_checksum(const HardStateRow& row);
 // Returns the checksum stored in the `identity` table. It covers the cluster ID, node ID, storage
-// ID and incarnation.
+// ID (the ID of the data directory) and incarnation (the number of the process start).
 Digest row_checksum(const raft::Identity& identity);
 // Returns the checksum stored in the `base` table. It covers the index, term and log hash of
 // `base`, the position just before the first entry.
@@ -90,13 +90,14 @@ void append_entries(PreparedStatements& statements, std::span<const Entry> entri
 void write_base_row(PreparedStatements& statements, const Position& base);
 // Stores the term, the vote and the log's end position in the caller's transaction.
 void write_hard_state_row(PreparedStatements& statements, const HardStateRow& row);
-// Stores the cluster ID, node ID, storage ID and incarnation in the caller's transaction.
+// Updates the single row of the `identity` table in the caller's transaction: the cluster ID, node
+// ID, data directory ID and incarnation (the number of the process start).
 void write_identity_row(PreparedStatements& statements, const raft::Identity& identity);
 
-// Stores the identity, hard state and base rows in the caller's transaction, and forces SQLite to
-// write their pages even if they are unchanged. Call it in the first transaction after a
-// checkpoint. The WAL then holds current copies of all three rows, so that verification fails if it
-// is combined with an older raft.db.
+// Stores the node's `identity`, the hard state `row` and `base` (the position just before the first
+// entry) in the caller's transaction. Forces SQLite to write their pages even if they are
+// unchanged. Call it in the first transaction after a checkpoint. The WAL then holds current copies
+// of all three rows, so that verification fails if the WAL is combined with an older raft.db.
 void rewrite_metadata_rows(PreparedStatements& statements,
                            const raft::Identity& identity,
                            const HardStateRow& row,

@@ -32,7 +32,7 @@ struct VerifiedState {
 
   Database database;
   PreparedStatements statements{database};
-  SnapshotRow row;
+  SnapshotRow row;  // Describes the loaded snapshot and names the node that owns it.
   kv::StateMachine state_machine;
   kv::Sessions sessions;
   kv::History history;  // Used only during loading, then moved into `state_machine`.
@@ -73,14 +73,16 @@ class KeyLoader {
                        Revision revision,
                        std::string_view value,
                        std::uint64_t checksum);
-  // Signals the end of the input. Call it even if reading has failed, or load() never returns.
+  // Signals that no more rows will be added, so that load() can return on its thread. Call it even
+  // if reading the rows has failed; otherwise load() blocks forever.
   void finish();
 
   // ---- Loading thread ----
 
-  // Applies the queued rows until finish() has been called, and returns a state machine with their
-  // keys. The history and the leases are not loaded yet. Throws CorruptionError if a block cannot
-  // be decoded or a large value does not match its checksum.
+  // Applies the rows that another thread queues with add_block() and add_large_value(), blocking
+  // until that thread calls finish(). Returns a state machine with the keys, but without MVCC
+  // history or leases. Throws CorruptionError if a block cannot be decoded or a large value does
+  // not match its checksum.
   kv::StateMachine load();
 
  private:

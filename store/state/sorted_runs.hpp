@@ -41,6 +41,8 @@ void append_to_block(std::string& block, const kv::KeyWrite& write);
 // must outlive the reader and the returned writes, which point into them.
 class BlockReader {
  public:
+  // Creates a reader for the writes in `bytes`, one block encoded by append_to_block(). The bytes
+  // are not copied and must outlive the reader and the writes that it returns.
   explicit BlockReader(std::string_view bytes) : input_(bytes) {}
 
   // Returns the next write, or nullopt at the end of the block. Throws CorruptionError if the bytes
@@ -67,8 +69,8 @@ class MergingIterator {
   // valid until the next call. Throws CorruptionError if a block is corrupt.
   std::optional<kv::KeyWrite> next();
 
-  // Returns the number of the block being read in the oldest run. All earlier blocks of that run
-  // have been consumed completely.
+  // Returns the position (from 0) of the block being read within the oldest of the sorted runs
+  // being merged. The earlier blocks of that run have been consumed completely.
   std::uint64_t oldest_run_block() const { return cursors_.front().block_number; }
 
  private:
@@ -119,7 +121,8 @@ class RunWriter {
   // added in ascending order.
   void add(const kv::KeyWrite& write);
 
-  // Stores the current block unless it is empty, and returns the run with its updated size.
+  // Writes the partly filled block, if any, to state.db in the caller's transaction. Returns the
+  // sorted run being written, with its updated size. Call it before committing.
   const Run& flush();
 
  private:
@@ -151,17 +154,18 @@ class SortedRuns {
   // and abandons any merge in progress. The caller deletes the rows of the old snapshot.
   void begin_generation(std::uint64_t generation);
 
-  // Returns the number of runs, including the output of a merge in progress.
+  // Returns the number of sorted runs in the snapshot, including the one that a merge in progress
+  // is writing.
   std::size_t size() const { return runs_.size(); }
 
   // The number of runs at which the caller must merge before it writes another. A merge holds one
   // block of each run in memory.
   static constexpr std::size_t runs_max = 128;
 
-  // Performs one step of a merge, in a transaction of its own. Starts a merge if there are at least
-  // `run_threshold` runs, or if the runs after the oldest total at least 32 MiB and are together at
-  // least as large as the oldest. Returns false if there was nothing to do. After a SqliteError the
-  // step has had no effect and may be retried.
+  // Performs one step of merging sorted runs, in a transaction of its own. If no merge is in
+  // progress, starts one when there are `run_threshold` or more runs. Also starts one when the
+  // newer runs together reach both 32 MiB and the size of the oldest run. Returns false if there
+  // was nothing to do. After a SqliteError the step has had no effect and may be retried.
   bool merge_step(std::size_t run_threshold);
 
  private:

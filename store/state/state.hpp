@@ -53,11 +53,15 @@ class StateStore {
                          const raft::Identity& identity,
                          Position log_base);
 
+  // Checkpoints the WAL into state.db, truncates the WAL and closes the database. Ignores SQLite
+  // errors, because committed writes are already durable.
   ~StateStore();
   StateStore(StateStore&&) noexcept;
+  // Closes this store as the destructor does, then takes over the other one.
   StateStore& operator=(StateStore&&) noexcept;
 
-  // Moves out the snapshot that open() loaded. Call it once, before the first write.
+  // Moves out the state machine snapshot that open() loaded from state.db. Call it once, before the
+  // first write.
   kv::Snapshot release_recovered();
 
   // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, in one

@@ -40,15 +40,18 @@ struct RunBlock {
 // Returns the checksum stored in the `snapshot` table, which covers all other columns. `metadata`
 // is `row.metadata` as encoded by encode_snapshot_metadata().
 Digest row_checksum(const SnapshotRow& row, std::string_view metadata);
-// Returns the checksum stored in the `large_value` row that has these column values.
+// Returns the checksum of a row of `large_value`, the table for values of 1,000 bytes or more.
+// `generation` is the number of the snapshot that the row belongs to, and `revision` is the key's
+// modification revision.
 Digest large_value_checksum(std::uint64_t generation,
                             std::string_view key,
                             std::string_view value,
                             Revision revision);
-// Returns the checksum stored in the `metadata` row that has these column values. Such a row holds
-// one kv::StateRecord, for example a lease or a session.
+// Returns the checksum of a row of the `metadata` table, which holds one kv::StateRecord, such as a
+// lease or a session. `generation` is the number of the snapshot that the row belongs to.
 Digest record_checksum(std::uint64_t generation, std::string_view name, std::string_view bytes);
-// Returns the checksum stored with `block` in the `run` table. It covers all other columns.
+// Returns the checksum stored with `block` of a sorted run in the `run` table. It covers all other
+// columns, including `generation`, the number of the snapshot that the row belongs to.
 Digest row_checksum(std::uint64_t generation, const RunBlock& block);
 
 // Returns `metadata` in the binary encoding in which the `snapshot` row stores it.
@@ -149,9 +152,10 @@ void write_large_value(PreparedStatements& statements,
 void write_run_block(PreparedStatements& statements,
                      std::uint64_t generation,
                      const RunBlock& block);
-// Returns the block in the current row of `query`, which must be the `read_blocks` or
-// `read_next_block` statement for `generation`. The block's bytes are valid until `query` is
-// stepped or reset. Throws CorruptionError if the row does not match its checksum.
+// Returns the block of a sorted run in the current row of `query`, which must be the `read_blocks`
+// or `read_next_block` statement. `generation` is the snapshot number bound to `query`. The block's
+// bytes are valid until `query` is stepped or reset. Throws CorruptionError if the row does not
+// match its checksum.
 RunBlock read_run_block(Statement& query, std::uint64_t generation);
 // Inserts or replaces the record `name` in the `metadata` table, in the caller's transaction. A
 // record is opaque state other than keys, such as a lease, a session or a page of MVCC history.

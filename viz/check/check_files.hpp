@@ -22,8 +22,8 @@ struct FileStats {
 // records when the following lines were received. A marker is not an event.
 inline constexpr std::string_view arrival_marker_prefix = "{\"arrived_us\":";
 
-// Returns true if `line` is an arrival marker (a receive timestamp in vizor's event files) and not
-// an event.
+// Returns true if `line` of an event file is an arrival marker instead of an event. vizor, the
+// cluster visualizer, writes these markers to record when it received events.
 inline bool is_arrival_marker(std::string_view line) {
   return line.starts_with(arrival_marker_prefix);
 }

@@ -56,8 +56,9 @@ class ReorderBuffer {
   // Event::duplicate_incarnation have been filled in.
   using EventCallback = std::function<void(Event)>;
 
-  // Pass false for `wait_for_gaps` if each node's events arrive in order. A gap then counts as a
-  // loss immediately.
+  // Creates an empty buffer. If `wait_for_gaps` is true, events that follow a gap in a node's
+  // sequence numbers are held until the missing ones arrive or time out. Pass false if each node's
+  // events arrive in order; the missing events then count as lost immediately.
   explicit ReorderBuffer(bool wait_for_gaps = true) : wait_for_gaps_(wait_for_gaps) {}
 
   // Maximum number of tracked nodes and clients. At the limit, a new one replaces the client that
@@ -75,9 +76,9 @@ class ReorderBuffer {
   // that is now in order. Discards the event if it is a duplicate or has already been counted as
   // lost.
   void add(Event event, std::int64_t now_us, const EventCallback& on_event);
-  // Stops waiting for overdue events. For each node whose next event has been missing for at least
-  // gap_timeout_us, counts that run of missing events as lost and passes the buffered events that
-  // follow it to `on_event`.
+  // Stops waiting for overdue events. If a node's next event has been missing for gap_timeout_us at
+  // time `now_us` (microseconds), counts the events in that gap as lost. Then passes the buffered
+  // events that follow the gap to `on_event`.
   void expire(std::int64_t now_us, const EventCallback& on_event);
   // Counts all events that are still missing as lost, and passes every buffered event to
   // `on_event`. Call it at the end of the stream.

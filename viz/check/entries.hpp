@@ -77,7 +77,7 @@ class EntryTree {
   // Returns the highest compacted index, or 0 if nothing has been compacted.
   std::uint64_t base() const { return base_; }
 
-  // Returns the number of indexes stored after base().
+  // Returns the number of log indexes that are stored and not yet compacted, that is, above base().
   std::size_t size() const { return slots_.size(); }
 
  private:

@@ -23,6 +23,8 @@ struct VoterConfig {
 struct ReceivedInTerm {
   ReceivedInTerm() = default;
 
+  // Creates an empty summary of the messages that a node received in `current_term`. Pass false for
+  // `is_complete` if the node may already have received messages that the checker did not see.
   ReceivedInTerm(std::uint64_t current_term, bool is_complete)
       : term(current_term), complete(is_complete) {}
 
@@ -126,8 +128,8 @@ class Model {
   void invalidate(const Event& event);
 
   // Returns true if `event` shows a node starting from an older copy of its data directory, such as
-  // a backup, which may lack votes and acknowledged entries. Such a directory has no record of the
-  // node's most recent run that the model has seen. Call it before invalidate().
+  // a backup, which may lack votes and acknowledged entries. The copy is recognized because it
+  // predates the node's last observed run. Call it before invalidate(event).
   bool is_stale_storage(const Event& event) const;
 
   // Adds the log entries, commits and state hashes that `event` reports to entries(), and replaces
@@ -149,9 +151,9 @@ class Model {
   const NodeModel& emitter(const Event& event) const { return nodes_.at(event.node); }
 
   // Returns the random ID of the data directory that `node` used in `incarnation` (one run of its
-  // process), or 0 if that is unknown. Also returns 0 if the ID is unknown for any observed
-  // incarnation from `from` on, up to `incarnation`, because the directory may have been replaced
-  // then. Requires: `from` <= `incarnation`.
+  // process), or 0 if that is unknown. `from` is the first incarnation to examine: if any observed
+  // incarnation in [from, incarnation] has an unknown ID, the directory may have been replaced, and
+  // the result is also 0. Requires: `from` <= `incarnation`.
   std::uint64_t storage_id_of(const std::string& node,
                               std::uint64_t incarnation,
                               std::uint64_t from) const;
@@ -163,10 +165,12 @@ class Model {
   // value last passed to set_now(), or 0 if the caller supplies no times.
   std::int64_t now_us() const { return now_us_; }
 
-  // Sets the time, in microseconds, by which checks that wait for further events time out.
+  // Sets the model's current time, in microseconds. Checks that are waiting for further events
+  // measure their timeouts against this clock.
   void set_now(std::int64_t now_us) { now_us_ = now_us; }
 
-  // Returns a compact reference to `event`. Adds the event's node if it is new.
+  // Returns a compact reference to `event`, which event_id_of() converts to the event's ID. Adds
+  // the event's node to the model if the node is new.
   EventRef make_ref(const Event& event);
   // Returns the ID ("node/incarnation/seq") of the event that `ref` refers to, or "" if it refers
   // to none.

@@ -41,8 +41,9 @@ class Report {
   // Counts one check that found no violation.
   void record_pass() { ++checked_; }
 
-  // Counts one check that found a violation and stores a finding if there is room. `evidence` holds
-  // the IDs of the events that prove the violation.
+  // Counts one check that found a violation. Also stores it in findings(), unless that already
+  // holds 2 * findings_max findings. `evidence` holds the IDs of the events that prove the
+  // violation.
   void record_violation(std::string message, std::vector<std::string> evidence);
   // Counts one check that could not be decided, for example because events were lost. Stores at
   // most one finding per distinct `reason`. `evidence` holds the IDs of the affected events.
@@ -182,11 +183,13 @@ void add_commit_properties(std::vector<Property>& properties);
 void add_durability_properties(std::vector<Property>& properties);
 // Appends the property `monotonic`: a node's term, commit index and applied index never decrease.
 void add_progress_properties(std::vector<Property>& properties);
-// Appends the property `membership`: voters change one at a time and only when that is safe.
+// Appends the property `membership`: voters change one at a time, and only after the leader has
+// committed an entry in its term. A change that is truncated from the log must be rolled back.
 void add_membership_properties(std::vector<Property>& properties);
 // Appends the property `causality`: every received message was sent earlier.
 void add_message_properties(std::vector<Property>& properties);
-// Appends the property `linearizability`, which checks the operations that clients report.
+// Appends the property `linearizability`: the reads and writes that clients report for each key
+// must be linearizable.
 void add_client_properties(std::vector<Property>& properties);
 
 }  // namespace graftd::viz::check

@@ -103,6 +103,7 @@ class ClusterView {
   // checker's findings plus the view's own check for two leaders in one term.
   const std::vector<Violation>& violations() const { return violations_; }
 
+  // Returns the totals of applied events and of dropped, lost and late input.
   const Counters& counters() const { return counters_; }
 
   // Returns the names of the voters in the most recently reported Raft configuration, or the names

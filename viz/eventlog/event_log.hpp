@@ -56,13 +56,14 @@ class EventLog {
   // Accepts events that arrived at `now_us`, in any order, and passes them to the safety checker
   // and the reorder buffer. They reach the journal and the view in a later flush_ordered() call.
   void add(std::vector<ingest::StoredEvent> events, std::int64_t now_us);
-  // Appends the events from add() whose position in the order is now settled to the journal, and
-  // updates the cluster view and the timeline. Also appends events that report lost input and new
-  // results of the safety checker. Returns true if anything was appended. Call it periodically,
-  // even when no events arrive.
+  // Moves the buffered events whose order is now final into the journal, and updates the cluster
+  // view and the timeline. Also appends events that report lost input and new results of the safety
+  // checker. Returns true if anything was appended. Call it periodically, even when no events
+  // arrive.
   bool flush_ordered(std::int64_t now_us);
   // Appends one event of a recording immediately, bypassing the reorder buffer. The caller must
-  // supply the events in order. The event's own wall-clock time serves as its arrival time.
+  // supply the events in order. The event's arrival time is set to its own wall-clock time, or to
+  // last_arrival_us() if that is later.
   void replay(ingest::StoredEvent event);
   // Marks the end of a recording. Call it after the last replay(): it completes the pending safety
   // checks, appends their findings, and makes timeline() independent of the current time.
@@ -89,8 +90,8 @@ class EventLog {
   // Returns the cluster state after the last event in the journal.
   const ClusterView& view() const { return view_; }
 
-  // Returns the checker of the Raft safety properties, which has seen every event passed to add()
-  // or replay().
+  // Returns the checker of the Raft safety properties. add() and replay() pass it graftd's own
+  // events; events made from log lines are not checked.
   const check::Checker& checker() const { return checker_; }
 
   // Returns the number of events that were added but have not reached the journal yet.

@@ -49,6 +49,8 @@ class EventFiles {
   // Creates the directory if necessary, locks it and lists the existing files. Throws
   // std::runtime_error if the directory cannot be used or another vizor process has locked it.
   explicit EventFiles(EventFilesOptions options);
+  // Closes the current file and unlocks the directory. Buffered documents are lost unless close()
+  // or flush() was called first.
   ~EventFiles();
   EventFiles(const EventFiles&) = delete;
   EventFiles& operator=(const EventFiles&) = delete;

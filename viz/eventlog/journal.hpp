@@ -91,7 +91,8 @@ class Journal {
     }
   }
 
-  // Returns the event type names seen so far, indexed by type ID. Index 0 is "other".
+  // Returns the event type names seen so far, indexed by the type ID that for_each_event() reports.
+  // Index 0 is the catch-all name "other".
   const std::vector<std::string>& type_names() const { return type_names_; }
 
   // Stores `state`, the JSON of the cluster state after all events appended so far, as the keyframe
@@ -194,7 +195,7 @@ struct Histogram {
 
 // Counts the journal's events by type and arrival time in bins of `width_us`. Returns at most
 // `bins_max` bins, ending with the bin of the newest event; older events are left out. An empty
-// journal yields no bins. Requires: both arguments are positive.
+// journal yields no bins. Requires: `width_us` and `bins_max` are positive.
 Histogram build_histogram(const Journal& journal, std::int64_t width_us, std::size_t bins_max);
 // Counts all events of the journal by type and arrival time, choosing the bin width so that at most
 // `bins_max` bins cover them. An empty journal yields no bins.

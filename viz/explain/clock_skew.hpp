@@ -52,10 +52,9 @@ class ClockSkewEstimator {
   // align with each other. Valid after finalize().
   bool has_single_source() const { return single_source_; }
 
-  // Returns the members that have logs but whose clock offsets are unknown, because no vote
-  // exchange, etcd clock drift warning or connection event logged by two members relates their
-  // clocks to another member's. They have no entry in shifts(). The keys are results of
-  // MemberNames::resolve(). Valid after finalize().
+  // Returns the members whose logs held too little evidence to estimate their clock offset. These
+  // members have no entry in shifts(), so their timestamps stay uncorrected. Each member is given
+  // by its canonical key (MemberNames::resolve()). Valid after finalize().
   const std::set<MemberKey>& uncompared() const { return uncompared_; }
 
  private:

@@ -48,9 +48,9 @@ class Correlator {
   // proves the violation. `invariant` is the name of the Raft invariant, and `text` describes the
   // violation.
   void emit_violation(const LogRecord& record, std::string_view invariant, std::string text);
-  // Converts the records that were held back for more context, such as a startup that later lines
-  // might have extended, and delivers all remaining observations. Call it once, after the last
-  // record.
+  // Processes the records that are still waiting for later log lines, such as those of an
+  // unfinished startup, and passes all remaining observations to the callback. Call it once, after
+  // the last add().
   void finish();
 
  private:

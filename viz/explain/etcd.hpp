@@ -28,10 +28,10 @@ bool parse_etcd_server_json(logformat::Line& line, MemberNames& names, ParsedLin
 // package. Returns false if the message is not a known one.
 bool parse_etcd_server_text(std::string_view message, MemberNames& names, ParsedLine& parsed);
 
-// Adds a `connection_lost` record to `parsed` for the member with the ID `peer`, classified by the
-// Go error text `error`. A stream timeout is backdated by etcd's timeout of 5 s. Adds nothing if
-// `peer` is empty, or if the error is unrecognized, a write timeout, or the rejection of a removed
-// member.
+// Adds a `connection_lost` record to `parsed` for the member with the ID `peer`. The Go error text
+// `error` determines the cause. For a stream timeout, the loss is dated 5 s (etcd's timeout) before
+// the line. Adds nothing if `peer` is empty or the error is unrecognized. Write timeouts and
+// rejections of a removed member are also ignored.
 void add_connection_loss(std::string_view peer,
                          std::string_view error,
                          MemberNames& names,

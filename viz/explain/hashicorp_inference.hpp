@@ -35,8 +35,8 @@ class HashicorpInference {
   // is held back until the same server's next record. Requires: records are added in the order of
   // `logged_us`.
   void add(const LogRecord& record);
-  // Emits the heartbeat timeout records that add() held back to wait for the same server's next
-  // record. Call it after the last add().
+  // Emits the records that are still buffered. add() holds back each heartbeat timeout record until
+  // the same server's next record, which may never come. Call it after the last add().
   void finish();
 
  private:

@@ -42,9 +42,10 @@ class InitialStates {
   // after MemberNames::finalize().
   void finalize(const MemberNames& names);
 
-  // Returns the initial state of `member`, a result of MemberNames::resolve(). Returns null if the
-  // member's log begins with a process start or does not reveal an earlier leader, or if the logs
-  // contain that leader's election. Valid after finalize().
+  // Returns the leader and term that `member` had when its log began. Returns null if the log shows
+  // no such leader, for example because it begins with a process start. Also returns null if that
+  // leader's election is itself in the logs. `member` must be a result of MemberNames::resolve().
+  // Valid after finalize().
   const InitialState* find(MemberKey member) const;
 
   // Returns the candidate of the earliest logged election, followed by the peers from which it

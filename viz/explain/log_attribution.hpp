@@ -38,8 +38,9 @@ class LogAttribution {
     std::set<MemberKey> leaders;     // The leaders that the writer followed.
     bool acts_as_leader = false;     // True if the segment has a line that only a leader writes.
 
-    // Updates these fields from the segment's next line. Ignores lines that are not from a
-    // hashicorp/raft program.
+    // Collects the clues in `parsed`, the next log line, about which server wrote the log, such as
+    // the peers and leaders that it names. Ignores lines that are not from a hashicorp/raft
+    // program.
     void observe(const ParsedLine& parsed);
   };
 
@@ -87,8 +88,9 @@ class ClusterSelector {
   // were not selected. Valid after finalize().
   bool is_excluded(MemberKey member) const { return excluded_.contains(member); }
 
-  // Returns the resolved keys of the members that belong only to clusters that were not selected.
-  // Valid after finalize().
+  // Returns the members to leave out of the analysis because they belong only to clusters other
+  // than selected(). Each is given by its canonical key (MemberNames::resolve()). Valid after
+  // finalize().
   const std::set<MemberKey>& excluded() const { return excluded_; }
 
   // Returns the ID of the selected cluster, or an empty string if no line had a cluster ID. Valid

@@ -269,6 +269,7 @@ struct ParsedLine {
 
   // Returns true if the line produced no records and named neither its writer nor any peers.
   bool is_empty() const;
+  // Resets every field, so that the object can be reused for the next log line.
   void clear();
   // Appends a record with the given kind, peer and term, and returns it so that the caller can set
   // further fields. The reference is valid until `records` is modified again.

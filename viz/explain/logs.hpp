@@ -101,6 +101,7 @@ class LogAnalyzer {
   // source.
   static constexpr std::size_t sources_max = 64;
 
+  // Creates an analyzer with no input. Supply each log file with open_file() and feed().
   explicit LogAnalyzer(Options options);
 
   // Ends the current file, if any, and begins a new one, whose content the caller passes to feed().
@@ -154,9 +155,9 @@ class LogAnalyzer {
   // logs come from a single member, whose timestamps are left unchanged. Valid after finish().
   bool corrects_timestamps() const { return !context_.clock_skew.has_single_source(); }
 
-  // Returns the sorted names of the members that have logs but whose clock offsets are unknown,
-  // because no election, clock drift warning or connection event relates their clocks to the
-  // others. Empty if only one member has a log. Valid after for_each_observation().
+  // Returns the sorted names of the members whose logs could not be checked for clock skew. The
+  // check needs an election, a clock drift warning or a connection event that involves another
+  // member. Empty if only one member has a log. Valid after for_each_observation().
   std::vector<std::string> uncompared_clocks() const;
   // Returns the sorted names of the members whose logs are skipped because they belong to a cluster
   // other than cluster_id(). Empty unless the input mixes several clusters. Valid after finish().

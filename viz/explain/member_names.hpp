@@ -48,21 +48,24 @@ class MemberNames {
   // Records that two keys denote the same member. Where both have a name of the same rank, the name
   // of `first` is kept. Does nothing if either key is 0 or if the two members have different IDs.
   void merge(MemberKey first, MemberKey second);
-  // Sets the member's candidate display name of the given rank, replacing any earlier name of that
-  // rank. Does nothing if `member` is 0, or if `name` is empty or too long.
+  // Offers `name` as a display name for `member`. `rank` says where the name came from; finalize()
+  // prefers the highest rank. Replaces an earlier name of the same rank. Does nothing if `member`
+  // is 0, or if `name` is empty or too long.
   void add_name(MemberKey member, NameRank rank, std::string_view name);
 
-  // Chooses each member's display name: the one with the highest NameRank. First, a log that is
-  // named after a known server is attributed to that server. Members that would have the same name
-  // fall back to lower ranks, unless they share both the configured name and the address. Call it
-  // once, after all logs have been read.
+  // Chooses each member's display name. Call it once, after all logs have been read. It first
+  // attributes each log that is named after a known server to that server. Each member then gets
+  // its candidate name with the highest NameRank. If two members would get the same name, both use
+  // their next candidate. The exception is a server that replaced another under the same configured
+  // name and address: the two share the name.
   void finalize();
 
   // Returns true if a server ID is known for the member that `key` denotes.
   bool has_id(MemberKey key) const { return members_[resolve(key)].has_id; }
 
-  // Returns true if an ID or an address is known for the member that `key` denotes, rather than
-  // only a name or a log segment.
+  // Returns true if a Raft server ID or a network address is known for the member that `key`
+  // denotes. Returns false if the member is known only by a name or as the unidentified writer of a
+  // log.
   bool is_server(MemberKey key) const;
   // Returns true if `word` occurs in the member's ID, address or another of its names, delimited by
   // non-alphanumeric characters: "a" in "srv-a", or "vault-0" in "vault-0.internal:8201".

@@ -41,9 +41,9 @@ class ObservationSorter {
   // its first campaign, so an observation of `term` whose imprecise time range includes `from_us`
   // is treated as starting no earlier than that.
   void record_campaign(std::uint64_t term, std::int64_t from_us);
-  // Records that the leadership transfer that leads to `term` began at `from_us`. Nothing in that
-  // term precedes the transfer, so an observation of `term` whose imprecise time range includes
-  // `from_us` is treated as starting no earlier than that.
+  // Records that a leadership transfer began at `from_us` and led to the election for `term`. This
+  // refines the sort order: if an observation of `term` has an imprecise time range that includes
+  // `from_us`, it is sorted as starting no earlier than the transfer.
   void record_transfer(std::uint64_t term, std::int64_t from_us);
 
  private:

@@ -28,12 +28,13 @@ class RecordSpool {
   // Creates an empty spool that spills its full blocks to a temporary file whenever the records in
   // memory reach `memory_bytes_max`. The file is created on the first spill.
   explicit RecordSpool(std::size_t memory_bytes_max = std::size_t{64} << 20);
+  // Closes the temporary file, if any, which frees its disk space.
   ~RecordSpool();
   RecordSpool(const RecordSpool&) = delete;
   RecordSpool& operator=(const RecordSpool&) = delete;
 
-  // Starts a new run, a sequence of records in time order, and returns its number for add().
-  // Returns the number of the last run if runs_max has been reached.
+  // Starts a new run, a sequence of records in time order, and returns its number for add(). If
+  // runs_max runs already exist, starts none and returns the number of the newest run.
   std::uint32_t begin_run();
   // Appends a copy of `record` to `run`, a result of begin_run(). Throws std::runtime_error if
   // records must be spilled and the temporary file cannot be created or written.
@@ -74,7 +75,8 @@ class RecordSpool {
 // overlap. Repeated records within one file are not duplicates. Not thread-safe.
 class DuplicateFilter {
  public:
-  // Creates a filter that compares members through `names`, which must outlive this object.
+  // Creates a filter that uses `names` to recognize when two records come from the same cluster
+  // member. `names` must outlive this object.
   explicit DuplicateFilter(const MemberNames& names) : names_(&names) {}
 
   // Returns true if a record with the same member, `logged_us` and content was first seen in a

@@ -90,13 +90,14 @@ enum class IngestPath : std::uint8_t {
   other,   // Any other collector.
 };
 
-// Detects a log line that has already arrived by a different IngestPath, without dropping a line
-// that the program really logged twice. Lines count as equal if they have the same container,
-// stream, text and millisecond, which is all that every path preserves. Equal lines are counted per
-// path, and a line is new only if it raises its path's count above that of every other path.
+// Detects a log line that reaches vizor by more than one route (IngestPath), for example from both
+// Filebeat and the Docker API. Two lines are equal if they have the same container, stream, text
+// and millisecond. A program may really log equal lines, so they are counted per route: the nth
+// copy on one route is a duplicate only if another route has already delivered n copies.
 class CrossPathDeduplicator {
  public:
-  // Remembers at least the last `keys_max` distinct keys, and at most twice as many.
+  // Creates a deduplicator that remembers at least the last `keys_max` distinct log lines, by their
+  // hash, and at most twice as many.
   explicit CrossPathDeduplicator(std::size_t keys_max) : keys_max_(keys_max) {}
 
   // Records that the line with the cross_path_key() `key` has arrived by `path`. Returns false if

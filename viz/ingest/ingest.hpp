@@ -58,7 +58,7 @@ struct IngestResult {
   std::uint64_t accepted = 0;
   std::uint64_t duplicate = 0;
   std::uint64_t malformed = 0;
-  std::uint64_t rejected = 0;  // From a new member while Ingester::members_max are active.
+  std::uint64_t rejected = 0;  // Dropped because of the limit on nodes (Ingester::members_max).
   bool empty = false;          // The body was empty or contained only whitespace.
   // An error message for the sender if a size limit cut off all or part of the body; otherwise
   // empty.
@@ -70,8 +70,8 @@ struct IngestResult {
 // Ingester::ingest_batch() advances it. It cannot be copied or moved, because `splitter` points
 // into `text`.
 struct BodyCursor {
-  // `bytes` is the decompressed body. A nonempty `node_name` overrides the node name in the
-  // documents of log collectors.
+  // Creates a cursor at the start of `bytes`, a decompressed request body. A nonempty `node_name`
+  // overrides the node name in the documents of log collectors.
   BodyCursor(std::string bytes, std::string_view node_name)
       : text(std::move(bytes)), node(node_name), splitter(text, line_bytes_max) {}
 
@@ -118,9 +118,10 @@ class Ingester {
   std::unique_ptr<BodyCursor> open(std::string body,
                                    std::string_view encoding,
                                    std::string_view node);
-  // Ingests the next elements of `body` until about `lines` documents and log lines have been read,
-  // and adds the outcome to `body.result`. `now_us` is the arrival time. Returns true if the caller
-  // should call again, and false when the body is finished.
+  // Ingests the next part of a request body and adds the outcome to `body.result`. `lines` is the
+  // approximate batch size; each JSON document and each log line in it counts as one. `now_us` is
+  // the arrival time. Returns true if the caller should call again, and false when the body is
+  // finished.
   bool ingest_batch(BodyCursor& body, std::size_t lines, std::int64_t now_us);
   // Ingests a whole request body in one call and returns its events and counts. `encoding` is the
   // Content-Encoding header, and `now_us` the arrival time. A nonempty `node` overrides the node

@@ -18,8 +18,8 @@ namespace graftd::viz::ingest {
 // all later elements of the batch.
 class JsonSplitter {
  public:
-  // `body` must outlive the splitter and the views that it returns. `element_bytes_max` limits the
-  // size of one value.
+  // Creates a splitter that returns the JSON values in `body`, each of at most `element_bytes_max`
+  // bytes. `body` must outlive the splitter and the views that it returns.
   JsonSplitter(std::string_view body, std::size_t element_bytes_max);
 
   // Returns the text of the next value, which may be invalid JSON, or nullopt at the end of the

@@ -17,6 +17,7 @@ class Fields {
   // Maximum number of fields. add() ignores further ones.
   static constexpr std::size_t fields_max = 96;
 
+  // Removes all fields, which invalidates the unescaped values that operator[] has returned.
   void clear();
   // Appends a field without copying its name or value; does nothing if there are already fields_max
   // fields. Set `is_escaped` if `value` is the raw content of a JSON string, so that operator[]

@@ -41,11 +41,11 @@ std::optional<LogTime> parse_epoch_time(std::string_view text);
 // invalid or out of range.
 std::optional<std::int64_t> parse_duration_us(std::string_view text);
 
-// Chooses the time of a line from its own timestamp, `inner`, and the timestamp that a wrapper such
-// as Docker or journald added, `outer`. If either is nullopt, returns the other. Otherwise returns
-// `inner`, which is closer to the event. If `inner` has no zone and differs from `outer` by about a
-// multiple of 15 minutes, it is taken for local time and corrected by that offset. If it also has
-// only whole seconds and `outer` lies within that second, returns the more precise `outer`.
+// Chooses the time of a log line from its own timestamp, `inner`, and the one that a wrapper such
+// as Docker added, `outer`. If either is nullopt, returns the other. Otherwise returns `inner`,
+// with two refinements that apply only if `inner` has no time zone. First, a difference from
+// `outer` of about a multiple of 15 minutes is taken for a zone offset and removed. Second, if
+// `inner` has only whole seconds and `outer` lies within that second, `outer` is returned.
 std::optional<LogTime> reconcile_times(const std::optional<LogTime>& inner,
                                        const std::optional<LogTime>& outer);
 

@@ -45,8 +45,9 @@ class Authenticator {
   // send a host's cookies to all its ports.
   Authenticator(std::string token_file, std::uint16_t port, Logger logger, std::int64_t now_us);
 
-  // Replaces the port in the cookie's name with the bound port, which differs if port 0 was
-  // requested. Call it before the first login.
+  // Sets the listen port that is part of the session cookie's name. Call it before the first login,
+  // with the port that was actually bound; that differs from the configured one if port 0 was
+  // requested.
   void set_port(std::uint16_t port);
 
   // Reloads the token file if it has changed and expires old sessions; call it periodically. An

@@ -121,6 +121,8 @@ class Server {
   // listen yet. `loop` must outlive the server. Throws std::runtime_error if the store directory
   // cannot be used.
   Server(boost::asio::io_context& loop, Options options);
+  // Stops the sources and the worker threads, and closes all connections without waiting for
+  // requests in progress. For a graceful shutdown, call stop() first.
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;

@@ -111,9 +111,10 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // Handles GET /api/events: returns a JSON array of up to `n` journal events (default 1,000),
   // starting at event number `from` or at the oldest one still available.
   http::Response handle_events(const http::Request& request) const;
-  // Handles GET /api/search: returns the numbers of up to `n` events that contain the text `q`, and
-  // the position at which to continue. Searches forward from `from`, or backward if `before` is
-  // given; `type` restricts a backward search to one event type.
+  // Handles GET /api/search: returns the journal positions of up to `n` events that contain the
+  // text `q`, and the position at which to continue. Searches forward from `from`, or backward if
+  // `before` is given; `type` restricts a backward search to one event type. All of these names are
+  // query parameters.
   http::Response handle_search(const http::Request& request) const;
   // Handles GET /api/compare: returns the precomputed comparison of two recordings
   // (Options::comparison_json), or an empty table if there is none.
@@ -164,13 +165,13 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // Adds parsed events to the event log and makes sure that tick() runs soon to order them and send
   // them to the web UI clients.
   void on_events(std::vector<ingest::StoredEvent> events);
-  // Does the periodic work: reloads the tokens, moves ordered events into the journal, sends each
-  // web UI client its next message, and schedules the next tick.
+  // Does the periodic work: reloads the access tokens, moves the events whose order is settled into
+  // the journal, sends each web UI client its next message, and schedules the next tick.
   void tick();
   // Schedules tick() after `delay`, replacing the tick that is currently scheduled.
   void schedule_tick(Duration delay);
-  // Makes tick() run in 8 ms if it is scheduled with the idle interval of 250 ms. Otherwise does
-  // nothing.
+  // Brings the next periodic tick(), which updates the web UI clients, forward to 8 ms from now.
+  // Has an effect only while the timer is set to the idle interval of 250 ms.
   void tick_soon();
   // Recomputes the incident timeline, the cluster state JSON and the safety check results, each
   // only if its cached copy is out of date. All web UI clients share these copies.

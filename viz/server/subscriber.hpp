@@ -60,10 +60,10 @@ class Subscriber {
              std::string instance_id,
              UiFeatures features = {});
 
-  // Handles the client's opening "hello" message and returns the "welcome" reply, or nullopt if
-  // `text` is not a valid hello. A client that already has events from this run of the server
-  // resumes after them. Any other client gets a snapshot of the cluster state and starts near the
-  // end of the journal.
+  // Handles the web UI client's opening "hello" message and returns the "welcome" reply, or nullopt
+  // if `text` is not a valid hello. A client that reconnects to the same server process resumes
+  // after its last event. If the next event has been evicted, it starts at a later snapshot of the
+  // cluster state. A new client gets a snapshot and starts near the end of the event journal.
   std::optional<std::string> handle_hello(std::string_view text, std::int64_t now_us);
 
   // Returns the next message for the client and treats it as sent: new events, a notice of skipped
@@ -74,13 +74,14 @@ class Subscriber {
                                           const std::string& checks,
                                           std::int64_t now_us);
 
-  // Returns the next "story" message and treats it as sent: the whole incident timeline in `delta`
-  // the first time, and afterwards only the changes. Returns nullopt before the client's hello, if
-  // nothing has changed, or if the previous one was sent less than timeline_interval_us ago.
+  // Returns the next update of the incident timeline (a "story" message) and treats it as sent. The
+  // first update holds the whole timeline from `delta`; later ones hold only the changes. Returns
+  // nullopt before the client's hello, if nothing has changed, or within timeline_interval_us of
+  // the previous update.
   std::optional<std::string> next_timeline_message(const TimelineDelta& delta, std::int64_t now_us);
 
-  // Returns true if the client has sent its hello and the journal has events that it has not been
-  // sent yet.
+  // Returns true if the event journal has events that are still to be sent to this web UI client.
+  // Returns false until the client has sent its opening "hello" message.
   bool has_pending_events() const {
     return received_hello_ && cursor_ < event_log_.journal().next();
   }

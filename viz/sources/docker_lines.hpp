@@ -80,8 +80,8 @@ class DockerLogCursor {
   // Returns the value of the `since` query parameter for reopening the log: "SECONDS.NNNNNNNNN", or
   // "0" (the whole log) if no line has been recorded.
   std::string since() const;
-  // Call this whenever the log is opened at since(). It makes record_if_new() expect the remembered
-  // lines to be sent again.
+  // Call this whenever the container's log is reopened at since(). Docker then resends some lines
+  // that were already read, and this call makes record_if_new() reject those repeats.
   void start_stream();
   // Records `line` as read and returns true, or returns false if the line is a repeat of one that
   // was read before the last start_stream().

@@ -28,7 +28,7 @@ struct TrackedContainer {
   std::string name;
   std::string topic;      // The NAME in the container's PREFIX.logs.NAME label; may be empty.
   bool selected = false;  // The container matches the ContainerSelector.
-  bool tty = false;
+  bool tty = false;       // The container has a terminal, so its log is raw text, not frames.
   // True if the container's logging driver does not support reading. The error is logged once, and
   // the log is not opened again.
   bool unreadable = false;
@@ -43,7 +43,7 @@ struct TrackedContainer {
   std::optional<DockerLogParser> parser;
   std::unique_ptr<http::UnixGet> log_stream;  // Null while the log is not open.
   std::string error_body;                     // The body of a failed log request.
-  bool logged_error = false;
+  bool logged_error = false;                  // A failed log request has already been reported.
   bool paused = false;  // Reading is paused because the log's queue in the merger is full.
 };
 
@@ -51,7 +51,8 @@ struct TrackedContainer {
 // runs start_sync(), handle_container_list(), inspect_next() for each container that is new or
 // needs its log reopened, and finish_sync(). In all methods `id` is a Docker container ID.
 struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
-  // Stores the arguments. Nothing is sent to the Docker daemon until connect() is called.
+  // Only initializes the members; `io` must outlive the object. Nothing is sent to the Docker
+  // daemon until connect() is called.
   Impl(boost::asio::io_context& io, DockerOptions docker_options, Env source_env);
 
   // Cancels all timers and requests. Callbacks that are already queued do nothing afterwards.
@@ -86,11 +87,12 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // Requests the details of the next container in to_inspect, or calls finish_sync() if none is
   // left.
   void inspect_next();
-  // Stores a container's details, and adds it to to_open if it is selected, may have unread output,
-  // and its retry delay has passed.
+  // Stores the `details` that the daemon reported for container `id`. Queues the container in
+  // `to_open`, so that its log is opened, if it matches the selector, may have unread output, and
+  // its retry delay has passed.
   void handle_inspection(const std::string& id, const InspectedContainer& details);
-  // Opens the logs of the containers in to_open until options.containers_max are open, and
-  // schedules the next listing of the containers.
+  // Completes a pass over the daemon's container list: opens the logs of the containers queued in
+  // `to_open`, up to options.containers_max open logs, and schedules the next listing.
   void finish_sync();
   // Schedules start_sync(), which lists the containers and opens their logs, after `delay`. Does
   // nothing if the daemon is disconnected or an earlier call is scheduled.
@@ -103,8 +105,9 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // Parses bytes of the container's log response, whose HTTP status is `status`, and queues the
   // lines. Pauses the stream if its queue is full.
   void on_log_data(const std::string& id, unsigned status, std::string_view bytes);
-  // Handles the end of the container's log response and, unless the container is gone, schedules a
-  // retry. `error` is empty if the response was complete.
+  // Handles the end of the log stream of container `id` and, unless the container is gone,
+  // schedules reopening it. `status` is the HTTP status, or 0 if none was received. `error` is
+  // empty if the response was complete.
   void on_log_end(const std::string& id, unsigned status, const std::string& error);
   // Schedules the reopening of the container's log after the log ended or failed: immediately the
   // first time, then with exponential backoff.
@@ -112,8 +115,8 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // Converts the log lines of container `id` to JSON documents and queues them in `merger`, which
   // interleaves all logs by timestamp. Skips empty lines and those already read before a reopen.
   void enqueue_lines(const std::string& id, const std::vector<DockerLine>& lines);
-  // Reports that the container's log cannot be read, both in vizor's log and as a line in the
-  // container's output.
+  // Reports that the container's log cannot be read. Writes a warning to vizor's own log, and
+  // inserts `message` among the container's collected lines, as if the container had printed it.
   void report_log_error(const std::string& id,
                         const TrackedContainer& container,
                         const std::string& message);
@@ -124,7 +127,8 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // Retries later if the ingest queue is full or `merger` is waiting for older lines of another
   // log.
   void deliver_next();
-  // Schedules deliver_next() after a short delay, unless it is already scheduled.
+  // Schedules deliver_next(), which passes queued log lines on for ingestion, after a short delay.
+  // Does nothing if it is already scheduled.
   void schedule_delivery();
   // Removes up to about 256 KiB of queued log lines from `merger`, oldest first, and returns them
   // as one JSON document per line. Returns an empty string if none is ready.

@@ -79,8 +79,8 @@ class TailDocumentBuilder {
                                   std::uint64_t generation,
                                   std::int64_t now_us);
 
-  // Call this when the file has been read to its current end. Lines written later then no longer
-  // inherit the timestamp of an old line.
+  // Call this when the file has been read to its current end. It discards the last line's
+  // timestamp, so that a line without a timestamp that is written much later does not inherit it.
   void on_caught_up() { previous_time_ns_.reset(); }
 
  private:

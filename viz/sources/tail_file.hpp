@@ -68,6 +68,7 @@ class TailFile {
   // that many bytes at its end are read. If it does not exist, read() keeps trying to open it.
   // Throws std::runtime_error, with the reason, if it cannot be opened for another reason.
   TailFile(std::string path, std::uint64_t backlog_bytes_max, Logger logger);
+  // Closes the file.
   ~TailFile();
   TailFile(const TailFile&) = delete;
   TailFile& operator=(const TailFile&) = delete;

@@ -21,8 +21,9 @@ class TimeMerger {
   // pop() stops waiting for older lines from a log that has produced nothing for this long.
   static constexpr std::int64_t idle_timeout_us = 1'000'000;
 
-  // Starts merging the log named `log`. pop() waits for its backlog (the lines written before
-  // `now_us`), which ends with the first line whose timestamp is at or after `now_us`.
+  // Starts merging the log named `log`. pop() then holds back other logs' lines while this log may
+  // still supply older ones. That lasts until it supplies a line stamped `now_us` or later, is
+  // closed, or is idle for idle_timeout_us.
   void open(const std::string& log, std::int64_t now_us);
   // Queues `document`, a line of `log` with the timestamp `time_ns`. The documents of one log keep
   // their order. The log need not be open, but pop() waits only for open logs.

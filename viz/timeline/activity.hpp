@@ -29,7 +29,8 @@ class ActivityTracker {
   // instead, which is usually shorter.
   static constexpr std::int64_t default_threshold_us = 1'500'000;
 
-  // Creates a tracker that follows at most twice `members_max` members and ignores any others.
+  // Creates a tracker that records the activity of the first 2 * `members_max` distinct member
+  // names that it observes, and ignores any others.
   explicit ActivityTracker(std::size_t members_max) : members_max_(members_max) {}
 
   // Records that `obs.member` was active at the time of `obs`.
@@ -40,8 +41,9 @@ class ActivityTracker {
   bool emits_regularly(const std::string& member) const;
   // Returns true if at least one member has emitted graftd events, as opposed to text logs only.
   bool any_emits_regularly() const;
-  // Returns true if `member` has emitted routine graftd events, such as the statistics that a node
-  // reports once per second, so that more are expected. This does not refer to Raft heartbeats.
+  // Returns true if `member` has shown that it emits graftd events periodically, such as the
+  // statistics that a node reports once per second. These events are the "heartbeats" of the name;
+  // Raft heartbeats are not meant.
   bool emits_heartbeats(const std::string& member) const;
   // Returns true if a gap in the events of `member` from `from_us` to `to_us` would count as a
   // Silence, that is, if it is longer than the gaps that were normal for the member at `from_us`.
@@ -61,9 +63,9 @@ class ActivityTracker {
   // the member has not been active since then.
   std::optional<std::int64_t> next_active_us(const std::string& member,
                                              std::int64_t after_us) const;
-  // Returns the longest silence of `member` that overlaps the interval from `from_us` to `to_us`,
-  // or nullopt if no gap there exceeded the member's threshold. If the member's last activity is
-  // before `to_us`, the gap from then until `to_us` is also considered.
+  // Returns the longest silence (an unusually long gap between events) of `member` that overlaps
+  // the interval from `from_us` to `to_us`, or nullopt if there is none. If the member's last
+  // activity is before `to_us`, the gap from then until `to_us` is also considered.
   std::optional<Silence> longest_silence(const std::string& member,
                                          std::int64_t from_us,
                                          std::int64_t to_us) const;

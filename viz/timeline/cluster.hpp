@@ -95,9 +95,9 @@ class Cluster {
   // Returns a model for a different cluster on the same servers. The copy lists the same servers in
   // the same order in members(), but none of them belongs to it yet, and it has no leader.
   Cluster empty_copy() const;
-  // Extends members() with the additional entries at the end of other.members(), marked as not in
-  // this cluster, so that an index (slot) denotes the same server in both models. Requires: the
-  // entries that both already have are in the same order.
+  // Makes each index (slot) in members() denote the same server as in other.members(), by appending
+  // the servers that only `other` lists. They are marked as not in this cluster. Requires: the
+  // servers that both models list are in the same order.
   void align_slots_with(const Cluster& other);
   // Applies the state changes that only depend on the time `now_us`: ends pauses that are over,
   // expires old reports of a lost leader, and marks a member as isolated if it has had no leader
@@ -119,8 +119,9 @@ class Cluster {
   // failed or stepped down. Returns nullopt if no leader has been observed.
   const std::optional<KnownLeader>& known_leader() const { return known_leader_; }
 
-  // Returns true if `member` belongs to the cluster and has run before, but is down, silent,
-  // paused, partitioned, unreachable for its peers, or still acting as the leader of an old term.
+  // Returns true if `member` is out of service: it is down, has stopped emitting events, is paused,
+  // is cut off from its peers, or still acts as the leader of an old term. Returns false for a
+  // member that is outside the cluster or has never run.
   bool is_unavailable(const MemberInfo& member) const;
   // Returns true if `member` is in the cluster and is still supplying its own events or log lines:
   // it has supplied some, and has neither exited nor unexpectedly stopped emitting them.
@@ -138,8 +139,8 @@ class Cluster {
   // Returns the voters that are unavailable. With text logs, a voter without its own log is
   // included only while a running member reports it as unreachable.
   MissingVoters missing_voters() const;
-  // Returns true if a majority of the voters is available. If partial text logs do not reveal the
-  // size of the cluster, one available voter is enough.
+  // Returns true if a majority of the voters is available. If the input consists of text logs that
+  // do not reveal the cluster's size, returns true as long as any voter is available.
   bool has_quorum() const;
   // Returns the current role, term and availability of each member, in the order of members().
   MemberStates states() const;

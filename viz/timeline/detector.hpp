@@ -29,9 +29,9 @@ class IncidentDetector {
   // Advances the detector's time to `now_us` (microseconds since the Unix epoch) without a new
   // observation. Timeouts may open or close incidents. The time never moves backward.
   void advance(std::int64_t now_us);
-  // Calls advance() for each time, up to `until_us`, at which a paused member process is known to
-  // resume, so that its incident closes at that time. Unlike advance(), does not move the
-  // detector's time beyond the last such resume.
+  // Ends the pauses of member processes (such as SIGSTOP) that are known to be over by `until_us`.
+  // Calls advance() with the end time of each pause, so that the pause's incident closes at exactly
+  // that time. The detector's time stops at the last such end, not at `until_us`.
   void advance_to_resumes(std::int64_t until_us);
 
   // Returns the model of the cluster that is being reported on, as of the last observation.
@@ -41,8 +41,8 @@ class IncidentDetector {
   // gaps. The last period has a `to_us` of 0 while it lasts.
   const std::deque<LeadershipPeriod>& leadership_periods() const { return periods_; }
 
-  // Returns the open incidents and the closed ones that have not been extracted, in the order in
-  // which they were opened.
+  // Returns the open incidents and the closed ones that extract_finished() has not removed yet, in
+  // the order in which they were opened.
   const std::vector<RawIncident>& incidents() const { return incidents_; }
 
   // Removes and returns the incidents that ended before `before_us`. If more than 64 incidents are

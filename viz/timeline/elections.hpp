@@ -57,8 +57,8 @@ Text render_election_win(const Election& election, const KnownLeader& leader);
 // leader was lost, and this detector reports nothing.
 class LeaderlessDetector {
  public:
-  // Creates a detector that remembers at most `members_max` candidates, unreachable peers and
-  // rejecting voters each.
+  // Creates a detector. `members_max` limits each of the lists that it keeps: the candidates, the
+  // unreachable peers, and the voters that rejected a vote request.
   explicit LeaderlessDetector(std::size_t members_max) : members_max_(members_max) {}
 
   // Records the candidacy, rejected vote or unreachable peer that `obs` shows. Does nothing once

@@ -72,22 +72,25 @@ std::vector<std::string> lost_connection_evidence(const CauseInput& input);
 // Returns the first start of the process of `input.member` since the incident began, or null if
 // there is none.
 const Observation* find_restart(const CauseInput& input);
-// Returns true if the process of `input.member` exited and restarted, but its connections show that
-// it still existed when another leader took over. The exit then did not cause the failover.
+// Returns true if the process of `input.member`, the old leader, exited only after another leader
+// had taken over, so that the exit did not cause the failover. The evidence is that a peer's
+// connection to it broke after the takeover and before its restart.
 bool exited_after_failover(const CauseInput& input);
 // Returns a peer's report that `input.member` answered a vote request during the incident, or null
 // if there is none. The reply proves that the member was running, even if a stalled disk held back
 // its own events.
 const Observation* find_vote_reply(const CauseInput& input);
-// Returns true if a member other than `input.member` was elected while all voters in
-// RawIncident::missing were down and had not restarted. This shows that the quorum only seemed
-// lost: the cluster had more voters than were reported, as it briefly does after each join.
+// Returns true if an apparent loss of quorum is disproved by an election: a member other than
+// `input.member` became leader while the supposedly needed voters (RawIncident::missing) were all
+// still down. This happens when the cluster has more voters than were reported, as it briefly does
+// after a member joins.
 bool was_elected_without_missing(const CauseInput& input);
 // Returns the observation in which `input.member` stepped down as leader because it could not reach
 // a quorum, or null if there is none.
 const Observation* find_step_down(const CauseInput& input);
 // Returns true if the incident holds an observation from `input.member` strictly between `from_us`
-// and `to_us`. Routine events are not stored in incidents and so do not count.
+// and `to_us`. Routine events, which only prove that a member is running, are not stored in
+// incidents and so do not count.
 bool was_active_between(const CauseInput& input, std::int64_t from_us, std::int64_t to_us);
 // Returns true if, by its own reports in the incident, `member` had a disk-full condition at
 // `at_us`. A restart clears the condition. Pass "none" as `space` to match only a disk with no
@@ -96,8 +99,8 @@ bool is_disk_full(const CauseInput& input,
                   const std::string& member,
                   std::int64_t at_us,
                   std::string_view space = "");
-// Returns true if `input.member` and the other voters that were available at `at_us` formed a
-// majority of the incident's voters.
+// Returns true if a majority of the incident's voters was available at `at_us`. `input.member`, the
+// member being diagnosed, always counts as available.
 bool was_quorum_available(const CauseInput& input, std::int64_t at_us);
 
 }  // namespace graftd::viz::timeline

@@ -35,7 +35,7 @@ struct RawIncident {
 
   std::string id;  // The evidence reference of the observation that began the incident.
   Category category = Category::minor_event;
-  TimeRange from;
+  TimeRange from;                               // The start, as bounds on one instant.
   std::optional<TimeRange> to;                  // The end; nullopt while the incident is open.
   std::optional<KnownLeader> leader_before;     // The last known leader when it began.
   std::optional<KnownLeader> leader_after;      // The leader afterward, once there is one.

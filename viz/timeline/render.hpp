@@ -79,9 +79,9 @@ Text render_impact(const IncidentAnalysis& analysis);
 // with the member states at that time. Elides the middle ones beyond RenderContext::steps_max.
 std::vector<Step> render_steps(const IncidentAnalysis& analysis);
 
-// Returns how long no write could commit because there was no leader or no quorum; an open outage
-// lasts until `ctx.now_us`. Returns nullopt if writes continued or the end of the outage is
-// unknown.
+// Returns how long the cluster could not commit writes because it had no leader or no quorum. An
+// ongoing outage is measured up to `analysis.ctx.now_us`. Returns nullopt if writes continued or
+// the end of the outage is unknown.
 std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis);
 // Returns those of `elections` that were not won, excluding any that started after the new leader
 // had been elected.
@@ -93,8 +93,9 @@ std::optional<TimeRange> leader_restored_at(const IncidentAnalysis& analysis);
 // Returns true if the input includes the log of every voter. Otherwise a leader may have been
 // elected without any log showing it.
 bool has_all_voter_logs(const IncidentAnalysis& analysis);
-// Returns true if the time of the new leader's election is unknown, because the first sign of that
-// leader is a line that the old leader wrote to its text log after it came back.
+// Returns true if the logs do not show when the new leader was elected. This happens when the
+// earliest evidence is the old leader's text log, which names its successor only after the old
+// leader has recovered.
 bool is_election_time_unknown(const IncidentAnalysis& analysis);
 // Returns the voters that were unavailable while the quorum was lost, or the incident's affected
 // members if the quorum was not lost.
@@ -108,18 +109,19 @@ std::string describe_missing(const IncidentAnalysis& analysis);
 MemberStates states_at(const IncidentAnalysis& analysis, std::int64_t at_us);
 // Returns true if `state` is down, partitioned or paused.
 bool is_unavailable(const MemberState& state);
-// Returns the first record of the incident that shows the member `name` available again and, if it
-// has a log, aware of the leader. Returns null if the member has not recovered.
+// Returns the first record of the incident that shows the member `name` available again, or null if
+// the member has not recovered. If the input includes the member's own events or log, the member
+// must also have reported who the leader is.
 const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const std::string& name);
 // Returns the index of the member `name` in cluster.members(), or the size of that vector if the
 // member is unknown.
 std::size_t slot_of(const Cluster& cluster, const std::string& name);
-// Returns true if the incident begins with an exit that is known only from a later restart, so that
-// the outage really started at an unknown earlier time.
+// Returns true if the incident begins with a process exit that was not logged but inferred from a
+// later restart. The outage then really started at an unknown earlier time.
 bool is_start_unobserved(const IncidentAnalysis& analysis);
-// Returns true if it is unknown when the unavailable follower `analysis.subject` recovered. That is
-// the case if its own log is missing, few other members have logs, and one of those members was
-// itself unavailable for part of the incident and so could have missed the recovery.
+// Returns true if the logs may have missed the recovery of the unavailable follower
+// `analysis.subject`. That is the case if its own log is missing, too few members have logs
+// (Cluster::has_enough_logs()), and one of those members started or recovered during the incident.
 bool is_end_unobserved(const IncidentAnalysis& analysis);
 // Returns true if the input suffices to say whether and for how long writes were unavailable. With
 // text logs, that usually takes the logs of a majority of the voters.
@@ -127,11 +129,12 @@ bool is_impact_known(const IncidentAnalysis& analysis);
 // Returns true if the input includes the events or log of `analysis.subject`, the member that the
 // incident is about.
 bool has_subject_log(const IncidentAnalysis& analysis);
-// Returns true if the leader was replaced, other than by a transfer, and no log shows when the old
-// leader stopped serving.
+// Returns true if a new term began after the leader was lost, but no log shows when that leader
+// stopped serving. Returns false for an orderly leadership transfer.
 bool is_loss_time_unknown(const IncidentAnalysis& analysis);
-// Returns a text such as "node0 lost its leader node2." if the leader's own log is missing and the
-// followers' reports reveal no cause. Otherwise returns an empty text.
+// Describes a leader loss from the followers' point of view, such as "node0 lost its leader node2."
+// Applies only to text logs in which the leader's own log is missing and the cause is unknown;
+// otherwise returns an empty text.
 Text render_loss_by_followers(const IncidentAnalysis& analysis);
 // Returns a text span with the member's `name` that links to up to eight of the incident's
 // observations by or about that member.
@@ -155,8 +158,9 @@ Step make_step(const ObservationRecord& record, Icon icon, Text text);
 void elide_steps(std::vector<Step>& steps, std::size_t limit);
 
 // Summarizes the health and leadership of `cluster` at `at_us`, in the present tense if `live` and
-// in the past tense otherwise. `incidents` is the timeline's list, newest first; an invariant
-// violation or an open quota alarm in that list overrides the status and makes the level bad.
+// in the past tense otherwise. `incidents` is the timeline's list, newest first. If it contains an
+// invariant violation or an open quota alarm, that incident's title becomes the headline and the
+// level is Level::bad.
 Health render_health(const Cluster& cluster,
                      const std::vector<Incident>& incidents,
                      bool live,

@@ -102,6 +102,7 @@ struct Incident {
   // The Observation::evidence of the incident's first event, such as "node0.log:17". It stays the
   // same as the incident grows.
   std::string id;
+  // When the incident began. This is one instant, with bounds because log timestamps are imprecise.
   TimeRange from;
   std::optional<TimeRange> to;  // nullopt if the incident is ongoing or its end is unknown.
   std::string kind;             // leader-stopped, member-added, ... (docs/guides/web-ui.md)

@@ -25,6 +25,8 @@ struct Limits {
 // thread-safe. See timeline.hpp for an overview.
 class Builder {
  public:
+  // Creates a builder without observations. `limits` caps the numbers of members, incidents and
+  // steps in the timelines that it builds.
   explicit Builder(Limits limits = {});
   ~Builder();
   Builder(Builder&&) noexcept;

@@ -25,8 +25,8 @@ enum class EventFaults : std::uint8_t {
 // what the cluster does.
 class EventChannel {
  public:
-  // Derives the fault rates from `seed`. If `faults` does not select this seed, all lines pass
-  // unchanged.
+  // Derives the fault rates from `seed`. `faults` enables fault injection for no seed, for seeds
+  // divisible by 3, or for all seeds. Without fault injection, all event lines pass unchanged.
   EventChannel(std::uint64_t seed, EventFaults faults);
 
   // Returns true if fault injection is enabled for this run, whether or not a fault has occurred.

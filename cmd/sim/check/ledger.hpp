@@ -33,9 +33,9 @@ class Ledger {
   // Records a stored entry and checks log matching: entries with the same index and term must have
   // the same log hash, which covers the whole log up to that entry.
   void record_entry(Index index, Term term, Digest log_hash);
-  // Records that a node in term `commit_term` regards the entry as committed. Throws
-  // InvariantViolation if a different entry is committed at `index`, or if `index` is beyond
-  // commit_index() + 1.
+  // Records that a node whose current term is `commit_term` regards the log entry with `index`,
+  // `term` and `log_hash` as committed. Throws InvariantViolation if a different entry is committed
+  // at `index`, or if `index` is beyond commit_index() + 1.
   void record_commit(Index index, Term term, Digest log_hash, Term commit_term);
   // Records a node's state hash after it applied the entry at `index`. Throws InvariantViolation if
   // a different hash was recorded for that index.
@@ -59,9 +59,9 @@ class Ledger {
   // if there is none.
   const Entry& stored_entry(Digest log_hash) const { return stored_entries_.at(log_hash.value); }
 
-  // Checks the `configuration` stored in a snapshot that ends at `snapshot_index`. It must be the
-  // latest committed one up to there, and come from the log entry at `index`. Throws
-  // InvariantViolation otherwise.
+  // Checks the cluster configuration stored in a snapshot that ends at `snapshot_index`. Throws
+  // InvariantViolation unless `configuration` is the latest one committed at or before
+  // `snapshot_index`, and `index` is the index of the log entry that introduced it.
   void check_configuration(Index snapshot_index, Index index, const Configuration& configuration);
 
   // Returns the highest index that was committed in a term before `term`, or 0 if there is none.

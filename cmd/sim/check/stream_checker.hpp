@@ -17,8 +17,8 @@ namespace graftd::sim {
 // delay lines.
 class StreamChecker {
  public:
-  // `seed` determines the interleaving and the injected faults; `faults` selects whether any are
-  // injected.
+  // `seed` determines how the event lines of different sources are interleaved. `faults` selects
+  // whether lines are also lost, duplicated, delayed or given wrong timestamps.
   StreamChecker(std::uint64_t seed, EventFaults faults) : random_(seed), channel_(seed, faults) {}
 
   // Queues one JSON event line from `source` and delivers some queued lines to vizor's checker.
@@ -29,7 +29,8 @@ class StreamChecker {
   // reading the results.
   void finish();
 
-  // Returns vizor's checker, which holds the result for each property.
+  // Returns the invariant checker of vizor, the web UI, which holds the result for each checked
+  // property. The results are complete only after finish().
   const viz::check::Checker& checker() const { return checker_; }
 
   // Returns true if event lines may be lost, duplicated, delayed or skewed in this run.

@@ -37,6 +37,7 @@ class TraceHash {
   // Mixes the event's header and the main fields of its body into the hash.
   void add(const event::Event& event);
 
+  // Returns the hash of everything that has been added so far.
   std::uint64_t value() const { return value_; }
 
  private:

@@ -22,11 +22,11 @@ std::string describe(const Configuration& configuration);
 std::string describe(const raft::Message& message);
 // Returns a one-line summary of a client response, for example "applied at 4".
 std::string describe(const kv::Response& response);
-// Returns a one-line summary of an event body, or an empty string for events that are not traced,
-// such as those that only repeat a message.
+// Returns a one-line summary of an event body for the simulator's printed trace. Returns an empty
+// string for events that the trace omits, such as those that only repeat a Raft message.
 std::string describe(const event::Body& body);
 // Returns a one-line summary of an event, prefixed with its node and term, for example "n0 t2
-// leader is n1". Returns an empty string for events that are not traced.
+// leader is n1". Returns an empty string for events that the simulator's printed trace omits.
 std::string describe(const event::Event& event);
 
 }  // namespace graftd::sim

@@ -43,8 +43,8 @@ class EventEmitter {
                LineCallback on_line,
                Duration wall_start = default_wall_start);
 
-  // Emits one line for each of a node's `events`. `to_sim_time` must convert readings of that
-  // node's clock.
+  // Emits one JSON line for each of a node's `events`. `to_sim_time` must convert a reading of that
+  // node's clock to simulated time.
   void emit(const std::vector<event::Event>& events, const ToSimTime& to_sim_time);
   // Emits a ClientInvoke event for each key of a put, delete or linearizable get, and nothing for
   // other requests. `operation` is the number that pairs the events with those of emit_return(),
