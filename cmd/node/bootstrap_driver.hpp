@@ -54,7 +54,8 @@ class BootstrapDriver {
   void on_members_changed(std::size_t members) { machine_.on_members_changed(members); }
 
   // Returns the cluster that the node must join after it has stopped and emptied its data
-  // directory, or nullopt if the node is not leaving.
+  // directory, or nullopt if the node is not leaving. After its log has diverged, this is the
+  // node's own cluster.
   const std::optional<OtherCluster>& destination() const { return machine_.destination(); }
 
  private:

@@ -36,9 +36,9 @@ class Cluster final : public NodeObserver {
   // M16 (docs/internals/reliability.md). Requires: the node is down.
   void wipe(std::size_t node_index);
   // Returns true if the node's disk can be replaced with an older copy and the cluster would detect
-  // that. The node must be running and have a copy from before a restart. Every other member must
-  // be reachable and have stored the node's current incarnation (the number of its latest start).
-  // Always false if the cluster has a StorageFactory.
+  // that. This is the case if the node is running, a copy of its current disk from before a restart
+  // exists, and every other member is reachable and has stored the number of the node's latest
+  // start. Always false if the cluster has a StorageFactory, because no copies are taken then.
   bool can_roll_back_disk(std::size_t node_index) const;
   // Replaces a node's disk with the copy made before its last start. Requires: can_roll_back_disk()
   // returned true and the node has been crashed since.

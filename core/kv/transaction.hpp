@@ -200,7 +200,8 @@ enum class TxnError : std::uint8_t {
 
 // The result of a transaction: which branch ran, and what each of its operations returned.
 struct TxnResult {
-  bool succeeded = false;  // True if all comparisons were true, which selects then_ops.
+  // True if all comparisons were true, which selects then_ops. Not meaningful after an error.
+  bool succeeded = false;
   std::vector<OperationResult> results;  // One for each operation of the branch; empty on error.
   TxnError error = TxnError::none;
   bool operator==(const TxnResult&) const = default;

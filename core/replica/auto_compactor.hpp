@@ -24,9 +24,10 @@ class AutoCompactor {
       : options_(options), raft_(raft), state_(state) {}
 
   // Performs one step of automatic MVCC compaction. Every member frees a batch of already compacted
-  // revisions, but keeps `keep_from` and later ones for watches and snapshot transfers. When
-  // nothing is left to free, the leader proposes a new compaction if the history exceeds
-  // Options::history_bytes_max. At most one such proposal is outstanding.
+  // revisions, but keeps `keep_from` and later ones for watches and snapshot transfers. The leader
+  // proposes a new compaction if the history exceeds Options::history_bytes_max. It does not do so
+  // while compacted revisions remain (even if `keep_from` protects them), while an earlier proposal
+  // is outstanding, during a leadership transfer, or when disk space is short.
   void advance(StepContext& ctx, Revision keep_from);
 
   // Returns true if the MVCC history is larger than its hard limit, which is ten times

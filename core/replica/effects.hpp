@@ -42,7 +42,7 @@ struct SnapshotWritten {
 // depend on this hint, because raft::Persisted alone determines what is durable.
 struct DiskSpaceChange {
   DiskSpace space = DiskSpace::enough;
-  std::uint64_t free_bytes = 0;  // Only reported in events.
+  std::uint64_t free_bytes = 0;  // For reporting only.
 };
 
 // The input that ends a batch, after all inputs that were ready have been processed. The leader

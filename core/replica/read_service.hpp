@@ -38,9 +38,9 @@ class ReadService {
   // `forbidden` if it names a lease with keys that the client may not access (see kv::AuthGuard).
   void serve(StepContext& ctx, PendingId pending_id);
 
-  // Queues a pending read for confirmation by a quorum (ReadIndex) and moves it to phase::Reading.
-  // The confirmation starts at the end of the batch, and serve_confirmed() then responds. Leader
-  // only.
+  // Queues a pending read until a quorum confirms this leader (ReadIndex, thesis §6.4), after which
+  // serve_confirmed() responds. Reads are confirmed in groups: the next heartbeat round starts in
+  // Raft::end_batch() or when the current round completes. Leader only.
   void start_linearizable(StepContext& ctx, PendingId pending_id);
 
   // Serves the reads that Raft has confirmed. All committed entries must have been applied.
