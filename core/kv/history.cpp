@@ -117,7 +117,10 @@ std::size_t History::index_of(Revision revision, std::string_view key) const {
   if (changes_.empty() || revision > changes_.back().revision) {
     return changes_.size();
   }
-  const std::uint64_t low = revision.value - std::min(revision, changes_.front().revision).value;
+  if (revision < changes_.front().revision) {
+    return 0;
+  }
+  const std::uint64_t low = revision.value - changes_.front().revision.value;
   const std::uint64_t high = changes_.size() - (changes_.back().revision.value - revision.value);
   const auto begin = changes_.begin();
   const auto index =
