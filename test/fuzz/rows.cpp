@@ -17,11 +17,8 @@ namespace {
 
 void fuzz_command(std::string_view bytes) {
   const auto command = kv::decode_command(bytes);
-  const bool is_valid = kv::for_each_write(
-      bytes, [](auto...) {}, [](auto) {});
-  ensure(
-      is_valid == command.has_value() || is_configuration_entry(bytes) || kv::needs_decoding(bytes),
-      "for_each_write() and decode_command() agree on whether a command is valid");
+  ensure(kv::is_decodable(bytes) == command.has_value(),
+         "is_decodable() and decode_command() agree on whether a command is valid");
   if (!command) {
     return;
   }
