@@ -14,7 +14,7 @@ void RateLimiter::submit(const std::string& name,
                          std::string dedup_key) {
   dedup_key = dedup_key.empty() ? logging::format_message(message) : std::move(dedup_key);
   if (!topics_.contains(name)) {
-    make_capacity();
+    evict_if_full();
   }
   Topic& topic = topics_[name];
   topic.last_used = now;
@@ -81,7 +81,7 @@ void RateLimiter::emit_deferred(Topic& topic, Instant now) {
   emit(topic, topic.level, std::move(message), std::move(topic.dedup_key), now);
 }
 
-void RateLimiter::make_capacity() {
+void RateLimiter::evict_if_full() {
   if (topics_.size() >= topics_max) {
     topics_.erase(std::ranges::min_element(
         topics_, {}, [](const auto& entry) { return entry.second.last_used; }));

@@ -72,7 +72,7 @@ class RateLimiter {
             std::string dedup_key,
             Instant now);
   void emit_deferred(Topic& topic, Instant now);
-  void make_capacity();
+  void evict_if_full();
 
   Logger logger_;
   std::map<std::string, Topic> topics_;

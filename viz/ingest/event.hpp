@@ -56,7 +56,7 @@ struct FaultChange {
 // What one node's hashicorp/raft log line reveals about another node (the peer), for example that
 // the peer granted a vote or is unreachable.
 struct PeerReport {
-  // What the logging node observed.
+  // The kinds of observation that a node can log about a peer.
   // `granted_vote`: the peer voted for it.
   // `is_follower`: the peer accepts its entries.
   // `not_listening`: a connection to the peer was refused or had no route, so the peer is down.
