@@ -198,7 +198,10 @@ std::string_view redact_secret(std::string_view path) {
 
 auth::Credentials credentials_of(const http::Request& request) {
   const std::string* authorization = request.header("authorization");
-  return {request.remote, request.peer_identity, authorization == nullptr ? "" : *authorization};
+  return {request.remote,
+          request.peer_identity,
+          authorization == nullptr ? "" : *authorization,
+          request.account};
 }
 
 std::string describe_for_audit(const http::Request& request) {

@@ -3,6 +3,7 @@
 #include "net/auth/authorizer.hpp"
 #include "net/auth/key_access.hpp"
 #include "net/auth/required_permission.hpp"
+#include "net/client_budget.hpp"
 #include "net/peer_identity.hpp"
 
 #include <functional>
@@ -51,6 +52,8 @@ struct Credentials {
   // "Bearer ID.SECRET" (RFC 6750 §2.1), or "ID.SECRET" as etcd clients send it. Empty if absent.
   // Not verified yet.
   std::string authorization{};
+  // The resources of the client's connection, or null if the node makes the request itself.
+  std::shared_ptr<net::ClientAccount> account{};
 };
 
 // Authenticates and authorizes one HTTP request or etcd RPC, including every replica request made

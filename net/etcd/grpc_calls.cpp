@@ -33,10 +33,12 @@ grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context) {
     if (method == nullptr) {
       return unknown_method(metadata.method);
     }
-    CallOptions options{
-        .credentials = {metadata.remote, metadata.peer_identity, metadata.authorization},
-        .requires_leader = metadata.requires_leader,
-        .encode = to_binary};
+    CallOptions options{.credentials = {metadata.remote,
+                                        metadata.peer_identity,
+                                        metadata.authorization,
+                                        metadata.account},
+                        .requires_leader = metadata.requires_leader,
+                        .encode = to_binary};
     return grpc::AcceptedCall{Handler::open(*method, context, std::move(options)),
                               method->is_long_lived()};
   };

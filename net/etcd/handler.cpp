@@ -28,6 +28,7 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
   std::shared_ptr<Handler> handler = method.make_handler();
   handler->method_ = &method;
   handler->context_ = context;
+  handler->account_ = options.credentials.account;
   handler->encode_ = options.encode;
   handler->start(std::move(options.credentials), options.requires_leader);
   return handler;

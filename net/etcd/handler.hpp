@@ -98,6 +98,10 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // available in constructors.
   ServiceContext& context() const { return *context_; }
 
+  // Returns the account of the client's connection, to which the handler charges what it holds.
+  // Not available in constructors.
+  net::ClientAccount& account() const { return *account_; }
+
   // Sends a response. Only one response can wait for the transport, so each response after the
   // first requires is_writable(). Does nothing if the call has ended.
   void send_message(const ProtoMessage& response);
@@ -148,6 +152,7 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
 
   const Method* method_ = nullptr;
   std::shared_ptr<ServiceContext> context_;
+  std::shared_ptr<net::ClientAccount> account_;
   std::string (*encode_)(const ProtoMessage& response) = nullptr;
   // Registered with ServiceContext::bind_to_leader(), which holds only a weak pointer to it.
   std::shared_ptr<std::function<void()>> on_leader_lost_;

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "core/types.hpp"
+#include "net/client_budget.hpp"
+#include "net/output_parts.hpp"
 #include "net/peer_identity.hpp"
 
 #include <cstdint>
@@ -38,8 +40,9 @@ struct Status {
   bool operator==(const Status&) const = default;
 };
 
-// The next output of a call: a serialized response message, or the status that ends the call.
-using Output = std::variant<std::string, Status>;
+// The next output of a call: a serialized response message, in one piece or in parts, or the status
+// that ends the call.
+using Output = std::variant<std::string, net::OutputParts, Status>;
 // Receives the output that Call::pull() requested. Must be called on the connection's thread.
 using OutputCallback = std::function<void(Output)>;
 
@@ -77,6 +80,8 @@ struct CallMetadata {
   std::string remote{};
   // The identity in the verified TLS client certificate, or null if the client presented none.
   std::shared_ptr<const net::PeerIdentity> peer_identity{};
+  // The resources of the client's connection; never null.
+  std::shared_ptr<net::ClientAccount> account{};
 };
 
 // The handler that a CallFactory has created for an RPC, and how the connection schedules it.

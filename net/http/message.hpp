@@ -1,5 +1,7 @@
 #pragma once
 
+#include "net/client_budget.hpp"
+#include "net/output_parts.hpp"
 #include "net/peer_identity.hpp"
 
 #include <chrono>
@@ -36,6 +38,8 @@ struct Request {
   std::chrono::steady_clock::time_point started_at{};  // When the first byte arrived.
   // The identity in the verified TLS client certificate, or null if the client presented none.
   std::shared_ptr<const net::PeerIdentity> peer_identity{};
+  // The resources of the client's connection. The server always sets it.
+  std::shared_ptr<net::ClientAccount> account{};
 
   // Returns the value of the first header called `name`, or null if there is none. `name` must be
   // lowercase.
@@ -50,6 +54,8 @@ struct Request {
 struct Chunk {
   std::string bytes;
   bool last = false;  // True if this part ends the body.
+  // Sent after `bytes`, in the same chunk, without copying the shared parts.
+  net::OutputParts parts{};
 };
 
 // Sends the next chunk of a streamed response. Call it at most once, on the server's thread. If all

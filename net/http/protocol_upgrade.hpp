@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/client_budget.hpp"
 #include "net/http/socket.hpp"
 #include "net/peer_identity.hpp"
 
@@ -22,6 +23,9 @@ struct ConnectionHandoff {
   std::shared_ptr<void> slot;
   // The identity in the verified TLS client certificate, or null if the client presented none.
   std::shared_ptr<const net::PeerIdentity> peer_identity{};
+  // The resources of this connection; never null. The new owner must replace the eviction callback,
+  // and close the account with the connection.
+  std::shared_ptr<net::ClientAccount> account{};
 };
 
 // The interface through which Server shuts down a connection that it has handed off to HTTP/2.
