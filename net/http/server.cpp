@@ -92,6 +92,7 @@ Server::State::State(boost::asio::io_context& io,
                      std::shared_ptr<Load> shared_load)
     : loop(io),
       options(std::move(server_options)),
+      budget(options.budget ? options.budget : std::make_shared<net::ClientBudget>()),
       handler(std::move(request_handler)),
       acceptor(io.get_executor()),
       accept_timer(io.get_executor()),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/types.hpp"
+#include "net/client_budget.hpp"
 #include "net/http/latency_metrics.hpp"
 #include "net/http/message.hpp"
 #include "net/http/origin_check.hpp"
@@ -80,6 +81,10 @@ struct RejectedClient {
 
 // The limits, timeouts, TLS settings and hooks of a Server.
 struct ServerOptions {
+  // The limits on what clients hold: connections, requests, streams and memory. Servers that are
+  // given the same budget share these limits. If null, the server creates one with the defaults.
+  std::shared_ptr<net::ClientBudget> budget;
+
   // Maximum size of the request line and headers, including the blank line; larger requests receive
   // 431. This is also the size limit of a connection's read buffer.
   std::size_t header_bytes_max = 8 << 10;

@@ -74,6 +74,7 @@ struct Server::State : std::enable_shared_from_this<State> {
 
   boost::asio::io_context& loop;
   const ServerOptions options;
+  const std::shared_ptr<net::ClientBudget> budget;  // Never null.
   Handler handler;
   std::map<std::string, std::function<void(std::unique_ptr<WebSocket>)>, std::less<>>
       websocket_handlers;

@@ -119,6 +119,10 @@ Session::Session(std::shared_ptr<Server::State> state,
       buffer_(state_->options.header_bytes_max) {}
 
 void Session::start() {
+  account_ = state_->budget->open_account(remote_, [](net::Resource) {});
+  if (!account_) {
+    return close();
+  }
   enable_receive_timestamps(socket_.next_layer());
   set_timeout(state_->options.header_timeout);
   request_deadline_ = SteadyClock::now() + state_->options.request_timeout;
@@ -245,6 +249,7 @@ bool Session::skip_blank_line() {
 void Session::on_header(RequestHeader&& header) {
   header_ = std::move(header);
   header_.request.remote = remote_;
+  header_.request.account = account_;
   close_after_response_ = is_reserved_ || !header_.keep_alive;
   if (peer_identity_) {
     header_.request.peer_identity = peer_identity_;
@@ -425,7 +430,8 @@ void Session::upgrade_to_http2() {
        .received = {static_cast<const char*>(buffer_.data().data()), buffer_.size()},
        .remote = remote_,
        .slot = std::move(slot_),
-       .peer_identity = peer_identity_});
+       .peer_identity = peer_identity_,
+       .account = std::move(account_)});
   state_->remove_session(self);
 }
 

@@ -195,6 +195,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::unique_ptr<ConnectionSlot> slot_;
   Socket socket_;
   std::string remote_;
+  std::shared_ptr<net::ClientAccount> account_;
   std::shared_ptr<const net::PeerIdentity> peer_identity_;
   const bool is_reserved_;
 
