@@ -27,6 +27,15 @@ struct OutputParts {
 
   // Returns the size of the whole message, in bytes.
   std::size_t size() const { return prefix.size() + shared_size() + suffix.size(); }
+
+  // Returns a copy of the whole message.
+  std::string join() const {
+    std::string bytes = prefix;
+    for (const SharedOutput& part : shared) {
+      bytes += *part;
+    }
+    return bytes += suffix;
+  }
 };
 
 }  // namespace graftd::net

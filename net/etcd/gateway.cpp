@@ -19,6 +19,13 @@ constexpr std::array<std::string_view, 3> gateway_prefixes = {"/v3/", "/v3beta/"
 // newline must be sent in the same chunk.
 std::string result_line(const std::string& message) { return "{\"result\":" + message + "}\n"; }
 
+// Like result_line(), without copying the shared parts of `message`.
+net::OutputParts result_parts(net::OutputParts message) {
+  message.prefix.insert(0, "{\"result\":");
+  message.suffix += "}\n";
+  return message;
+}
+
 http::Response unary_response(grpc::Output output) {
   auto* message = std::get_if<std::string>(&output);
   return message != nullptr ? http::json_response(200, std::move(*message))
@@ -37,7 +44,10 @@ http::Response verbatim_response(unsigned status, std::string body) {
 http::Response stream_response(std::shared_ptr<Handler> handler, std::string first) {
   http::Response response = verbatim_response(200, std::move(first));
   response.next_chunk = [handler = std::move(handler)](const http::ChunkWriter& write_chunk) {
-    handler->pull([write_chunk](const grpc::Output& output) {
+    handler->pull([write_chunk](grpc::Output output) {
+      if (auto* parts = std::get_if<net::OutputParts>(&output)) {
+        return write_chunk({.bytes = "", .parts = result_parts(std::move(*parts))});
+      }
       if (const auto* message = std::get_if<std::string>(&output)) {
         return write_chunk({.bytes = result_line(*message)});
       }
@@ -75,7 +85,9 @@ void respond_with_output(const Method& method,
     if (const auto* status = std::get_if<grpc::Status>(&output)) {
       return respond(verbatim_response(to_http_status(status->code), stream_error_line(*status)));
     }
-    respond(stream_response(handler, result_line(std::get<std::string>(output))));
+    const auto* parts = std::get_if<net::OutputParts>(&output);
+    respond(stream_response(
+        handler, result_line(parts != nullptr ? parts->join() : std::get<std::string>(output))));
   });
 }
 
@@ -96,7 +108,7 @@ void call_method(const Method& method,
   const std::string* has_leader = request.header("grpc-metadata-hasleader");
   CallOptions options{.credentials = api::credentials_of(request),
                       .requires_leader = has_leader != nullptr && *has_leader == "true",
-                      .encode = to_json};
+                      .wire_format = WireFormat::json};
   const std::shared_ptr<Handler> handler = Handler::open(method, context, std::move(options));
   for (const std::string_view document : body->documents) {
     std::unique_ptr<ProtoMessage> message(method.request_prototype().New());

@@ -12,8 +12,6 @@ namespace graftd::etcd {
 
 namespace {
 
-std::string to_binary(const ProtoMessage& message) { return message.SerializeAsString(); }
-
 // Returns etcd's error for an unknown method name such as "/etcdserverpb.KV/Nope".
 grpc::Status unknown_method(std::string_view name) {
   const std::size_t slash = name.rfind('/');
@@ -38,7 +36,7 @@ grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context) {
                                         metadata.authorization,
                                         metadata.account},
                         .requires_leader = metadata.requires_leader,
-                        .encode = to_binary};
+                        .wire_format = WireFormat::protobuf};
     return grpc::AcceptedCall{Handler::open(*method, context, std::move(options)),
                               method->is_long_lived()};
   };

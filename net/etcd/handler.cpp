@@ -1,6 +1,7 @@
 #include "net/etcd/handler.hpp"
 
 #include "core/ensure.hpp"
+#include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 
 #include <utility>
@@ -29,7 +30,7 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
   handler->method_ = &method;
   handler->context_ = context;
   handler->account_ = options.credentials.account;
-  handler->encode_ = options.encode;
+  handler->wire_format_ = options.wire_format;
   handler->start(std::move(options.credentials), options.requires_leader);
   return handler;
 }
@@ -86,10 +87,8 @@ void Handler::on_authenticated() {
     context_->auth_context()->on_access_revoked(
         if_alive([this](const kv::Error& error) { deny(error); }));
   }
-  for (const auto& request : std::exchange(buffered_, {})) {
-    dispatch(*request);
-  }
   is_running_ = true;
+  resume_requests();
   if (is_writable()) {
     on_writable();
   }
@@ -121,8 +120,8 @@ void Handler::on_parsed_message(std::unique_ptr<ProtoMessage> request) {
   if (status_) {
     return;
   }
-  if (is_running_) {
-    return dispatch(*request);
+  if (accepts_messages()) {
+    return deliver(request.get());
   }
   buffered_bytes_ += request->ByteSizeLong() + buffered_request_overhead;
   if (buffered_bytes_ > buffered_bytes_max) {
@@ -131,9 +130,36 @@ void Handler::on_parsed_message(std::unique_ptr<ProtoMessage> request) {
   buffered_.push_back(std::move(request));
 }
 
+void Handler::deliver(const ProtoMessage* request) {
+  is_delivering_ = true;
+  if (request != nullptr) {
+    dispatch(*request);
+  }
+  while (!buffered_.empty() && !is_paused_ && !status_) {
+    const std::unique_ptr<ProtoMessage> next = std::move(buffered_.front());
+    buffered_.pop_front();
+    dispatch(*next);
+    if (is_half_closed()) {
+      on_requests_done();
+    }
+  }
+  is_delivering_ = false;
+}
+
+void Handler::resume_requests() {
+  is_paused_ = false;
+  if (is_delivering_ || !is_running_) {
+    return;
+  }
+  deliver(nullptr);
+  if (on_accepting_ && accepts_messages()) {
+    on_accepting_();
+  }
+}
+
 void Handler::on_half_close() {
   is_half_closed_ = true;
-  if (is_running_) {
+  if (is_running_ && buffered_.empty()) {
     on_requests_done();
   }
 }
@@ -151,11 +177,22 @@ void Handler::pull(grpc::OutputCallback callback) {
 }
 
 void Handler::send_message(const ProtoMessage& response) {
+  if (!status_ && (account_ == nullptr || !account_->is_evicted())) {
+    send_output(wire_format_ == WireFormat::json ? to_json(response)
+                                                 : response.SerializeAsString());
+  } else {
+    finish({grpc::StatusCode::unavailable, "graftd: the connection is being closed"});
+  }
+}
+
+void Handler::send_parts(net::OutputParts response) { send_output(std::move(response)); }
+
+void Handler::send_output(grpc::Output response) {
   if (status_) {
     return;
   }
   ensure(!response_, "a handler sends a response only after the previous one was pulled");
-  response_ = encode_(response);
+  response_ = std::move(response);
   flush();
 }
 

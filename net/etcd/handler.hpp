@@ -5,15 +5,16 @@
 #include "net/grpc/call.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <google/protobuf/message.h>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
-#include <vector>
 
 // The etcd module implements the etcd v3 API on top of the replica, so that etcdctl, Kubernetes and
 // etcd's client libraries work with graftd. It translates each RPC into the kv::Requests that
@@ -56,6 +57,9 @@ using ProtoMessage = google::protobuf::Message;
 template <class Response>
 using Responder = std::function<void(std::variant<Response, grpc::Status>)>;
 
+// The encoding of a call's messages: protobuf's binary format for gRPC, JSON for the gateway.
+enum class WireFormat : std::uint8_t { protobuf, json };
+
 // What the transport (gRPC or the JSON gateway) passes to Handler::open() for one call: the
 // client's credentials, whether the client requires a leader, and the response encoding.
 struct CallOptions {
@@ -63,8 +67,7 @@ struct CallOptions {
   // True if the client sent etcd's "hasleader: true" metadata, which asks the member to fail the
   // call while it has no leader.
   bool requires_leader = false;
-  // Serializes a response in the format of the transport.
-  std::string (*encode)(const ProtoMessage& response) = nullptr;
+  WireFormat wire_format = WireFormat::protobuf;
 };
 
 // Serves one etcd RPC: authenticates the client, passes its requests to the method, and holds each
@@ -78,12 +81,19 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
                                        const std::shared_ptr<ServiceContext>& context,
                                        CallOptions options);
 
+  // Returns true if the client has been authenticated and the method has not paused its requests.
+  bool accepts_messages() const final { return is_running_ && !is_paused_ && buffered_.empty(); }
+
+  void on_accepting_messages(const std::function<void()>& callback) final {
+    on_accepting_ = callback;
+  }
+
   // Parses `bytes`, a request in protobuf's binary format, and passes it to on_parsed_message().
   // Fails the call with INVALID_ARGUMENT if the request is too large or malformed.
   void on_message(std::string_view bytes) final;
 
   // Passes a request that the transport has already parsed to the RPC's method, or buffers it until
-  // authentication has finished. `request` must have the method's request type. Does nothing if the
+  // accepts_messages() is true. `request` must have the method's request type. Does nothing if the
   // call has ended.
   void on_parsed_message(std::unique_ptr<ProtoMessage> request);
 
@@ -106,14 +116,27 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // first requires is_writable(). Does nothing if the call has ended.
   void send_message(const ProtoMessage& response);
 
+  // Like send_message(), for a response that is already encoded in wire_format().
+  void send_parts(net::OutputParts response);
+
+  // Returns the encoding of this call's messages. Not available in constructors.
+  WireFormat wire_format() const { return wire_format_; }
+
+  // Stops the delivery of requests, so that flow control slows the client down. Idempotent.
+  void pause_requests() { is_paused_ = true; }
+
+  // Ends a pause. Waiting requests may be delivered before this call returns, but never from within
+  // the delivery of another request. Idempotent.
+  void resume_requests();
+
   // Ends the call with `status`, after any waiting response. Does nothing if the call has ended.
   void finish(grpc::Status status);
 
   // Returns true if the call is running and the transport is waiting for a response.
   bool is_writable() const { return is_running_ && pull_ != nullptr; }
 
-  // Returns true if the client will send no more requests.
-  bool is_half_closed() const { return is_half_closed_; }
+  // Returns true if the client will send no more requests, and all have been delivered.
+  bool is_half_closed() const { return is_half_closed_ && buffered_.empty(); }
 
   // Wraps `callback` so that it does nothing once this handler has been destroyed, and keeps the
   // handler alive while it runs. `callback` may therefore capture `this`.
@@ -143,6 +166,10 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   void await_election(ServiceContext& anonymous);
   void authenticate();
   void on_authenticated();
+  // Passes `request` to the method, followed by the buffered requests until the method pauses.
+  // `request` may be null.
+  void deliver(const ProtoMessage* request);
+  void send_output(grpc::Output response);
   // Aborts the call with the etcd status for an authentication or authorization error.
   void deny(const kv::Error& error);
   // Ends the call with `status` immediately, discarding any waiting response or status.
@@ -153,18 +180,22 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   const Method* method_ = nullptr;
   std::shared_ptr<ServiceContext> context_;
   std::shared_ptr<net::ClientAccount> account_;
-  std::string (*encode_)(const ProtoMessage& response) = nullptr;
   // Registered with ServiceContext::bind_to_leader(), which holds only a weak pointer to it.
   std::shared_ptr<std::function<void()>> on_leader_lost_;
 
   bool is_running_ = false;  // The client has been authenticated, or does not need to be.
   bool is_half_closed_ = false;
-  std::vector<std::unique_ptr<ProtoMessage>> buffered_;  // Requests received before is_running_.
+  bool is_paused_ = false;
+  bool is_delivering_ = false;
+  WireFormat wire_format_ = WireFormat::protobuf;
+  std::function<void()> on_accepting_;
+  // Requests that the transport passed while accepts_messages() was false.
+  std::list<std::unique_ptr<ProtoMessage>> buffered_;
   std::size_t buffered_bytes_ = 0;
 
-  grpc::OutputCallback pull_;            // Set while the transport is waiting for output.
-  std::optional<std::string> response_;  // An encoded response that has not been pulled yet.
-  std::optional<grpc::Status> status_;   // Set once the call has ended.
+  grpc::OutputCallback pull_;             // Set while the transport is waiting for output.
+  std::optional<grpc::Output> response_;  // An encoded response that has not been pulled yet.
+  std::optional<grpc::Status> status_;    // Set once the call has ended.
 };
 
 // The handler of a method with one request and one response.

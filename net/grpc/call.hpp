@@ -55,6 +55,14 @@ class Call {
  public:
   virtual ~Call() = default;
 
+  // Returns true if the call can receive a request message now. Otherwise the connection leaves the
+  // input unparsed and grants no flow control credit for it, until the call runs the callback from
+  // on_accepting_messages().
+  virtual bool accepts_messages() const { return true; }
+
+  // Sets the callback that the call runs whenever accepts_messages() has become true.
+  virtual void on_accepting_messages(const std::function<void()>& /*callback*/) {}
+
   // Receives a request message. `bytes` is valid only during this call.
   virtual void on_message(std::string_view bytes) = 0;
 

@@ -167,7 +167,8 @@ void Connection::on_output(Stream& stream, Output&& output) {
   if (auto* status = std::get_if<Status>(&output)) {
     return finish_call(stream, std::move(*status));
   }
-  stream.out = frame_message(std::get<std::string>(output));
+  const auto* parts = std::get_if<net::OutputParts>(&output);
+  stream.out = frame_message(parts != nullptr ? parts->join() : std::get<std::string>(output));
   stream.out_offset = 0;
   unsent_bytes_ += stream.out.size();
   if (unsent_bytes_ > limits_.unsent_bytes_max) {
