@@ -182,7 +182,7 @@ void Disk::save(const kv::SnapshotDelta& delta) {
   for (const kv::KeyWrite& write : kv::last_writes(delta.commands, delta.put_metadata)) {
     std::optional<kv::VersionedValue> versioned;
     if (write.value) {
-      versioned = kv::VersionedValue{std::string(*write.value), write.revision, write.metadata};
+      versioned = kv::VersionedValue{*write.value, write.revision, write.metadata};
     }
     content_.update_key(std::string(write.key), versioned);
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/bytes.hpp"
+#include "core/shared_bytes.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>
@@ -21,9 +22,9 @@ struct KeyMetadata {
   bool operator==(const KeyMetadata&) const = default;
 };
 
-// One version of a key: its value and its MVCC metadata.
+// One version of a key: its value and its MVCC metadata. Copies share the value's bytes.
 struct VersionedValue {
-  std::string value;
+  SharedBytes value;
   Revision mod_revision;  // The revision of the put that wrote this value.
   KeyMetadata metadata{};
   bool operator==(const VersionedValue&) const = default;

@@ -183,7 +183,7 @@ struct AppliedResponse {
 
 // The response to a GetRequest for a key that exists.
 struct GetResponse {
-  std::string value;
+  SharedBytes value;
   Revision mod_revision;  // The revision of the put that wrote the value.
 };
 

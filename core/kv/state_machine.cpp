@@ -108,7 +108,7 @@ void StateMachine::put(Revision revision,
   history_.add(std::move(change));
   leases_.attach(lease, key);
   unsaved_.put_metadata.push_back(metadata);
-  stored = {.value = std::string(value), .mod_revision = revision, .metadata = metadata};
+  stored = {.value = value, .mod_revision = revision, .metadata = metadata};
   digest_ += digest_of_key(key, stored).value;
 }
 
@@ -155,7 +155,7 @@ void StateMachine::set(std::string_view key, VersionedValue versioned) {
 
 void StateMachine::update(const KeyWrite& write) {
   if (write.value || write.metadata.version > 0) {
-    set(write.key, {std::string(write.value.value_or("")), write.revision, write.metadata});
+    set(write.key, {write.value.value_or(""), write.revision, write.metadata});
   } else if (const std::optional<VersionedValue> deleted = keys_.extract(write.key)) {
     digest_ -= digest_of_key(write.key, *deleted).value;
   }
@@ -163,8 +163,7 @@ void StateMachine::update(const KeyWrite& write) {
 
 void StateMachine::update_value(std::string_view key, Revision revision, std::string_view value) {
   const VersionedValue* existing = keys_.find(key);
-  set(key,
-      {std::string(value), revision, existing != nullptr ? existing->metadata : KeyMetadata{}});
+  set(key, {value, revision, existing != nullptr ? existing->metadata : KeyMetadata{}});
 }
 
 bool StateMachine::finish_loading(const Revisions& revisions, History history, Leases leases) {

@@ -34,7 +34,7 @@ bool compare(const VersionedValue* versioned, const Comparison& comparison) {
   switch (comparison.target) {
     case CompareTarget::value:
       return versioned != nullptr &&
-             compare(versioned->value, comparison.relation, comparison.value);
+             compare<std::string_view>(versioned->value, comparison.relation, comparison.value);
     case CompareTarget::version:
       actual = versioned != nullptr ? versioned->metadata.version : 0;
       break;
@@ -266,7 +266,7 @@ void StateMachine::update_key(const UpdateOp& op, const TxnContext& ctx) {
   const VersionedValue old_value = old != nullptr ? *old : VersionedValue{};
   const LeaseId lease = op.lease.value_or(old_value.metadata.lease);
   put_in_txn(op.key,
-             op.value ? *op.value : old_value.value,
+             op.value ? *op.value : old_value.value.str(),
              lease == lease_granted_in_txn ? ctx.granted_lease : lease,
              ctx.revision);
 }

@@ -41,8 +41,8 @@ std::span<const kv::WatchEvent> traced_events(const std::vector<kv::WatchEvent>&
 }
 
 // The value of the key that stores users and roles is secret.
-std::string traced_value(std::string_view key, const std::string& value) {
-  return key == kv::auth_state_key ? "" : value.substr(0, traced_value_bytes_max);
+std::string traced_value(std::string_view key, std::string_view value) {
+  return key == kv::auth_state_key ? "" : std::string(value.substr(0, traced_value_bytes_max));
 }
 
 event::WrittenKey to_written_key(const kv::WatchEvent& event) {

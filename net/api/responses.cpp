@@ -306,14 +306,14 @@ http::Response render_unknown(const kv::UnknownOutcome& unknown,
 // The number of headers in a key response, including those that render_response() adds.
 constexpr std::size_t typical_header_count = 6;
 
-http::Response render_get(const RouteContext& route, kv::GetResponse get) {
+http::Response render_get(const RouteContext& route, const kv::GetResponse& get) {
   if (route.kind == RouteKind::get_raw) {
     http::Response response;
     response.headers.reserve(typical_header_count);
     response.headers.emplace_back("Content-Type", "application/octet-stream");
     response.headers.emplace_back("ETag", format_etag(get.mod_revision));
     response.headers.emplace_back("X-Graftd-Revision", std::to_string(get.mod_revision.value));
-    response.body = std::move(get.value);
+    response.body = get.value.view();
     return response;
   }
   std::string body = "{";

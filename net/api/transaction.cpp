@@ -211,7 +211,7 @@ http::Response render_key(const RouteContext& route, kv::KeyValue kv) {
     response = http::json_response(200, std::move(body));
   } else {
     response.headers.emplace_back("Content-Type", "application/octet-stream");
-    response.body = std::move(kv.versioned.value);
+    response.body = kv.versioned.value.view();
   }
   response.headers.emplace_back("ETag", format_etag(revision));
   return with_revision(std::move(response), revision);

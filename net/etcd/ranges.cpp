@@ -166,7 +166,7 @@ kv::KeyRange to_key_range(const std::string& key, const std::string& end) {
 void write_key_value(pb::KeyValue& out, const kv::KeyValue& kv) {
   const kv::VersionedValue& versioned = kv.versioned;
   out.set_key(kv.key);
-  out.set_value(versioned.value);
+  out.set_value(versioned.value.data(), versioned.value.size());
   out.set_create_revision(static_cast<std::int64_t>(versioned.metadata.create_revision.value));
   out.set_mod_revision(static_cast<std::int64_t>(versioned.mod_revision.value));
   out.set_version(static_cast<std::int64_t>(versioned.metadata.version));
@@ -218,7 +218,7 @@ void write_range_response(pb::RangeResponse& out,
   out.mutable_kvs()->Reserve(static_cast<int>(kvs.size()));
   for (kv::KeyValue& kv : kvs) {
     if (request.keys_only()) {
-      kv.versioned.value.clear();
+      kv.versioned.value = {};
     }
     write_key_value(*out.add_kvs(), kv);
   }

@@ -36,7 +36,7 @@ bool evaluate_comparison(const KeyModel::Keys& keys, const kv::Comparison& compa
                                      ? versioned.metadata.create_revision.value
                                      : versioned.mod_revision.value;
     const int order = comparison.target == kv::CompareTarget::value
-                          ? versioned.value.compare(comparison.value)
+                          ? versioned.value.view().compare(comparison.value)
                           : compare_numbers(number, comparison.number);
     all_match = all_match && (exists || comparison.target != kv::CompareTarget::value) &&
                 satisfies(order, comparison.relation);
@@ -130,7 +130,7 @@ kv::OperationResult KeyModel::apply(const kv::Operation& operation, TxnContext& 
             const kv::VersionedValue old = ctx.keys[op.key];
             ctx.changed.push_back(op.key);
             put(ctx.keys,
-                {op.key, op.value.value_or(old.value), op.lease.value_or(old.metadata.lease)},
+                {op.key, op.value.value_or(old.value.str()), op.lease.value_or(old.metadata.lease)},
                 ctx.revision);
             return std::monostate{};
           },

@@ -189,7 +189,7 @@ std::string describe_body(const raft::InstallSnapshotRequest& request) {
     text += fmt::format(" {} metadata records", sessions);
   }
   for (const kv::KeyValue& kv : chunk.kvs) {
-    text += fmt::format(" {}={}", kv.key, kv.versioned.value);
+    text += fmt::format(" {}={}", kv.key, kv.versioned.value.view());
   }
   return text;
 }
@@ -382,7 +382,7 @@ std::string describe(const kv::Response& response) {
             return "applied at " + format_number(applied.index);
           },
           [](const kv::GetResponse& get) {
-            return fmt::format("found {} at revision {}", get.value, get.mod_revision.value);
+            return fmt::format("found {} at revision {}", get.value.view(), get.mod_revision.value);
           },
           [](const kv::RangeResponse& range) {
             return fmt::format("{} keys at {}", range.result.kvs.size(), range.revision.value);

@@ -107,7 +107,7 @@ StateMachine transfer_snapshot(const StateMachine& store) {
 std::string format_events(const WatchBatch& batch) {
   std::string text;
   for (const WatchEvent& event : batch.events) {
-    text += event.key + (event.current ? "=" + event.current->value : "") + "@" +
+    text += event.key + (event.current ? "=" + event.current->value.str() : "") + "@" +
             std::to_string(event.revision.value) + " ";
   }
   return text;
