@@ -151,8 +151,15 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
   if (token != nullptr &&
       authorizer_.check_cached_secret(token_secret_, token->secret_hash).value_or(false)) {
     user_ = token->user;
+    if (const ActiveAuthState& active = authorizer_.current_state(); active.state.auth_enabled) {
+      identify_account(active.trust_of(user_));
+    }
   } else if (!has_token() && has_certificate()) {
     user_ = credentials_.certificate->name;
+    identify_account(authorizer_.current_state().trust_of(*credentials_.certificate));
+  }
+  if (!is_trusted_ && !authorizer_.service().requires_credentials()) {
+    identify_account(net::Trust::user);
   }
   if (AuthResult error = authorize_route()) {
     if (claim_refresh_before_denial(*error)) {
@@ -168,6 +175,15 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
   }
   done(std::nullopt);
 }
+
+void AuthContext::identify_account(net::Trust trust) {
+  is_trusted_ = trust != net::Trust::anonymous;
+  if (is_trusted_ && credentials_.account != nullptr) {
+    credentials_.account->identify(user_, trust);
+  }
+}
+
+void AuthContext::on_logged_in() { identify_account(authorizer_.current_state().trust_of(user_)); }
 
 const AccessToken* AuthContext::find_token() {
   const auto& tokens = authorizer_.current_state().state.tokens;

@@ -138,6 +138,13 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // that the audit log names the user of a failed attempt.
   void set_user(std::string user) { user_ = std::move(user); }
 
+  // Records that the client has proved the password of the user that was passed to set_user().
+  void on_logged_in();
+
+  // Returns true if the client has proved to be a user or a member, or if the node requires no
+  // credentials. Routes that need no credentials use it to decide how much they reveal.
+  bool is_trusted() const { return is_trusted_; }
+
  private:
   friend class Authorizer;
 
@@ -160,6 +167,8 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   void verify_token(const AuthCallback& done);
   // Sets the user from the verified token or the certificate, and authorizes the route.
   void finish_authentication(const AuthCallback& done);
+  // Attributes the client's connection to user(), unless `trust` is anonymous.
+  void identify_account(net::Trust trust);
   // Returns null if the token ID is unknown or has expired. Does not check the secret.
   const AccessToken* find_token();
   // Returns true for a member certificate, without a token, on a join or observe route.
@@ -196,6 +205,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   std::string token_id_;
   std::string_view token_secret_;  // Points into credentials_.authorization.
   std::string user_;
+  bool is_trusted_ = false;
   bool has_refreshed_ = false;  // The auth state has been refreshed before a denial.
   std::function<void(const kv::Error&)> on_access_revoked_;
 };

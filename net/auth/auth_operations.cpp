@@ -108,6 +108,7 @@ void issue_login_token(const AuthOperation& op,
   if (const AuthResult error = check_password_unchanged(authorizer.current_state().state)) {
     return op.fail(*error);
   }
+  op.context->on_logged_in();
   const WallInstant now = callbacks_of(op).wall_now();
   const auto cached = authorizer.login_token_cache().find(login.user);
   if (login.reuse_token && cached != authorizer.login_token_cache().end() &&

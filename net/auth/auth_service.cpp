@@ -6,8 +6,32 @@
 
 namespace graftd::auth {
 
+net::Trust ActiveAuthState::trust_of(std::string_view user) const {
+  if (!state.auth_enabled) {
+    return net::Trust::user;
+  }
+  const auto found = permissions.find(user);
+  if (found == permissions.end()) {
+    return net::Trust::anonymous;
+  }
+  return found->second.admin ? net::Trust::admin : net::Trust::user;
+}
+
+net::Trust ActiveAuthState::trust_of(const net::PeerIdentity& certificate) const {
+  return certificate.is_member ? net::Trust::admin : trust_of(certificate.name);
+}
+
 AuthService::AuthService(TlsMode tls_mode, std::function<void(const AuditRecord&)> audit_sink)
     : tls_mode_(tls_mode), audit_sink_(std::move(audit_sink)) {}
+
+bool AuthService::identify(net::ClientAccount& account,
+                           const net::PeerIdentity& certificate) const {
+  const net::Trust trust = current_state()->trust_of(certificate);
+  if (trust != net::Trust::anonymous) {
+    account.identify(certificate.name, trust);
+  }
+  return trust != net::Trust::anonymous;
+}
 
 void AuthService::update_state(Revision revision, std::string_view encoded) {
   if (revision.value <= revision_) {
@@ -22,6 +46,7 @@ void AuthService::update_state(Revision revision, std::string_view encoded) {
     if (revision.value <= revision_) {
       return;
     }
+    is_auth_enabled_ = next.state.auth_enabled;
     current_state_ = std::make_shared<ActiveAuthState>(std::move(next));
     revision_ = revision.value;
   }

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "net/auth/auth_state.hpp"
+#include "net/client_budget.hpp"
+#include "net/peer_identity.hpp"
 #include "net/worker.hpp"
 
 #include <atomic>
@@ -30,6 +32,12 @@ struct ActiveAuthState {
   Revision revision{};
   AuthState state{};
   std::map<std::string, Permissions, std::less<>> permissions{};  // By user name.
+
+  // Returns the trust in a client that has proved to be `user`. While authentication is enabled, a
+  // name that is not a user stays anonymous.
+  net::Trust trust_of(std::string_view user) const;
+  // Returns the trust in the owner of a verified certificate. Members rank as administrators.
+  net::Trust trust_of(const net::PeerIdentity& certificate) const;
 };
 
 // Whether a node uses TLS: `disabled` if it has no certificates, `optional` if it has certificates
@@ -55,6 +63,15 @@ class AuthService {
 
   // Returns whether TLS is disabled, optional or required on this node.
   TlsMode tls_mode() const { return tls_mode_; }
+
+  // Returns true if clients must present a certificate or a token: TLS is required or
+  // authentication is enabled. Takes no lock.
+  bool requires_credentials() const { return tls_mode_ == TlsMode::required || is_auth_enabled_; }
+
+  // Calls ClientAccount::identify() for the owner of a verified `certificate`, and returns true.
+  // Returns false instead if authentication is enabled and the owner is neither a user nor a
+  // member. Call it on the connection's thread, for example after the TLS handshake.
+  bool identify(net::ClientAccount& account, const net::PeerIdentity& certificate) const;
 
   // Decodes `encoded`, the value of kv::auth_state_key with the mod revision `revision`, makes it
   // the current auth state and runs the change callback. Does nothing unless `revision` is newer
@@ -103,6 +120,7 @@ class AuthService {
   std::function<void()> on_change_ = [] {};
   std::atomic<std::uint64_t> revision_ = 0;
   std::atomic<bool> has_caught_up_ = false;
+  std::atomic<bool> is_auth_enabled_ = false;
 
   mutable std::mutex mutex_;
   std::shared_ptr<const ActiveAuthState> current_state_ = std::make_shared<ActiveAuthState>();
