@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -26,12 +27,16 @@
 // Opening more connections thus gains a client nothing.
 //
 // * From three quarters of the memory limit, the largest consumers are throttled: their connections
-//   are not read and start no new work.
-// * At a limit, a client that holds less than the largest consumer is served, and the largest
-//   consumer's connection is evicted (closed). The largest consumer itself is refused.
+//   are read, and start new work, only for a moment every 100 ms. From seven eighths, they are
+//   refused more memory. At the limit, their connections are evicted (closed).
+// * At the limit for streams, watches or requests, the largest consumer is refused, while clients
+//   that hold less than half as much are served from a reserve of up to a quarter of the limit.
+//   When the reserve for streams or watches is used up, the largest consumer is evicted.
+// * At the connection limit, a new connection replaces one of a larger consumer, or an idle one.
 // * Connections that have shown no valid certificate or token share separate, small limits. They
-//   never cause the eviction of an authenticated connection.
-// * An administrator is never refused because of what other users hold.
+//   never cause the eviction of an authenticated connection. The oldest of them gives way, because
+//   a legitimate client authenticates within moments.
+// * An administrator who holds little is never refused.
 //
 // Charging costs two atomic additions. The accounts are compared only under contention.
 
@@ -82,19 +87,28 @@ struct ClientBudgetOptions {
                          .requests = 6144,
                          .request_bytes = 48 << 20};
   // The limits for all anonymous connections together, in addition to `limits`.
-  ResourceAmounts anonymous_limits{.memory = 32 << 20,
+  ResourceAmounts anonymous_limits{.memory = 64 << 20,
                                    .connections = 1024,
                                    .streams = 2048,
                                    .watches = 0,
                                    .requests = 512,
                                    .request_bytes = 2 << 20};
-  // Optional. Returns false while the server serves clients without credentials. New connections
-  // then start as Trust::user instead of Trust::anonymous. Must be thread-safe.
+  // Optional. Returns true while the server requires credentials. New connections then start as
+  // Trust::anonymous; otherwise they start as Trust::user. Must be thread-safe.
   std::function<bool()> requires_credentials{};
   // Optional. Receives a log message, at most once a minute for each resource, when clients are
   // evicted or refused. Must be thread-safe.
   std::function<void(const std::string& message)> logger{};
+  // How long a connection must have been idle before a new connection of the same user and address
+  // may replace it.
+  std::chrono::milliseconds idle_eviction_after{1000};
+  // The flag that raises the limits, for error messages. Empty if there is none.
+  std::string flag{};
 };
+
+// Returns the default limits, scaled so that authenticated and anonymous connections together hold
+// at most `bytes` of memory.
+ClientBudgetOptions client_budget_for_memory(std::size_t bytes);
 
 // A snapshot of the metrics of a ClientBudget.
 struct ClientBudgetStats {
@@ -110,6 +124,33 @@ using SharedOutput = std::shared_ptr<const std::string>;
 
 class ClientAccount;
 class ClientBudget;
+
+// The tree in which a ClientBudget compares accounts. Internal to client_budget.cpp.
+namespace budget_tree {
+
+// The result of the latest comparison, for one node of the tree.
+struct Tally {
+  ResourceAmounts held;           // By all accounts below the node.
+  ResourceAmounts largest_child;  // By the child that holds the most of each resource.
+};
+
+struct Address : Tally {
+  std::list<ClientAccount*> accounts;
+};
+
+struct User : Tally {
+  std::map<std::string, Address, std::less<>> addresses;
+};
+
+// All anonymous or all authenticated accounts.
+struct Pool : Tally {
+  std::map<std::string, User, std::less<>> users;
+  std::chrono::steady_clock::time_point tally_expires_at{};
+  // No eviction is attempted before this time, because the last attempt found no candidate.
+  std::chrono::steady_clock::time_point next_eviction_at{};
+};
+
+}  // namespace budget_tree
 
 // An amount of one resource that counts toward an account until this object is destroyed. A
 // default-constructed or moved-from Charge is empty. A Charge keeps its account alive, and may be
@@ -184,7 +225,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   Charge charge(Resource resource, std::size_t amount);
 
   // Counts `amount` of something that the caller is about to allocate or start. Returns an empty
-  // Charge if the limit has been reached and this connection belongs to the largest consumer. The
+  // Charge if the resource is scarce and this connection belongs to the largest consumer. The
   // caller then waits, or rejects the request with describe_refusal().
   Charge try_charge(Resource resource, std::size_t amount = 1);
 
@@ -194,7 +235,9 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   // Returns true if memory is scarce and this connection is among the largest consumers. The
   // connection should then not be read or produce output, and should check again after each write
-  // and every throttle_interval. Takes no lock while memory is plentiful.
+  // and every throttle_interval. Returns false for a moment every 100 ms, so that a connection that
+  // can release memory only by making progress is not stuck. Takes no lock while memory is
+  // plentiful.
   bool is_throttled();
 
   // Returns true once the connection has been chosen for eviction, even if its EvictCallback has
@@ -214,10 +257,37 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   friend class Charge;
   friend class ClientBudget;
 
+  using Clock = std::chrono::steady_clock;
+
+  // There is a counter for each Resource, and one for the referenced SharedOutput.
+  static constexpr std::size_t counter_count = resource_count + 1;
+
+  // Adds `delta` to a counter and to the budget's sum. Returns the new sum. Thread-safe.
+  std::int64_t add(std::size_t counter, std::int64_t delta);
+  // Like add(), but evicts connections if the sum exceeds its limit.
+  void grow(std::size_t counter, std::size_t amount);
+  // Returns the amount by which this account is compared with others.
+  std::size_t held(Resource resource) const;
+
   const std::shared_ptr<ClientBudget> budget_;
   const std::string address_;
   std::atomic<Trust> trust_;
   std::atomic<bool> is_evicted_ = false;
+  // The two lowest bits of each counter name the sum that contains it. A charge that is released on
+  // another thread therefore finds the right sum even while the account moves.
+  std::array<std::atomic<std::int64_t>, counter_count> held_{};
+  const Clock::time_point opened_at_ = Clock::now();
+  std::atomic<Clock::time_point> idle_since_ = Clock::time_point::max();
+  Clock::time_point paused_until_{};   // The end of the current throttling pause.
+  Clock::time_point resumed_until_{};  // The end of the moment that follows the pause.
+
+  // Written only under the budget's mutex.
+  std::string user_;
+  budget_tree::User* user_node_ = nullptr;
+  budget_tree::Address* address_node_ = nullptr;
+  std::list<ClientAccount*>::iterator position_;
+  EvictCallback on_evicted_;
+  bool is_closed_ = false;
 };
 
 // The limits that all connections of one server share. Thread-safe. Must be owned by a shared_ptr.
@@ -242,7 +312,57 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
  private:
   friend class ClientAccount;
 
+  using Clock = std::chrono::steady_clock;
+
+  // The sums of the accounts. What an evicted connection holds is about to be released, so it has a
+  // sum of its own and causes no further evictions.
+  enum Sum : std::uint8_t { anonymous_sum, authenticated_sum, evicted_sum, sum_count };
+
+  // The highest level of the tree at which another consumer is clearly larger than the requester.
+  enum class Rival : std::uint8_t { none, connection, address, user };
+
+  static Sum sum_of(const ClientAccount& account);
+  std::size_t used(Sum sum, Resource resource) const;
+  std::size_t limit(Sum sum, Resource resource) const;
+
+  // Decides a try_charge() that exceeds the uncontended amount.
+  bool admit(ClientAccount& account, Resource resource, std::size_t amount);
+  bool is_among_largest(const ClientAccount& account);
+  // Evicts the largest consumers of `resource` if `sum` exceeds its limit.
+  void enforce(Sum sum, Resource resource);
+
+  // The remaining functions require the mutex.
+  void link(ClientAccount& account);
+  void unlink(ClientAccount& account);
+  void move_counter(ClientAccount& account, std::size_t counter, Sum to);
+  // Recomputes the tallies of a pool. Unless `force` is set, recent tallies are kept.
+  void tally(Sum sum, bool force);
+  Rival find_rival(const ClientAccount& account, Resource resource, std::size_t amount);
+  // Makes room for `account`, which has just been counted. Returns false if it has to give way.
+  bool admit_connection(ClientAccount& account);
+  // Evicts connections of the largest consumers at the level `rival`, as seen from `requester`,
+  // until `needed` has been released. Returns false if no connection could be evicted.
+  bool evict_rivals(
+      Sum sum, const ClientAccount* requester, Rival rival, Resource resource, std::size_t needed);
+  // Evicts connections of one address until `needed` has been released; returns the amount
+  // released.
+  std::size_t evict_from(budget_tree::Address& address,
+                         const ClientAccount* spared,
+                         Resource resource,
+                         std::size_t needed);
+  void evict(ClientAccount& account, Resource scarce);
+  void log_shortage(const ClientAccount& account, Resource scarce, std::string_view consequence);
+
   const ClientBudgetOptions options_;
+  // Signed, because a sum can be negative for a moment while an account moves.
+  std::array<std::array<std::atomic<std::int64_t>, ClientAccount::counter_count>, sum_count>
+      sums_{};
+
+  mutable std::mutex mutex_;
+  std::array<budget_tree::Pool, 2> pools_;  // Indexed by anonymous_sum and authenticated_sum.
+  ResourceAmounts evictions_;
+  ResourceAmounts refusals_;
+  std::array<Clock::time_point, resource_count> next_log_at_{};
 };
 
 }  // namespace graftd::net
