@@ -159,28 +159,34 @@ void reject_unsupported_unit(const std::string& flag, const std::string& text) {
 
 std::uint64_t parse_limit(const LimitFlag& limit, const std::string& text) {
   const std::string flag = "-" + std::string(limit.flag);
+  return is_size(limit) ? parse_size(flag, text, limit.value_max)
+                        : parse_count(flag, text, limit.value_max);
+}
+
+std::uint64_t parse_size(const std::string& flag,
+                         const std::string& text,
+                         std::uint64_t max,
+                         std::uint64_t min) {
   constexpr std::array<std::pair<std::string_view, int>, 3> units = {
       {{"KiB", 10}, {"MiB", 20}, {"GiB", 30}}};
   for (const auto& [unit, shift] : units) {
-    if (is_size(limit) && text.ends_with(unit)) {
+    if (text.ends_with(unit)) {
       const std::string number = text.substr(0, text.size() - unit.size());
-      const std::uint64_t max = limit.value_max >> shift;
       try {
-        return parse_count(flag, number, max) << shift;
+        return parse_count(flag, number, max >> shift, ((min - 1) >> shift) + 1) << shift;
       } catch (const cli::UsageError&) {
         throw cli::UsageError(
             fmt::format("{}: \"{}\" is not a valid size; use a whole number with KiB, MiB or GiB, "
-                        "from 1KiB to {}",
+                        "from {} to {}",
                         flag,
                         text,
-                        format_size(limit.value_max)));
+                        format_size(std::max<std::uint64_t>(min, 1 << 10)),
+                        format_size(max)));
       }
     }
   }
-  if (is_size(limit)) {
-    reject_unsupported_unit(flag, text);
-  }
-  return parse_count(flag, text, limit.value_max);
+  reject_unsupported_unit(flag, text);
+  return parse_count(flag, text, max, min);
 }
 
 std::uint64_t parse_count(const std::string& flag,

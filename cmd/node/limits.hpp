@@ -29,6 +29,13 @@ std::string format_limit_help(const LimitFlag& limit);
 // Throws cli::UsageError if the value is malformed or not between 1 and `limit.value_max`.
 std::uint64_t parse_limit(const LimitFlag& limit, const std::string& text);
 
+// Parses `text` as a size from `min` to `max` bytes, inclusive, written in bytes or with KiB, MiB
+// or GiB. Otherwise throws a cli::UsageError that names `flag`. Requires: `min` is at least 1.
+std::uint64_t parse_size(const std::string& flag,
+                         const std::string& text,
+                         std::uint64_t max,
+                         std::uint64_t min = 1);
+
 // Parses `text` as a decimal number from `min` to `max`, inclusive. Otherwise throws a
 // cli::UsageError that names `flag`.
 std::uint64_t parse_count(const std::string& flag,

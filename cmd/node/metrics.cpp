@@ -127,6 +127,9 @@ void add_requests(metrics::TextWriter& out, const MetricsInput& input) {
   out.histogram("graftd_log_sync_duration_seconds",
                 "Latency of Raft log writes, including fsync.",
                 input.log_write_latencies.snapshot());
+  out.gauge("graftd_event_loop_pause_max_seconds",
+            "Longest time in the last minute for which the Raft thread could not run.");
+  out.sample({}, std::chrono::duration<double>(input.longest_pause).count());
 }
 
 // Omits the combinations of route and status that have had no request, which are the majority.
@@ -152,6 +155,32 @@ void add_http(metrics::TextWriter& out, const http::ServerStats& http) {
   out.counter("graftd_http_refused_total",
               "HTTP requests and connections rejected because a capacity limit was reached.",
               http.rejections);
+}
+
+void add_client_budget(metrics::TextWriter& out, const net::ClientBudget& budget) {
+  const net::ClientBudgetStats stats = budget.stats();
+  const net::ClientBudgetOptions& options = budget.options();
+  out.gauge("graftd_client_memory_bytes",
+            "Memory held for client connections, requests, watches and unsent responses.",
+            std::uint64_t{stats.used.memory + stats.anonymous_used.memory});
+  out.gauge("graftd_client_memory_bytes_max",
+            "Limit of graftd_client_memory_bytes (-client-memory).",
+            std::uint64_t{options.limits.memory + options.anonymous_limits.memory});
+  out.gauge("graftd_client_anonymous_connections",
+            "Open connections that have shown no valid certificate or token.",
+            std::uint64_t{stats.anonymous_used.connections});
+  const auto sample_each_resource = [&out](const net::ResourceAmounts& amounts) {
+    for (std::size_t index = 0; index < net::resource_count; ++index) {
+      const auto resource = static_cast<net::Resource>(index);
+      out.sample({{"resource", net::name_of(resource)}}, std::uint64_t{amounts[resource]});
+    }
+  };
+  out.counter("graftd_client_evictions_total",
+              "Client connections closed because a resource ran out, by that resource.");
+  sample_each_resource(stats.evictions);
+  out.counter("graftd_client_refusals_total",
+              "Times that a client was rejected or had to wait because a resource ran out.");
+  sample_each_resource(stats.refusals);
 }
 
 // docs/operations/monitoring.md describes each queue and what happens when it is full.
@@ -219,6 +248,7 @@ void add_metrics(metrics::TextWriter& out, const MetricsInput& input) {
   add_peer_traffic(out, input);
   add_requests(out, input);
   add_http(out, input.http);
+  add_client_budget(out, input.budget);
   add_queues(out, input);
   add_disk(out, input);
 }

@@ -24,6 +24,8 @@ struct MetricsInput {
   // Dropped peer messages, by reason.
   const std::map<std::string, std::uint64_t>& dropped_messages;
   http::ServerStats http;
+  const net::ClientBudget& budget;
+  Duration longest_pause{};  // Of the event loop, in the last minute.
   const RequestStats& requests;
   const net::Histogram& log_write_latencies;
   sinks::Stats events;

@@ -22,6 +22,8 @@ namespace {
 
 constexpr std::size_t id_bytes_max = 64;
 constexpr std::size_t http_threads_max = 64;
+constexpr std::uint64_t client_memory_bytes_min = 32 << 20;
+constexpr std::uint64_t client_memory_bytes_max = std::uint64_t{1024} << 30;
 constexpr std::int64_t heartbeats_per_election_min = 3;
 
 // A flag that takes a value, which is stored as text in Flags::values.
@@ -43,6 +45,10 @@ constexpr TextFlag text_flags[] = {
      "N",
      "threads that serve HTTP in addition to the main thread, 0 to 64 (default: a quarter of the "
      "cores, at most 4)"},
+    {"client-memory",
+     "SIZE",
+     "memory for all client connections, requests, watches and unsent responses; at the limit, the "
+     "largest consumer is slowed or disconnected (default 512MiB)"},
     {"raddr",
      "HOST:PORT",
      "peer address to advertise for Raft traffic (default 127.0.0.1:12000; with -certs or "
@@ -213,6 +219,13 @@ void set_http_threads(const Flags& flags, Options& options) {
     options.http_threads = http_threads_default();
   } else {
     options.http_threads = parse_count("-http-threads", *text, http_threads_max, 0);
+  }
+}
+
+void set_client_memory(const Flags& flags, Options& options) {
+  if (const std::string* text = flags.find("client-memory")) {
+    options.client_memory_bytes =
+        parse_size("-client-memory", *text, client_memory_bytes_max, client_memory_bytes_min);
   }
 }
 
@@ -408,6 +421,7 @@ Options parse_options(const Flags& flags, const cli::Environment& environment) {
   set_addresses(flags.find("haddr"), flags.find("raddr"), options);
   options.allowed_hosts = flags.allowed_hosts;
   set_http_threads(flags, options);
+  set_client_memory(flags, options);
   set_preset(flags, options.replica);
   set_timeouts(flags, environment, options);
   set_limits(flags, options.replica);

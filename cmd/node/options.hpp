@@ -53,6 +53,8 @@ struct Options {
   // The number of threads that serve client connections. With 0, the replica's event loop serves
   // them.
   std::size_t http_threads = 0;
+  // The memory budget for everything that clients make the node hold, except stored data.
+  std::size_t client_memory_bytes = 512 << 20;
 
   std::string certs_directory;                      // The directory from -certs; empty without TLS.
   std::shared_ptr<tls::Certificates> certificates;  // Loaded from certs_directory at startup.

@@ -115,6 +115,7 @@ class RunningNode {
   net::LazyTimer replica_timer_{loop_, [this] { replica_loop_.tick(); }};
   nodelog::SystemdNotifier systemd_{cli::process_environment};
   StallDetector stall_detector_;
+  net::PauseMonitor pauses_{loop_};
   const Options options_;
   store::log::LogStore log_store_;
   const raft::Identity identity_;

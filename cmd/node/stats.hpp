@@ -7,6 +7,7 @@
 #include "core/replica/replica.hpp"
 #include "net/histogram.hpp"
 #include "net/metrics/process.hpp"
+#include "net/pause_monitor.hpp"
 #include "net/peers/network.hpp"
 #include "net/sinks/stream.hpp"
 
@@ -33,6 +34,7 @@ class StatsCollector {
     const ClientServer& client_server;
     const InFlightRequests& requests;
     const sinks::EventStream& events;
+    const net::PauseMonitor& pauses;
   };
 
   // Keeps references to the components in `sources`, which must outlive this object.

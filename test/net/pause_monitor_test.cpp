@@ -1,0 +1,24 @@
+#include "net/pause_monitor.hpp"
+
+#include <boost/asio/post.hpp>
+#include <doctest/doctest.h>
+
+#include <thread>
+
+namespace graftd::net {
+namespace {
+
+TEST_CASE("a handler that blocks the event loop is reported as a pause, also later") {
+  constexpr std::chrono::milliseconds blocked{300};
+  boost::asio::io_context loop;
+  const PauseMonitor monitor(loop);
+  boost::asio::post(loop, [blocked] { std::this_thread::sleep_for(blocked); });
+  loop.run_one();
+  CHECK(monitor.longest_recent_pause() >= blocked - PauseMonitor::probe_interval);
+  loop.run_one();
+  loop.run_one();
+  CHECK(monitor.longest_recent_pause() >= blocked - PauseMonitor::probe_interval);
+}
+
+}  // namespace
+}  // namespace graftd::net
