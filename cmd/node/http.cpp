@@ -82,9 +82,20 @@ auth::TlsMode tls_mode_of(const Options& options) {
                                          : auth::TlsMode::required;
 }
 
-// With TLS enabled, makes the server write an audit record for each client that it rejects.
-http::ServerOptions with_rejection_audit(http::ServerOptions http,
-                                         auth::AuthService& auth_service) {
+std::shared_ptr<net::ClientBudget> make_client_budget(const Options& options,
+                                                      const auth::AuthService& auth_service) {
+  net::ClientBudgetOptions budget = make_budget_options(options);
+  budget.requires_credentials = [&auth_service] { return auth_service.requires_credentials(); };
+  budget.logger = logging::detail_logger(logging::Level::warn, "client limit reached");
+  return std::make_shared<net::ClientBudget>(std::move(budget));
+}
+
+// Adds `budget` to the server's settings. With TLS enabled, also makes the server write an audit
+// record for each client that it rejects.
+http::ServerOptions with_access_control(http::ServerOptions http,
+                                        std::shared_ptr<net::ClientBudget> budget,
+                                        auth::AuthService& auth_service) {
+  http.budget = std::move(budget);
   if (auth_service.tls_mode() != auth::TlsMode::disabled) {
     http.on_rejected = [&auth_service](const http::RejectedClient& client) {
       auth_service.audit({.remote_address = client.remote,
@@ -128,6 +139,15 @@ api::Limits make_api_limits(const Options& options) {
   limits.value_bytes_max = options.replica.value_bytes_max;
   limits.pairs_max = options.replica.txn_ops_max;
   return limits;
+}
+
+net::ClientBudgetOptions make_budget_options(const Options& options) {
+  net::ClientBudgetOptions budget = net::client_budget_for_memory(options.client_memory_bytes);
+  budget.flag = "-client-memory";
+  // The replica's limits leave room for the budget's reserve and for the node's own requests.
+  budget.limits.requests = options.replica.pending_requests_max * 3 / 4 + 1;
+  budget.limits.request_bytes = options.replica.pending_bytes_max * 3 / 4 + 1;
+  return budget;
 }
 
 http::ServerOptions make_http_options(const Options& options) {
@@ -323,10 +343,11 @@ struct ClientServer::WorkerContext {
 ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpCallbacks callbacks)
     : callbacks_(std::move(callbacks)),
       auth_service_(tls_mode_of(options), callbacks_.audit),
+      budget_(make_client_budget(options, auth_service_)),
       requests_(loop),
       server_pool_(
           loop,
-          with_rejection_audit(make_http_options(options), auth_service_),
+          with_access_control(make_http_options(options), budget_, auth_service_),
           options.http_threads,
           [&](asio::io_context& worker_loop) { return add_worker(loop, worker_loop, options); }) {
   auth_service_.set_change_callback([this] {

@@ -92,6 +92,8 @@ struct HttpCallbacks {
 // Returns the limits on key size, value size and operations per request that the HTTP API enforces
 // under `options`.
 api::Limits make_api_limits(const Options& options);
+// Returns the limits on what the clients of a node with `options` may hold together.
+net::ClientBudgetOptions make_budget_options(const Options& options);
 // Returns the HTTP server's settings for a node with `options`, with the connection limit reduced
 // to fit the open file limit.
 http::ServerOptions make_http_options(const Options& options);
@@ -164,6 +166,9 @@ class ClientServer {
   // Returns the authentication state that all threads of this server share.
   auth::AuthService& auth_service() { return auth_service_; }
 
+  // Returns the budget that all client connections of this node share.
+  const net::ClientBudget& budget() const { return *budget_; }
+
   // Ends the etcd streams that were opened with etcd's require-leader option (WithRequireLeader).
   // Call it when the node has lost contact with the leader.
   void end_leader_bound_streams();
@@ -189,6 +194,7 @@ class ClientServer {
 
   HttpCallbacks callbacks_;
   auth::AuthService auth_service_;
+  const std::shared_ptr<net::ClientBudget> budget_;
   http::Mailbox requests_;
   // One for each thread that serves connections.
   std::vector<std::unique_ptr<WorkerContext>> workers_;
