@@ -41,11 +41,11 @@ std::vector<NodeId> Configuration::learners() const {
   return members_with_role(*this, MemberRole::learner);
 }
 
-std::vector<Digest> Configuration::voter_storage_ids() const {
-  std::vector<Digest> storage_ids;
+std::vector<StorageId> Configuration::voter_storage_ids() const {
+  std::vector<StorageId> storage_ids;
   for (const auto& [id, member] : members) {
     if (member.role == MemberRole::voter) {
-      storage_ids.push_back({member.storage_id.value});
+      storage_ids.push_back(member.storage_id);
     }
   }
   return storage_ids;
@@ -57,6 +57,8 @@ void write_configuration(ByteWriter& out, const Configuration& configuration) {
     out.text(id.text);
     write_member(out, member);
   }
+  out.fixed64(configuration.hash_key.low);
+  out.fixed64(configuration.hash_key.high);
 }
 
 Configuration read_configuration(ByteReader& in) {
@@ -66,6 +68,7 @@ Configuration read_configuration(ByteReader& in) {
     NodeId id{std::string(in.text())};
     configuration.members[id] = read_member(in);
   }
+  configuration.hash_key = {.low = in.fixed64(), .high = in.fixed64()};
   return configuration;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/keyed_hash.hpp"
 #include "core/types.hpp"
 
 #include <map>
@@ -32,6 +33,9 @@ struct Member {
 // not joined a cluster yet.
 struct Configuration {
   std::map<NodeId, Member> members;
+  // The same in all configurations of a cluster. The first log entry and every snapshot contain a
+  // configuration, so a server has the key as soon as it has anything to hash.
+  HashKey hash_key{};
   bool operator==(const Configuration&) const = default;
 
   // Returns true if `id` is a member, either a voter or a learner.
@@ -45,9 +49,8 @@ struct Configuration {
   std::vector<NodeId> voters() const;
   // Returns the IDs of the learners in ascending order.
   std::vector<NodeId> learners() const;
-  // Returns the storage IDs of the voters, in the order of voters(). They are converted to Digest
-  // because the event stream prints them in the same hexadecimal form.
-  std::vector<Digest> voter_storage_ids() const;
+  // Returns the storage IDs of the voters, in the order of voters().
+  std::vector<StorageId> voter_storage_ids() const;
 };
 
 class ByteReader;

@@ -18,6 +18,7 @@
 // The files directly in core/ depend only on the standard library, and every module may use them:
 //   types.hpp          terms, indexes, revisions, IDs and time (this file)
 //   entry.hpp          log entries and the cumulative log hash
+//   keyed_hash.hpp     the hashes that a node may show to clients
 //   configuration.hpp  the cluster membership
 //   server_state.hpp   the Raft role and the disk space state
 //   bytes.hpp          the binary encoding for the disk and the wire
@@ -81,6 +82,7 @@ struct LeaseId {
 
 // A 64-bit hash, for example of the log up to an entry or of the state machine. It detects
 // corruption and divergence between members, but is not cryptographic and does not prevent forgery.
+// It reveals the hashed data, so clients and events get only an ExportedHash (keyed_hash.hpp).
 struct Digest {
   std::uint64_t value = 0;
   auto operator<=>(const Digest&) const = default;

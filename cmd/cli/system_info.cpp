@@ -145,6 +145,8 @@ ClusterId make_cluster_id() {
   return {text};
 }
 
+HashKey make_hash_key() { return {random_number(), random_number()}; }
+
 std::vector<std::string> reachable_addresses() {
   std::vector<std::string> ipv4;
   std::vector<std::string> ipv6;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/host_port.hpp"
+#include "core/keyed_hash.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>
@@ -40,6 +41,8 @@ std::size_t raise_open_file_limit();
 // Returns a new unique cluster ID. The ID is a ULID (github.com/ulid/spec): 48 bits of Unix time in
 // milliseconds and 80 random bits, written as 26 characters of Crockford's base 32.
 ClusterId make_cluster_id();
+// Returns the random hash key for a new cluster.
+HashKey make_hash_key();
 
 // Returns the IP addresses at which other machines may reach this one: the non-loopback IPv4
 // addresses of its active interfaces or, if there are none, the IPv6 addresses other than loopback

@@ -40,7 +40,7 @@ void write_to_leader(LessonContext& context) {
 // Returns the position of the first entry after initial_last on the original leader's disk, or
 // nullopt if there is none yet.
 std::optional<Position> written_position(const LessonContext& context) {
-  return context.cluster.node(context.leader).disk().position_at(context.initial_last.index.next());
+  return context.cluster.node(context.leader).disk().position_at(context.initial_last.next());
 }
 
 bool leader_has_entry(const LessonContext& context) {
@@ -49,7 +49,7 @@ bool leader_has_entry(const LessonContext& context) {
 
 bool is_committed(const LessonContext& context) {
   const std::optional<kv::StatusResponse> leader = context.cluster.status(context.leader);
-  return leader && leader->commit_index > context.initial_last.index;
+  return leader && leader->commit_index > context.initial_last;
 }
 
 bool all_have_entry(const LessonContext& context) {
@@ -105,7 +105,7 @@ bool new_node_is_member(const LessonContext& context) {
 
 bool new_node_caught_up(const LessonContext& context) {
   return new_node_is_member(context) &&
-         context.cluster.node(context.new_node).disk().last_index() > context.initial_last.index;
+         context.cluster.node(context.new_node).disk().last_index() > context.initial_last;
 }
 
 bool new_node_is_voter(const LessonContext& context) {

@@ -16,7 +16,7 @@ struct LessonContext {
   SmallCluster& cluster;
   std::size_t leader = 0;  // Node index of the leader at the start of the lesson.
   Term term;               // That leader's term.
-  Position initial_last;   // The last log entry at the start, which all members had.
+  Index initial_last;      // The last log index at the start, which all members had.
   std::size_t new_node = SmallCluster::node_count - 1;  // Index of the node that the lesson adds.
 };
 

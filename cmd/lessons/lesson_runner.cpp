@@ -20,11 +20,10 @@ void LessonRunner::poll() {
     }
     const std::size_t leader = *cluster_.leader();
     const kv::StatusResponse status = *cluster_.status(leader);
-    context_.emplace(
-        LessonContext{.cluster = cluster_,
-                      .leader = leader,
-                      .term = status.term,
-                      .initial_last = {status.last_index, status.last_term, status.log_hash}});
+    context_.emplace(LessonContext{.cluster = cluster_,
+                                   .leader = leader,
+                                   .term = status.term,
+                                   .initial_last = status.last_index});
     run_action();
   }
   std::size_t& completed = completed_steps_[current_->id];

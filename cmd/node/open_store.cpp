@@ -92,7 +92,7 @@ OpenedStore bootstrap_cluster(const Options& options, store::DataDirectory& dire
       directory,
       store::log::LogStore::create(directory,
                                    {cli::make_cluster_id(), options.id, id, next_incarnation()},
-                                   replica::bootstrap(options.id, self)));
+                                   replica::bootstrap(options.id, self, cli::make_hash_key())));
 }
 
 ClusterInfo find_cluster_to_join(const Options& options) {
@@ -176,8 +176,11 @@ OpenedStore force_new_cluster(const Options& options, store::DataDirectory& dire
                     .http_address = to_string(options.http_advertised),
                     .storage_id = opened.stores.log.identity().storage_id,
                     .auto_promote = false};
-  const std::optional<Position> last = opened.stores.log.force_new_cluster(
-      new_cluster, self, make_revision_bump(options.bump_revision));
+  const std::optional<Position> last =
+      opened.stores.log.force_new_cluster(new_cluster,
+                                          self,
+                                          make_revision_bump(options.bump_revision),
+                                          opened.stores.snapshot.metadata.configuration.hash_key);
   if (!last) {
     throw StartupError(1,
                        fmt::format("directory {} contains no log entries, so there is nothing to "

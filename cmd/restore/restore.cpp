@@ -95,7 +95,7 @@ class Restorer {
               .http_address = flags.http_address,
               .storage_id = store::log::random_storage_id(),
               .auto_promote = false},
-        initial_log_(replica::bootstrap({flags.id}, self_)),
+        initial_log_(replica::bootstrap({flags.id}, self_, cli::make_hash_key())),
         stores_(store::state::open_stores(
             directory,
             store::log::LogStore::create(
@@ -120,11 +120,10 @@ class Restorer {
       chunk.metadata = kv::SnapshotMetadata{
           .position = position_of(entry),
           .configuration_index = entry.index,
-          .configuration = {},
+          .configuration = decode_configuration_entry(entry.payload).value(),
           .state_hash = {std::get<kv::BackupTrailer>(backup_chunk).state_hash.value +
                          state_hash_delta_},
           .revisions = revisions_};
-      chunk.metadata->configuration.members[stores_.log.identity().node] = self_;
     }
     const std::optional<kv::SnapshotMetadata> metadata = chunk.metadata;
     stores_.state.write(std::move(chunk));

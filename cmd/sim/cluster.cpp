@@ -17,6 +17,8 @@ namespace graftd::sim {
 namespace {
 
 const ClusterId cluster_id{"simulated"};
+// The same in every run, so that vizor can compare the hashes of two runs.
+constexpr HashKey simulated_hash_key{1, 2};
 
 // Returns the stored state of a cluster that was formed earlier and then stopped: one log entry
 // that contains the complete initial configuration.
@@ -90,7 +92,7 @@ Member Cluster::make_member(std::size_t node_index, MemberRole role) const {
 }
 
 void Cluster::boot() {
-  Configuration configuration;
+  Configuration configuration{.members = {}, .hash_key = simulated_hash_key};
   const std::size_t initial_voters = plan.starts_with_one_node ? 1 : plan.voters;
   for (std::size_t i = 0; i < initial_voters; ++i) {
     configuration.members[nodes[i]->id()] = make_member(i, MemberRole::voter);
@@ -98,7 +100,8 @@ void Cluster::boot() {
   for (std::size_t i = 0; i < initial_voters; ++i) {
     const replica::RecoveredState content =
         plan.starts_with_one_node
-            ? replica::bootstrap(nodes[0]->id(), make_member(0, MemberRole::voter))
+            ? replica::bootstrap(
+                  nodes[0]->id(), make_member(0, MemberRole::voter), simulated_hash_key)
             : make_initial_state(configuration);
     checker.record_entries(content.entries);
     install_disk(*nodes[i], Disk(nodes[i]->disk().storage_id(), content), content);

@@ -16,7 +16,7 @@ Descriptor describe(const NodeStart&) { return {"node.start", "node", "info"}; }
 
 void write_fields(FieldWriter& out, const NodeStart& event) {
   out.text("trace", event.trace == TraceLevel::full ? "full" : "core");
-  out.digest("dir", {event.storage_id.value});
+  out.storage_id("dir", event.storage_id);
   out.text("version", event.version).signed_number("pid", event.pid).text("host", event.host);
   out.text("boot_id", event.boot_id).text("time_ns", event.time_ns).text("http", event.http);
   out.text("raft", event.raft);
@@ -29,7 +29,7 @@ void write_fields(FieldWriter& out, const NodeStart& event) {
     config.nodes("voters", event.configuration.voters());
     config.nodes("learners", event.configuration.learners());
     config.index("index", event.configuration_index);
-    config.digests("dirs", event.configuration.voter_storage_ids());
+    config.storage_ids("dirs", event.configuration.voter_storage_ids());
   });
   out.object("restored", [&](FieldWriter& restored) {
     restored.term("term", event.restored_term);
@@ -37,10 +37,10 @@ void write_fields(FieldWriter& out, const NodeStart& event) {
       restored.node("voted_for", *event.restored_vote);
     }
     restored.index("last", event.restored_last.index).term("last_term", event.restored_last.term);
-    restored.digest("tip", event.restored_last.log_hash);
+    restored.log_hash("tip", event.restored_last);
     restored.index("snap_index", event.restored_snapshot.index);
     restored.term("snap_term", event.restored_snapshot.term);
-    restored.digest("snap_tip", event.restored_snapshot.log_hash);
+    restored.log_hash("snap_tip", event.restored_snapshot);
   });
 }
 
@@ -56,7 +56,7 @@ Descriptor describe(const NodeStat&) { return {"node.stat", "node", "debug"}; }
 
 void write_fields(FieldWriter& out, const NodeStat& event) {
   out.index("commit", event.commit).index("last", event.last).index("applied", event.applied);
-  out.digest("tip", event.log_hash).digest("sm", event.state_hash);
+  out.log_hash("tip", event.last, event.log_hash).state_hash("sm", event.applied, event.state_hash);
   out.signed_number("rss", event.rss_bytes).real("cpu", event.cpu_percent);
   out.number("log_bytes", event.log_bytes).number("keys", event.keys);
   out.number("ev_queue", event.events_queued).number("ev_dropped", event.events_dropped);
@@ -110,7 +110,7 @@ void write_fields(FieldWriter& out, const RoleChange& event) {
   out.text("from", event.from).text("to", event.to).text("why", event.reason);
   out.index("last", event.last.index)
       .term("last_term", event.last.term)
-      .digest("tip", event.last.log_hash);
+      .log_hash("tip", event.last);
   out.index("commit", event.commit).nodes("votes", event.votes);
   out.index("config_index", event.configuration_index);
 }
@@ -220,7 +220,7 @@ void write_fields(FieldWriter& out, const PeerConnection& event) {
 }
 
 void write_entry(FieldWriter& fields, const EntrySummary& entry) {
-  fields.index("i", entry.index).term("t", entry.term).digest("h", entry.log_hash);
+  fields.index("i", entry.index).term("t", entry.term).log_hash("h", entry.index, entry.log_hash);
   fields.text("op", entry.op).text("key", entry.key).value(entry.value, entry.value_bytes);
   fields.text("op_id", entry.op_id);
 }
@@ -228,7 +228,7 @@ void write_entry(FieldWriter& fields, const EntrySummary& entry) {
 Descriptor describe(const LogAppend&) { return {"log.append", "store", "debug", TraceLevel::full}; }
 
 void write_fields(FieldWriter& out, const LogAppend& event) {
-  out.index("first", event.first).digest("prev", event.prev_log_hash);
+  out.index("first", event.first).log_hash("prev", event.first.prev(), event.prev_log_hash);
   out.list("entries", event.entries, [&](const EntrySummary& entry) {
     out.nested([&](FieldWriter& fields) { write_entry(fields, entry); });
   });
@@ -240,7 +240,7 @@ Descriptor describe(const LogTruncate&) { return {"log.truncate", "store", "warn
 void write_fields(FieldWriter& out, const LogTruncate& event) {
   out.index("from", event.from)
       .index("old_last", event.old_last)
-      .digest("new_tip", event.new_last.log_hash);
+      .log_hash("new_tip", event.new_last);
 }
 
 Descriptor describe(const LogCompact&) { return {"log.compact", "snap", "info"}; }
@@ -251,7 +251,7 @@ void write_fields(FieldWriter& out, const LogCompact& event) {
 
 void write_snapshot(FieldWriter& out, const Position& position, Digest state_hash) {
   out.index("index", position.index).term("term", position.term);
-  out.digest("tip", position.log_hash).digest("sm", state_hash);
+  out.log_hash("tip", position).state_hash("sm", position.index, state_hash);
 }
 
 Descriptor describe(const SnapshotBegin&) { return {"snap.begin", "snap", "info"}; }
@@ -281,7 +281,7 @@ Descriptor describe(const LogPersist&) {
 void write_fields(FieldWriter& out, const LogPersist& event) {
   out.index("last", event.last.index)
       .term("last_term", event.last.term)
-      .digest("tip", event.last.log_hash);
+      .log_hash("tip", event.last);
   out.signed_number("us", event.us).number("bytes", event.bytes);
 }
 
@@ -295,7 +295,7 @@ void write_fields(FieldWriter& out, const Progress& event) {
 Descriptor describe(const Commit&) { return {"commit", "raft", "info"}; }
 
 void write_fields(FieldWriter& out, const Commit& event) {
-  out.index("from", event.from).index("to", event.to).digest("h", event.log_hash);
+  out.index("from", event.from).index("to", event.to).log_hash("h", event.to, event.log_hash);
   out.term("t", event.term).text("by", event.source);
 }
 
@@ -303,7 +303,8 @@ Descriptor describe(const Apply&) { return {"apply", "raft", "debug", TraceLevel
 
 void write_fields(FieldWriter& out, const Apply& event) {
   out.index("first", event.first).index("last", event.last);
-  out.digests("hs", event.log_hashes).digest("sm", event.state_hash);
+  out.log_hashes("hs", event.first, event.log_hashes)
+      .state_hash("sm", event.last, event.state_hash);
   if (!event.revisions.empty()) {
     out.numbers("revs", event.revisions);
   }
@@ -322,7 +323,9 @@ void write_key(FieldWriter& fields, const WrittenKey& key) {
 }
 
 void write_fields(FieldWriter& out, const TxnApply& event) {
-  out.index("index", event.index).digest("h", event.log_hash).number("rev", event.revision.value);
+  out.index("index", event.index)
+      .log_hash("h", event.index, event.log_hash)
+      .number("rev", event.revision.value);
   out.flag("succeeded", event.succeeded);
   out.list("keys", event.keys, [&](const WrittenKey& key) {
     out.nested([&](FieldWriter& fields) { write_key(fields, key); });
@@ -349,7 +352,7 @@ void write_fields(FieldWriter& out, const ConfigurationChange& event) {
   out.nodes("voters", event.configuration.voters())
       .nodes("learners", event.configuration.learners());
   out.nodes("old_voters", event.old_voters);
-  out.digests("dirs", event.configuration.voter_storage_ids());
+  out.storage_ids("dirs", event.configuration.voter_storage_ids());
 }
 
 Descriptor describe(const ClientRequest&) {
@@ -407,9 +410,9 @@ Descriptor describe(const Body& body) {
   return std::visit([](const auto& event) { return describe(event); }, body);
 }
 
-bool append_body(const Body& body, const TruncationLimits& limits, std::string& out) {
-  FieldWriter fields(out, limits);
-  std::visit([&](const auto& event) { write_fields(fields, event); }, body);
+bool append_body(const Event& event, const TruncationLimits& limits, std::string& out) {
+  FieldWriter fields(out, limits, event.hash_key);
+  std::visit([&](const auto& body) { write_fields(fields, body); }, event.body);
   fields.end();
   return fields.truncated();
 }

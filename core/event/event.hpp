@@ -32,6 +32,7 @@
 //    across nodes, unless a clock is ahead by more than Recorder::clock_skew_max.
 //  * An event outlives the step that created it, so its string_view fields must refer to static
 //    strings.
+//  * A Digest in a body is serialized only as an ExportedHash (core/keyed_hash.hpp).
 //
 // To add an event type, define its struct, add the struct to Body, and implement describe() and
 // write_fields() for it in event.cpp. Delivering events is the job of net/sinks, and parsing them
@@ -386,6 +387,9 @@ struct Event {
   std::string_view file;    // The source file that recorded the event: "core/raft/log.cpp".
   int line = 0;
   Body body;
+  // The key under which the digests in `body` are exported when the event is serialized. Set by
+  // Replica::step(), and never serialized itself.
+  HashKey hash_key{};
 };
 
 // The classification of an event: its type name, origin, severity and trace level.

@@ -19,18 +19,19 @@ struct TruncationLimits {
   std::size_t items_max = 1024;       // For each list.
 };
 
-// Appends the fields of `body` to `out` as a JSON object, truncated to `limits`. Returns true if a
-// string or a list was truncated. Truncating the value of a key (the field "val") does not count,
-// because its full length is always written as "vlen".
-bool append_body(const Body& body, const TruncationLimits& limits, std::string& out);
+// Appends the fields of `event.body` to `out` as a JSON object, truncated to `limits`. Returns true
+// if a string or a list was truncated. Truncating the value of a key (the field "val") does not
+// count, because its full length is always written as "vlen".
+bool append_body(const Event& event, const TruncationLimits& limits, std::string& out);
 
 // Writes one JSON object of an event, field by field, in printable ASCII. It truncates strings and
 // lists to the given limits. Field names are not escaped, except by pair() and pairs(). The methods
 // return *this for chaining. Call end() after the last field.
 class FieldWriter {
  public:
-  // Opens the object by appending '{' to `out`. Both arguments must outlive the writer.
-  FieldWriter(std::string& out, const TruncationLimits& limits) : out_(out), limits_(limits) {
+  // Opens the object by appending '{' to `out`. All arguments must outlive the writer.
+  FieldWriter(std::string& out, const TruncationLimits& limits, const HashKey& hash_key)
+      : out_(out), limits_(limits), hash_key_(hash_key) {
     out_ += '{';
   }
 
@@ -97,12 +98,23 @@ class FieldWriter {
     return *this;
   }
 
-  // Writes a hash as a string field of 16 hexadecimal digits.
-  FieldWriter& digest(std::string_view name, Digest value) {
-    write_key(name);
-    append_digest(value);
-    return *this;
+  // Writes the exported log hash of the entry at `at`, as 16 hexadecimal digits.
+  FieldWriter& log_hash(std::string_view name, Index at, Digest digest) {
+    return hex(name, export_log_hash(hash_key_, at, digest).value);
   }
+
+  // Writes the exported log hash of `position`, as 16 hexadecimal digits.
+  FieldWriter& log_hash(std::string_view name, const Position& position) {
+    return log_hash(name, position.index, position.log_hash);
+  }
+
+  // Writes the exported hash of the state after the entry at `applied`, as 16 hexadecimal digits.
+  FieldWriter& state_hash(std::string_view name, Index applied, Digest digest) {
+    return hex(name, export_state_hash(hash_key_, applied, digest).value);
+  }
+
+  // Writes a storage ID as 16 hexadecimal digits.
+  FieldWriter& storage_id(std::string_view name, StorageId id) { return hex(name, id.value); }
 
   // Writes a log index as a number field.
   FieldWriter& index(std::string_view name, Index value) { return number(name, value.value); }
@@ -131,9 +143,18 @@ class FieldWriter {
     return list(name, values, [&](const NodeId& id) { append_truncated(id.text); });
   }
 
-  // Writes an array field of hashes, each as a string of 16 hexadecimal digits.
-  FieldWriter& digests(std::string_view name, const std::vector<Digest>& values) {
-    return list(name, values, [&](Digest value) { append_digest(value); });
+  // Writes an array field with the exported log hashes of consecutive entries, from index `first`.
+  FieldWriter& log_hashes(std::string_view name, Index first, const std::vector<Digest>& digests) {
+    Index at = first;
+    return list(name, digests, [&](Digest digest) {
+      append_quoted_hex(export_log_hash(hash_key_, at, digest).value);
+      at = at.next();
+    });
+  }
+
+  // Writes an array field of storage IDs, each as 16 hexadecimal digits.
+  FieldWriter& storage_ids(std::string_view name, const std::vector<StorageId>& ids) {
+    return list(name, ids, [&](StorageId id) { append_quoted_hex(id.value); });
   }
 
   // Writes an array field of numbers. `Number` is a wrapper with a `value` member, such as
@@ -174,7 +195,7 @@ class FieldWriter {
   // FieldWriter for that object's fields.
   template <class Write>
   void nested(Write write) {
-    FieldWriter inner(out_, limits_);
+    FieldWriter inner(out_, limits_, hash_key_);
     write(inner);
     inner.end();
     truncated_ = truncated_ || inner.truncated_;
@@ -223,9 +244,15 @@ class FieldWriter {
     out_ += "\":";
   }
 
-  void append_digest(Digest value) {
+  FieldWriter& hex(std::string_view name, std::uint64_t value) {
+    write_key(name);
+    append_quoted_hex(value);
+    return *this;
+  }
+
+  void append_quoted_hex(std::uint64_t value) {
     out_ += '"';
-    append_hex(out_, value.value);
+    append_hex(out_, value);
     out_ += '"';
   }
 
@@ -248,6 +275,7 @@ class FieldWriter {
 
   std::string& out_;
   const TruncationLimits& limits_;
+  const HashKey& hash_key_;
   bool first_ = true;
   bool truncated_ = false;
 };

@@ -139,7 +139,7 @@ void append_json_line(const Event& event, const std::string& cluster_id, std::st
   const std::size_t body_offset = out.size();
   for (const TruncationLimits& limits : truncation_steps) {
     out.resize(body_offset);
-    const bool truncated = append_body(event.body, limits, out);
+    const bool truncated = append_body(event, limits, out);
     out += truncated ? ",\"cut\":true}\n" : "}\n";
     if (out.size() - begin < line_bytes_max) {
       return;

@@ -215,7 +215,7 @@ std::string encode_command(const Command& command, const std::optional<AuthGuard
   return payload;
 }
 
-Digest digest_of_write(const SessionWrite& command) {
+Digest digest_of_write(const SessionWrite& command, const HashKey& hash_key) {
   std::string payload;
   ByteWriter out(payload);
   std::visit(Overloaded{[&](const Txn& txn) {
@@ -224,7 +224,7 @@ Digest digest_of_write(const SessionWrite& command) {
                         },
                         [&](const auto& write) { encode_write(out, write); }},
              command.write);
-  return digest_of(payload);
+  return {keyed_hash(hash_key, payload)};
 }
 
 const Txn* find_txn(const Command& command) {

@@ -160,8 +160,10 @@ std::string_view without_guard(std::string_view payload);
 // null if the command is not a transaction.
 const Txn* find_txn(const Command& command);
 // Returns a hash of `command.write`, ignoring Txn::new_lease_id. The Sessions class compares these
-// hashes to distinguish a retry from a different write with the same sequence number.
-Digest digest_of_write(const SessionWrite& command);
+// hashes to distinguish a retry from a different write with the same sequence number. The hash
+// is keyed because the client sees the result of that comparison: a user who could construct a
+// collision could test a guess of another user's write by sending a write to its own keys.
+Digest digest_of_write(const SessionWrite& command, const HashKey& hash_key);
 // Decodes a log entry payload, skipping its AuthGuard. Returns nullopt if the command or the guard
 // is malformed or of an unknown kind.
 std::optional<Command> decode_command(std::string_view payload);

@@ -250,6 +250,13 @@ struct MembersResponse {
   std::vector<MemberStatus> members;
 };
 
+// One log entry as reported in a StatusResponse.
+struct EntryStatus {
+  Index index;
+  Term term;
+  ExportedHash log_hash;
+};
+
 // The response to a StatusRequest: one member's identity, Raft state, store statistics and health,
 // as that member sees them.
 struct StatusResponse {
@@ -269,15 +276,15 @@ struct StatusResponse {
   Index commit_index;
   Index applied_index;
   Index last_index;
-  Index persisted_index;            // The last log index that is durable on this member's disk.
-  Term last_term;                   // The term of the last log entry.
-  Digest log_hash;                  // The log hash of the last log entry.
-  std::optional<Position> entry{};  // StatusRequest::entry_index, if the log has that entry.
-  Digest state_hash;                // The hash of the state machine at applied_index.
-  Index snapshot_index;             // The last entry in the snapshot on disk.
-  Index first_index;                // Earlier entries have been compacted from the log.
-  std::uint64_t log_bytes = 0;      // The size of the Raft log.
-  std::uint64_t keys = 0;           // The number of keys in the store.
+  Index persisted_index;               // The last log index that is durable on this member's disk.
+  Term last_term;                      // The term of the last log entry.
+  ExportedHash log_hash;               // The log hash of the last log entry.
+  std::optional<EntryStatus> entry{};  // StatusRequest::entry_index, if the log has that entry.
+  ExportedHash state_hash;             // The hash of the state machine at applied_index.
+  Index snapshot_index;                // The last entry in the snapshot on disk.
+  Index first_index;                   // Earlier entries have been compacted from the log.
+  std::uint64_t log_bytes = 0;         // The size of the Raft log.
+  std::uint64_t keys = 0;              // The number of keys in the store.
   Revisions revisions{};
   // The size of the MVCC history as a percentage of its hard limit, above which even recent
   // revisions are compacted.

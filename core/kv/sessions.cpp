@@ -43,7 +43,9 @@ Sessions::Rejected sequence_reused_error(const SessionKey& key) {
 
 }  // namespace
 
-Sessions::CheckResult Sessions::register_write(Index index, const SessionWrite& command) {
+Sessions::CheckResult Sessions::register_write(Index index,
+                                               const SessionWrite& command,
+                                               const HashKey& hash_key) {
   time_us_ = std::max(time_us_, command.stamp.time_us);
   expire_idle(command.stamp);
   const std::string& client = command.key.client;
@@ -64,16 +66,17 @@ Sessions::CheckResult Sessions::register_write(Index index, const SessionWrite& 
   session.last_used_index = index;
   session.last_used_us = time_us_;
   ensure(by_last_use_.emplace(index, client).second, "each log entry is registered only once");
-  CheckResult result = register_in_session(session, index, command);
+  CheckResult result =
+      register_in_session(session, index, command, digest_of_write(command, hash_key));
   digest_ += digest_of_session(client, session).value;
   return result;
 }
 
 Sessions::CheckResult Sessions::register_in_session(Session& session,
                                                     Index index,
-                                                    const SessionWrite& command) {
+                                                    const SessionWrite& command,
+                                                    Digest write_digest) {
   const std::uint64_t sequence = command.key.sequence;
-  const Digest write_digest = digest_of_write(command);
   const auto pos = session.find(sequence);
   if (pos != session.writes.end() && pos->sequence == sequence) {
     if (pos->digest != write_digest) {

@@ -109,8 +109,10 @@ class Sessions {
 
   // Checks whether the write in the log entry at `index` is new, a retry or invalid, and records a
   // new write in its client's session. Also expires idle sessions. Call it exactly once for each
-  // SessionWrite, in log order.
-  CheckResult register_write(Index index, const SessionWrite& command);
+  // SessionWrite, in log order, and always with the same `hash_key`.
+  CheckResult register_write(Index index,
+                             const SessionWrite& command,
+                             const HashKey& hash_key = {});
   // Stores the result of the write for which register_write() has just returned NewWrite, so that a
   // retry gets the same response.
   void cache_result(const SessionKey& key, const CachedResult& result);
@@ -189,7 +191,10 @@ class Sessions {
 
   void expire_idle(const SessionStamp& stamp);
   void expire_oldest(const SessionStamp& stamp);
-  CheckResult register_in_session(Session& session, Index index, const SessionWrite& command);
+  CheckResult register_in_session(Session& session,
+                                  Index index,
+                                  const SessionWrite& command,
+                                  Digest write_digest);
   static Digest digest_of_applied(const AppliedWrite& write);
   static Digest digest_of_session(std::string_view client, const Session& session);
   std::uint64_t digest_of_clock() const;

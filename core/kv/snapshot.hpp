@@ -96,7 +96,8 @@ std::vector<StateRecord> collect_records(const StateMachine& state_machine,
 StateRecordChanges drain_record_changes(StateMachine& state_machine, Sessions& sessions);
 
 // Returns the hash of the replicated state: keys, leases, current revision and sessions. Members
-// that have applied the same entries have the same hash. Snapshots, events and /status report it.
+// that have applied the same entries have the same hash. Snapshots store it, and events and the
+// status report it as an ExportedHash.
 Digest compute_state_hash(const StateMachine& state_machine, const Sessions& sessions);
 
 }  // namespace graftd::kv

@@ -38,7 +38,7 @@ AppliedState::AppliedState(kv::Snapshot& snapshot, Instant now)
   sync_session_clock(now);
 }
 
-AppliedState::Result AppliedState::apply(const Entry& entry) {
+AppliedState::Result AppliedState::apply(const Entry& entry, const HashKey& hash_key) {
   index_ = entry.index;
   // A stale auth guard is rejected before the session sees the entry, so that the retry is not
   // mistaken for a duplicate.
@@ -46,14 +46,17 @@ AppliedState::Result AppliedState::apply(const Entry& entry) {
       guard && store_.is_stale(*guard)) {
     return {stale_auth_error()};
   }
-  return kv::is_session_write(entry.payload) ? apply_session_write(entry) : execute(entry, nullptr);
+  return kv::is_session_write(entry.payload) ? apply_session_write(entry, hash_key)
+                                             : execute(entry, nullptr);
 }
 
-AppliedState::Result AppliedState::apply_session_write(const Entry& entry) {
+AppliedState::Result AppliedState::apply_session_write(const Entry& entry,
+                                                       const HashKey& hash_key) {
   const std::optional<kv::Command> command = kv::decode_command(entry.payload);
   ensure(command.has_value(), "a committed entry is decodable");
   const auto& session_write = std::get<kv::SessionWrite>(*command);
-  const kv::Sessions::CheckResult check = sessions_.register_write(entry.index, session_write);
+  const kv::Sessions::CheckResult check =
+      sessions_.register_write(entry.index, session_write, hash_key);
   if (const auto* duplicate = std::get_if<kv::Sessions::Duplicate>(&check)) {
     if (const kv::Txn* txn = kv::find_txn(*command)) {
       return {replay(*txn, *duplicate)};

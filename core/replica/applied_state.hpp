@@ -28,8 +28,8 @@ class AppliedState {
 
   // Applies the committed entry that follows index(). A write that its session has already executed
   // changes nothing and returns the result of the first execution. See thesis §6.3 and failure
-  // cases K1 and K4 (docs/internals/reliability.md).
-  Result apply(const Entry& entry);
+  // cases K1 and K4 (docs/internals/reliability.md). `hash_key` is the cluster's key.
+  Result apply(const Entry& entry, const HashKey& hash_key);
 
   // Replaces the state with a snapshot at `index`. Returns the old store, which the caller should
   // free incrementally.
@@ -69,7 +69,7 @@ class AppliedState {
 
  private:
   // Executes a write in a session, unless the session rejects it or has already executed it.
-  Result apply_session_write(const Entry& entry);
+  Result apply_session_write(const Entry& entry, const HashKey& hash_key);
   // Applies `entry` to the store and caches the result in `session`, which is null for an entry
   // outside a session.
   Result execute(const Entry& entry, const kv::SessionKey* session);

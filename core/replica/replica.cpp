@@ -62,6 +62,8 @@ class Replica::Impl {
   kv::MembersResponse members(Instant now) const { return membership_.member_list(now); }
 
  private:
+  const HashKey& hash_key() const { return raft_.configuration().hash_key; }
+
   // Inputs.
   void on_message(StepContext& ctx, raft::ReceivedMessage& received);
   void on_peer_link_change(StepContext& ctx, const raft::PeerLinkChange& link);
@@ -137,6 +139,7 @@ Replica::Impl::Impl(raft::Identity identity,
       leader_(options_, raft_, now.mono) {}
 
 void Replica::Impl::step(StepContext& ctx, Input& input) {
+  const std::size_t earlier_events = ctx.events.size();
   recorder_.begin_step();
   lessor_.advance_clock(ctx.now.mono);
   std::visit(
@@ -154,6 +157,10 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
       },
       input);
   advance(ctx);
+  // The key is set last, because a joining server receives it together with its first entries.
+  for (std::size_t i = earlier_events; i < ctx.events.size(); ++i) {
+    ctx.events[i].hash_key = hash_key();
+  }
 }
 
 Instant Replica::Impl::deadline() const {
@@ -191,8 +198,9 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.last_index = last.index;
   response.persisted_index = raft_.persisted_index();
   response.last_term = last.term;
-  response.log_hash = last.log_hash;
-  response.state_hash = state_.state_hash();
+  response.log_hash = export_log_hash(hash_key(), last.index, last.log_hash);
+  response.state_hash =
+      export_state_hash(hash_key(), state_.store().revisions().current, state_.state_hash());
   response.log_bytes = raft_.log().bytes();
   response.first_index = raft_.log().base().index.next();
   response.snapshot_index = raft_.snapshot_position().index;
@@ -362,7 +370,10 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
 void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_request) {
   if (const auto* query = std::get_if<kv::StatusRequest>(&client_request.request)) {
     kv::StatusResponse response = status(ctx.now.mono);
-    response.entry = raft_.log().position_at(query->entry_index);
+    if (const std::optional<Position> entry = raft_.log().position_at(query->entry_index)) {
+      response.entry = {
+          entry->index, entry->term, export_log_hash(hash_key(), entry->index, entry->log_hash)};
+    }
     return responder_.respond_to_client(ctx, client_request.id, std::move(response));
   }
   if (const auto* query = std::get_if<kv::MembersRequest>(&client_request.request);
@@ -559,7 +570,7 @@ void Replica::Impl::apply_committed(StepContext& ctx) {
 
 void Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry) {
   const Revision old_revision = state_.store().revisions().current;
-  const AppliedState::Result result = state_.apply(entry);
+  const AppliedState::Result result = state_.apply(entry, hash_key());
   lessor_.on_applied(result);
   snapshots_.on_applied(entry);
   // A duplicate in a session carries the index of its first execution, which was traced then.
@@ -658,8 +669,8 @@ std::optional<Incarnation> Replica::last_incarnation_of(const NodeId& peer,
 
 Index Replica::configuration_index() const { return impl_->raft().configuration_index(); }
 
-RecoveredState bootstrap(const NodeId& node, const Member& member) {
-  Configuration configuration;
+RecoveredState bootstrap(const NodeId& node, const Member& member, const HashKey& hash_key) {
+  Configuration configuration{.members = {}, .hash_key = hash_key};
   configuration.members[node] = member;
   const Term first_term{1};
   Entry entry{.index = {1},

@@ -118,7 +118,8 @@ class Replica {
 };
 
 // Returns the initial state of a new cluster whose only member is `node`: term 1 and a log with one
-// configuration entry. The caller must persist this state before starting a Replica.
-RecoveredState bootstrap(const NodeId& node, const Member& member);
+// configuration entry. The caller must persist this state before starting a Replica. `hash_key`
+// must be random and secret; a cluster without a key exports no hashes.
+RecoveredState bootstrap(const NodeId& node, const Member& member, const HashKey& hash_key = {});
 
 }  // namespace graftd::replica

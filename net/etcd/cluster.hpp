@@ -42,14 +42,13 @@ void handle_alarm(ServiceContext& context,
 void handle_defragment(ServiceContext& context,
                        const etcdserverpb::DefragmentRequest& request,
                        const Responder<etcdserverpb::DefragmentResponse>& respond);
-// Handles Maintenance.Hash: responds with the low 32 bits of the hash of this member's state
-// machine.
+// Handles Maintenance.Hash: responds with the low 32 bits of this member's exported state hash.
 void handle_hash(ServiceContext& context,
                  const etcdserverpb::HashRequest& request,
                  const Responder<etcdserverpb::HashResponse>& respond);
-// Handles Maintenance.HashKV: responds with the low 32 bits of the hash of this member's state
-// machine, and with the compacted revision (-1 if none). Fails unless the requested revision is
-// omitted or is the current one.
+// Handles Maintenance.HashKV: responds with the low 32 bits of this member's exported state hash,
+// and with the compacted revision (-1 if none). Fails unless the requested revision is omitted or
+// is the current one.
 void handle_hash_kv(ServiceContext& context,
                     const etcdserverpb::HashKVRequest& request,
                     const Responder<etcdserverpb::HashKVResponse>& respond);

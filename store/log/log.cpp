@@ -276,12 +276,19 @@ void LogStore::align_with_snapshot(const Position& snapshot_position) {
 // one.
 std::optional<Position> LogStore::force_new_cluster(const ClusterId& cluster,
                                                     const Member& self,
-                                                    const kv::BumpRevision& bump) {
+                                                    const kv::BumpRevision& bump,
+                                                    const HashKey& snapshot_hash_key) {
   const Position last = impl_->row.end;
   if (last.index.value == 0) {
     return std::nullopt;
   }
-  Configuration configuration;
+  raft::RecoveredLog& recovered = impl_->log->stored.recovered;
+  Configuration configuration{.members = {}, .hash_key = snapshot_hash_key};
+  for (const Entry& entry : recovered.entries) {
+    if (const std::optional<Configuration> old = decode_configuration_entry(entry.payload)) {
+      configuration.hash_key = old->hash_key;
+    }
+  }
   configuration.members[identity().node] = self;
   const raft::HardState hard_state{.term = std::max(impl_->row.hard_state.term, last.term).next(),
                                    .vote = std::nullopt};
@@ -310,7 +317,6 @@ std::optional<Position> LogStore::force_new_cluster(const ClusterId& cluster,
   } catch (const std::exception& error) {
     abort_on_failed_write(impl_->path(), error);
   }
-  raft::RecoveredLog& recovered = impl_->log->stored.recovered;
   recovered.hard_state = hard_state;
   recovered.entries.insert(recovered.entries.end(), entries.begin(), entries.end());
   return last;

@@ -48,10 +48,8 @@ struct LessonFixture {
 LessonContext make_context(SmallCluster& cluster) {
   const std::size_t leader = cluster.leader().value();
   const kv::StatusResponse status = cluster.status(leader).value();
-  return {.cluster = cluster,
-          .leader = leader,
-          .term = status.term,
-          .initial_last = {status.last_index, status.last_term, status.log_hash}};
+  return {
+      .cluster = cluster, .leader = leader, .term = status.term, .initial_last = status.last_index};
 }
 
 // Returns the heap bytes in use, or 0 if the allocator does not report them.

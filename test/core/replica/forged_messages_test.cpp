@@ -165,7 +165,7 @@ TEST_CASE("an entry that cannot be decoded is not stored") {
   TestServer server(bootstrap({"n0"}, voter_at("h:1")));
   server.elect();
   const kv::StatusResponse status = status_of(server);
-  const Position last{status.last_index, status.last_term, status.log_hash};
+  const Position last = server.replica().position_at(status.last_index).value();
   for (const std::string payload : {"", "\xff", "\x01\x05", "\x03"}) {
     const Entry entry = make_entry(last, {3}, payload);
     const Effects out = server.step(

@@ -355,7 +355,8 @@ TEST_CASE("a forced new cluster keeps all entries and has one voter, a new ID an
     store::DataDirectory directory(path);
     CHECK(LogStore::stored_node_id(directory) == node0);
     LogStore log = LogStore::open(directory, node0);
-    const std::optional<Position> last = log.force_new_cluster({"new"}, sole_voter, {.amount = 7});
+    const std::optional<Position> last =
+        log.force_new_cluster({"new"}, sole_voter, {.amount = 7}, {3, 4});
     REQUIRE(last.has_value());
     CHECK(last->index == Index{3});
     CHECK(log.identity().cluster == ClusterId{"new"});
@@ -368,7 +369,7 @@ TEST_CASE("a forced new cluster keeps all entries and has one voter, a new ID an
   CHECK(recovered.hard_state == raft::HardState{{8}, std::nullopt});
   REQUIRE(recovered.entries.size() == 5);
   CHECK(recovered.entries.back().term == Term{8});
-  Configuration single_voter;
+  Configuration single_voter{.members = {}, .hash_key = {3, 4}};
   single_voter.members[node0] = sole_voter;
   CHECK(kv::decode_command(recovered.entries.at(3).payload) ==
         kv::Command(kv::ChangeConfiguration{single_voter}));
@@ -381,7 +382,7 @@ TEST_CASE("forcing a new cluster fails on an empty log and changes nothing") {
   const std::string path = scratch / "data";
   store::DataDirectory directory(path);
   LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
-  CHECK_FALSE(log.force_new_cluster({"new"}, sole_voter, {.amount = 7}).has_value());
+  CHECK_FALSE(log.force_new_cluster({"new"}, sole_voter, {.amount = 7}, {3, 4}).has_value());
   CHECK(log.identity().cluster == new_identity("node0").cluster);
   const ScratchDirectory empty;
   store::DataDirectory empty_directory(empty / "nobody");
@@ -404,7 +405,7 @@ TEST_CASE("a crash while forcing a new cluster leaves a usable directory") {
   store::DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
   CHECK(log.identity().cluster == ClusterId{"old"});
-  CHECK(log.force_new_cluster({"new"}, sole_voter, {.amount = 7}).has_value());
+  CHECK(log.force_new_cluster({"new"}, sole_voter, {.amount = 7}, {3, 4}).has_value());
 }
 
 }  // namespace graftd::test
