@@ -54,13 +54,13 @@ def stored_log_hashes(node):
 class ExportedHashes(unittest.TestCase):
     def test_the_status_and_the_events_contain_no_internal_log_hash(self):
         with Cluster(2, FULL_TRACE) as cluster:
-            founder, joiner = cluster.start().nodes
-            self.assertEqual(founder.put("pin", "1234").status, 200)
+            bootstrap_node, joiner = cluster.start().nodes
+            self.assertEqual(bootstrap_node.put("pin", "1234").status, 200)
             agreed_hashes(cluster.nodes)
             last = joiner.status()["last_index"]
-            in_status = {index: entry_hash(founder, index) for index in range(1, last + 1)}
+            in_status = {index: entry_hash(bootstrap_node, index) for index in range(1, last + 1)}
             joiner.terminate()
-            founder.terminate()
+            bootstrap_node.terminate()
             self.assertLessEqual(in_status.items(), appended_hashes(joiner).items())
             exported = json.dumps(in_status) + "".join(read_events(node) + node.stderr() for node in cluster.nodes)
             internal = stored_log_hashes(joiner)
@@ -95,8 +95,8 @@ class ExportedHashes(unittest.TestCase):
             self.assertEqual(original.start().nodes[0].put("pin", "1234").status, 200)
             backup = os.path.join(original.directory, "store.backup")
             original.client("snapshot", "save", backup).check_returncode()
-            founder = restored.nodes[0]
-            run_graftd("restore", "-id", founder.id, backup, founder.directory).check_returncode()
+            bootstrap_node = restored.nodes[0]
+            run_graftd("restore", "-id", bootstrap_node.id, backup, bootstrap_node.directory).check_returncode()
             hashes = agreed_hashes(restored.start().nodes)  # The second node installs a snapshot.
             self.assertNotIn("0" * 16, hashes)
             self.assertEqual(set(hashes) & set(agreed_hashes(original.nodes)), set())
