@@ -102,7 +102,7 @@ const NODES = ["n0", "n1", "n2"];
  * The idle events are short, so the file takes a second to write and a few seconds to read.
  */
 export async function writeMillion(path) {
-  const ndjson = (await runSimulator(path, 7, 20)).trimEnd();
+  const ndjson = (await runSimulatorWithOrderedEvents(path)).trimEnd();
   // The simulated nodes have the same names as the idle ones, so they need a later incarnation.
   const last = nextIncarnation(ndjson);
   const count = ndjson.split("\n").length;
@@ -126,6 +126,18 @@ export async function runSimulator(path, seed, seconds) {
   const args = ["chaos", "sim", "-seed", String(seed), "-seconds", String(seconds)];
   await promisify(execFile)(PROGRAM, [...args, "-events", path]);
   return (await readFile(path, "utf8")).replace(/,"n":\d+,"at":\d+}$/gm, "}");
+}
+
+// Returns the first run whose hybrid logical clocks order all events. They do not if the simulator
+// moves a node's clock by more than ten minutes (Recorder::clock_skew_max). Which seeds do that
+// changes with the simulator, so no seed is fixed here.
+async function runSimulatorWithOrderedEvents(path) {
+  const SKEW_MAX_US = 600e6;
+  for (let seed = 1; ; seed += 1) {
+    const ndjson = await runSimulator(path, seed, 20);
+    const times = [...ndjson.matchAll(/"wall":(\d+)/g)].map((match) => Number(match[1]));
+    if (times.every((time) => Math.abs(time - times[0]) < SKEW_MAX_US / 2)) return ndjson;
+  }
 }
 
 /** Returns the NDJSON `lines` with every incarnation number increased by one. */
