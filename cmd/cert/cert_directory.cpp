@@ -18,9 +18,13 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr int ca_validity_days = 3650;
+constexpr const char* records_directory = ".issued";
 
 std::string read_file(const fs::path& file) {
-  std::optional<std::string> text = tls::read_small_file(file);
+  // Opening a named pipe would block.
+  std::error_code ignored;
+  std::optional<std::string> text =
+      fs::is_other(file, ignored) ? std::nullopt : tls::read_small_file(file);
   if (!text) {
     throw std::runtime_error(
         fmt::format("cannot read {}; use a directory created by `graftd cert new`", file.string()));
@@ -40,7 +44,7 @@ void replace_file(const fs::path& file, const std::string& text) {
 
   const bool succeeded = descriptor >= 0 &&
                          fchmod(descriptor, file.extension() == ".key" ? 0600 : 0644) == 0 &&
-                         (geteuid() != 0 || stat(file.c_str(), &old_info) != 0 ||
+                         (geteuid() != 0 || lstat(file.c_str(), &old_info) != 0 ||
                           fchown(descriptor, old_info.st_uid, old_info.st_gid) == 0) &&
                          write(descriptor, text.data(), text.size()) == std::ssize(text) &&
                          fsync(descriptor) == 0 && rename(temp_path.c_str(), file.c_str()) == 0;
@@ -77,18 +81,14 @@ void CertificateDirectory::add(const std::vector<tls::Subject>& subjects, int da
   replace_file(root_ / token_client_directory / "ca.crt", ca_bundle);
   for (const tls::Subject& subject : subjects) {
     replace_file(root_ / subject.name / "ca.crt", ca_bundle);
-    issue(subject.name, subject, ca, days);
+    replace_file(root_ / records_directory / subject.name, issue(subject, ca, days));
   }
 }
 
 void CertificateDirectory::renew(const std::vector<std::string>& names, int days) const {
   const tls::KeyPair ca = load_ca("ca.key");
-  std::vector<std::pair<std::string, tls::Subject>> subjects;
-  for (const std::string& name : names.empty() ? subject_names() : names) {
-    subjects.emplace_back(name, load_certificate(name).subject);
-  }
-  for (const auto& [name, subject] : subjects) {
-    issue(name, subject, ca, days);
+  for (const tls::Subject& subject : verified_subjects(names.empty() ? subject_names() : names)) {
+    issue(subject, ca, days);
   }
 }
 
@@ -117,8 +117,8 @@ void CertificateDirectory::switch_ca(int days) const {
                     root_.string()));
   }
   const tls::KeyPair next_ca = load_ca("next.key");
-  for (const std::string& name : subject_names()) {
-    issue(name, load_certificate(name).subject, next_ca, days);
+  for (const tls::Subject& subject : verified_subjects(subject_names())) {
+    issue(subject, next_ca, days);
   }
   fs::rename(root_ / "next.key", root_ / "ca.key");
 }
@@ -166,21 +166,64 @@ tls::KeyPair CertificateDirectory::load_ca(const char* key_file) const {
   return {.certificate = certificate, .key = key};
 }
 
-// A renewal copies the subject from the existing tls.crt. The check keeps anyone who can write to a
-// subdirectory from obtaining a CA certificate or one for another name.
-void CertificateDirectory::issue(const std::string& name,
-                                 const tls::Subject& subject,
-                                 const tls::KeyPair& ca,
-                                 int days) const {
-  if (subject.name != name || subject.kind == tls::Subject::Kind::ca) {
-    throw std::runtime_error(
-        fmt::format("{} contains a certificate for a different name, {}; move it elsewhere",
-                    (root_ / name).string(),
-                    subject.name));
+// Returns the CAs whose certificates may be renewed: the one that signs and, during a rotation, the
+// next one. An old CA that is still in ca.crt does not count, because its key may have leaked. If
+// ca.key is lost, the signer is unknown and all of ca.crt counts.
+std::string CertificateDirectory::renewable_cas() const {
+  const std::string ca_bundle = read_file(root_ / "ca.crt");
+  std::string cas;
+  try {
+    cas = load_ca("ca.key").certificate;
+  } catch (const std::runtime_error&) {
+    return ca_bundle;
   }
+  const std::optional<std::string> next_key = tls::read_small_file(root_ / "next.key");
+  return next_key ? cas + tls::find_certificate_for_key(ca_bundle, *next_key) : cas;
+}
+
+// A renewal copies the subject from tls.crt, which the owner of the subdirectory can replace with a
+// forgery, with another subject's public certificate, or with an earlier certificate for the same
+// name.
+std::vector<tls::Subject> CertificateDirectory::verified_subjects(
+    const std::vector<std::string>& names) const {
+  const std::string cas = renewable_cas();
+  std::vector<tls::Subject> subjects;
+  for (const std::string& name : names) {
+    const fs::path file = root_ / name / "tls.crt";
+    const auto require = [&](bool ok, const char* problem) {
+      if (!ok) {
+        throw std::runtime_error(
+            fmt::format("{} {}, so nothing was renewed; find out who changed it, then delete its "
+                        "directory and create it again with `graftd cert new`",
+                        file.string(),
+                        problem));
+      }
+    };
+    require(!fs::is_symlink(file), "is a symbolic link");
+    const std::string certificate = read_file(file);
+    tls::Subject subject = tls::parse_certificates(certificate, file).front().subject;
+    require(tls::is_signed_by(certificate, cas), "was not issued by this directory's CA");
+    require(subject.name == name && subject.kind != tls::Subject::Kind::ca,
+            "is a certificate for a different name");
+    const fs::path record_file = root_ / records_directory / name;
+    if (const std::optional<std::string> record = tls::read_small_file(record_file)) {
+      const tls::Subject recorded = tls::parse_certificates(*record, record_file).front().subject;
+      require(subject.kind == recorded.kind && subject.hosts == recorded.hosts,
+              "has another kind or other hosts than `graftd cert new` last gave this name");
+    }
+    subjects.push_back(std::move(subject));
+  }
+  return subjects;
+}
+
+// Writes a new key and certificate to the subject's subdirectory. Returns the certificate.
+std::string CertificateDirectory::issue(const tls::Subject& subject,
+                                        const tls::KeyPair& ca,
+                                        int days) const {
   const tls::KeyPair issued = tls::issue_certificate(subject, ca, days);
-  replace_file(root_ / name / "tls.key", issued.key);
-  replace_file(root_ / name / "tls.crt", issued.certificate);
+  replace_file(root_ / subject.name / "tls.key", issued.key);
+  replace_file(root_ / subject.name / "tls.crt", issued.certificate);
+  return issued.certificate;
 }
 
 void CertificateDirectory::distribute_ca_bundle(const std::string& ca_bundle) const {

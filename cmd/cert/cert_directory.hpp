@@ -34,6 +34,10 @@ constexpr const char* token_client_directory = "anybody";
 //   ca.key     the key of the CA that signs
 //   next.key   the key of the next CA, between the first two steps of a CA rotation
 //   NAME/      ca.crt, tls.crt and tls.key for one node, server or client
+//   .issued/   for each NAME, a copy of the certificate that add() issued
+//
+// The top-level directory is trusted. The contents of NAME/ are not, because they may belong to
+// that node or client.
 //
 // Each file is replaced atomically, and an interrupted operation can be repeated. All methods throw
 // std::runtime_error with a message for the operator.
@@ -48,14 +52,16 @@ class CertificateDirectory {
   // a certificate.
   void add(const std::vector<tls::Subject>& subjects, int days) const;
   // Issues a new key and certificate, valid for `days` days, with the same subject and hosts, for
-  // each subdirectory in `names`, or for all if `names` is empty.
+  // each subdirectory in `names`, or for all if `names` is empty. Throws without writing
+  // anything unless the CA issued each of their certificates for that subdirectory.
   void renew(const std::vector<std::string>& names, int days) const;
 
   // Step 1 of a CA rotation: creates a new CA, stores its key in next.key and adds its certificate
   // to every ca.crt. If the new CA already exists, only rewrites the ca.crt files.
   void trust_next_ca() const;
   // Step 2 of a CA rotation: reissues every certificate from the new CA, valid for `days` days, and
-  // makes that CA the signer. Throws unless trust_next_ca() has run.
+  // makes that CA the signer. Throws unless trust_next_ca() has run. Verifies the existing
+  // certificates as renew() does.
   void switch_ca(int days) const;
   // Step 3 of a CA rotation: removes every CA except the one that signs (ca.key) from every ca.crt.
   // Throws if trust_next_ca() has run but switch_ca() has not.
@@ -69,10 +75,9 @@ class CertificateDirectory {
   std::vector<std::string> subject_names() const;
   tls::CertificateInfo load_certificate(const std::string& name) const;
   tls::KeyPair load_ca(const char* key_file) const;
-  void issue(const std::string& name,
-             const tls::Subject& subject,
-             const tls::KeyPair& ca,
-             int days) const;
+  std::string renewable_cas() const;
+  std::vector<tls::Subject> verified_subjects(const std::vector<std::string>& names) const;
+  std::string issue(const tls::Subject& subject, const tls::KeyPair& ca, int days) const;
   void distribute_ca_bundle(const std::string& ca_bundle) const;
 
   std::filesystem::path root_;

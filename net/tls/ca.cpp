@@ -146,6 +146,16 @@ std::string find_certificate_for_key(std::string_view certificates, std::string_
   return "";
 }
 
+bool is_signed_by(std::string_view certificate, std::string_view cas) {
+  const auto chain = openssl::parse_pem_certificates(certificate, "tls.crt");
+  const bool is_signed = std::ranges::any_of(
+      openssl::parse_pem_certificates(cas, "ca.crt"), [&](const openssl::Owned<X509>& ca) {
+        return X509_verify(chain.front().get(), X509_get0_pubkey(ca.get())) == 1;
+      });
+  ERR_clear_error();
+  return is_signed;
+}
+
 bool is_valid_san(const std::string& host) {
   const std::string name = host.starts_with("*.") ? host.substr(2) : host;
   const auto is_host_character = [](unsigned char c) {

@@ -57,6 +57,10 @@ std::vector<CertificateInfo> parse_certificates(std::string_view text, const std
 // Returns, as PEM, the certificate in the PEM bundle `certificates` that matches the private `key`,
 // or an empty string if none does. Throws std::runtime_error if either input is malformed.
 std::string find_certificate_for_key(std::string_view certificates, std::string_view key);
+// Returns true if the first certificate in the PEM text `certificate` was signed by one of the CAs
+// in the PEM bundle `cas`. Ignores validity periods, so that an expired certificate can be renewed.
+// Throws std::runtime_error if either input is malformed.
+bool is_signed_by(std::string_view certificate, std::string_view cas);
 
 // Returns true if `host` can be a subject alternative name (SAN) of a certificate: an IP address,
 // or a DNS name that may begin with "*.".

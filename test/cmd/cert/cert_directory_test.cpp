@@ -7,6 +7,8 @@
 
 #include <doctest/doctest.h>
 
+#include <fstream>
+
 // Tests CertificateDirectory and `graftd cert`.
 
 using namespace graftd::cert;
@@ -23,6 +25,21 @@ struct CertFixture {
 
   std::string read_file(const std::string& name) const {
     return tls::read_small_file(root.path + "/" + name).value_or("");
+  }
+
+  void write_file(const std::string& name, const std::string& text) const {
+    std::ofstream(root.path + "/" + name) << text;
+  }
+
+  tls::KeyPair current_ca() const { return {read_file("ca.crt"), read_file("ca.key")}; }
+
+  // Checks that neither a renewal nor a CA rotation accepts admin/tls.crt or changes a key.
+  void check_renewal_fails(const char* reason) const {
+    const std::string keys = read_file("admin/tls.key") + read_file("node0/tls.key");
+    CHECK_THROWS_WITH(directories.renew({"node0", "admin"}, 9), Contains(reason));
+    directories.trust_next_ca();
+    CHECK_THROWS_WITH(directories.switch_ca(9), Contains(reason));
+    CHECK(read_file("admin/tls.key") + read_file("node0/tls.key") == keys);
   }
 
   TempCertDirectory root;
@@ -69,6 +86,60 @@ TEST_CASE_FIXTURE(CertFixture, "the steps of a CA rotation must be run in order"
   directories.retire_old_cas();
   CHECK(tls::parse_certificates(read_file("node0/ca.crt"), "").size() == 1);
   CHECK_NOTHROW(tls::Certificates({.directory = root.path + "/node0", .member_id = "node0"}));
+}
+
+TEST_CASE_FIXTURE(CertFixture, "an expired certificate is renewed") {
+  write_file("admin/tls.crt", tls::issue_certificate({"admin"}, current_ca(), -5).certificate);
+  directories.renew({}, 9);
+  CHECK(directories.list().at(1).not_after > std::time(nullptr));
+}
+
+TEST_CASE_FIXTURE(CertFixture, "a certificate that a client put in its directory is not renewed") {
+  SUBCASE("from another CA, which the client also added to its ca.crt") {
+    const tls::KeyPair other_ca = tls::create_ca(9);
+    write_file("admin/ca.crt", other_ca.certificate);
+    write_file("admin/tls.crt",
+               tls::issue_certificate(member_subject("admin"), other_ca, -5).certificate +
+                   read_file("admin/tls.crt"));
+    check_renewal_fails("was not issued");
+  }
+  SUBCASE("a member's public certificate") {
+    write_file("admin/tls.crt", read_file("node0/tls.crt"));
+    check_renewal_fails("different name");
+  }
+  SUBCASE("a symbolic link") {
+    fs::remove(root.path + "/admin/tls.crt");
+    fs::create_symlink("../node0/tls.crt", root.path + "/admin/tls.crt");
+    check_renewal_fails("symbolic link");
+  }
+  SUBCASE("the certificate of an earlier member with the same name") {
+    write_file("admin/tls.crt",
+               tls::issue_certificate(member_subject("admin"), current_ca(), 9).certificate);
+    check_renewal_fails("another kind");
+  }
+  SUBCASE("from a CA that was replaced but not yet retired") {
+    const std::string old_certificate = read_file("admin/tls.crt");
+    directories.trust_next_ca();
+    directories.switch_ca(9);
+    write_file("admin/tls.crt", old_certificate);
+    check_renewal_fails("was not issued");
+  }
+}
+
+TEST_CASE_FIXTURE(CertFixture, "a renewal does not write through a symbolic link") {
+  const std::string ca_key = read_file("ca.key");
+  fs::remove(root.path + "/admin/tls.key");
+  fs::create_symlink("../ca.key", root.path + "/admin/tls.key");
+  directories.renew({}, 9);
+  CHECK(read_file("ca.key") == ca_key);
+  CHECK(!fs::is_symlink(root.path + "/admin/tls.key"));
+}
+
+TEST_CASE_FIXTURE(CertFixture, "a CA whose key is lost can be rotated") {
+  fs::remove(root.path + "/ca.key");
+  directories.trust_next_ca();
+  directories.switch_ca(9);
+  CHECK_NOTHROW(directories.renew({}, 9));
 }
 
 TEST_CASE("an invalid command line creates no files") {
