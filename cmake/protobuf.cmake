@@ -1,17 +1,19 @@
-# Generates the protobuf messages of the etcd API with protoc. The generated code is compiled without
-# graftd's warning options.
+# Generates the protobuf messages of the etcd API and of etcd snapshots with protoc. The generated code
+# is compiled without graftd's warning options.
 find_package(Protobuf REQUIRED)
 find_library(NGHTTP2_LIBRARY nghttp2 REQUIRED)
 
 set(messages ${PROJECT_BINARY_DIR}/messages)
 file(MAKE_DIRECTORY ${messages})
 set(sources "")
-foreach(name etcd health)
+foreach(path net/etcd/etcd net/etcd/health store/etcd/etcd_records)
+  cmake_path(GET path FILENAME name)
+  cmake_path(GET path PARENT_PATH directory)
   add_custom_command(
     OUTPUT ${messages}/${name}.pb.cc ${messages}/${name}.pb.h
-    COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR}/net/etcd --cpp_out=${messages}
-            ${PROJECT_SOURCE_DIR}/net/etcd/${name}.proto
-    DEPENDS ${PROJECT_SOURCE_DIR}/net/etcd/${name}.proto
+    COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR}/${directory} --cpp_out=${messages}
+            ${PROJECT_SOURCE_DIR}/${path}.proto
+    DEPENDS ${PROJECT_SOURCE_DIR}/${path}.proto
     VERBATIM)
   list(APPEND sources ${messages}/${name}.pb.cc ${messages}/${name}.pb.h)
 endforeach()

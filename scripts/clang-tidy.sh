@@ -11,5 +11,6 @@ if ! command -v clang-tidy-14 >/dev/null; then
 fi
 cmake --preset release >/dev/null
 # Some modules include the headers that protoc generates.
-cmake --build --preset release --target messages/etcd.pb.h messages/health.pb.h >/dev/null
+cmake --build --preset release --target messages/etcd.pb.h messages/health.pb.h \
+  messages/etcd_records.pb.h >/dev/null
 exec python3 scripts/run_clang.py tidy "$@"

@@ -6,6 +6,7 @@
 #include "core/kv/state_machine.hpp"
 #include "core/kv/transaction.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::kv {
@@ -14,6 +15,12 @@ namespace {
 
 constexpr std::string_view magic_line = "graftd backup, format 1\n";
 constexpr std::size_t chunk_bytes_max = std::size_t{64} << 20;
+// A decoded key takes many times the memory of its shortest encoding.
+constexpr std::size_t chunk_keys_max = std::size_t{1} << 18;
+constexpr std::size_t cluster_id_bytes_max = 1024;
+// Leaves the restored cluster enough revisions below json_safe_limit.
+constexpr std::uint64_t backup_revision_max = json_safe_limit - (std::uint64_t{1} << 39);
+constexpr std::int64_t year_10000_us = 253'402'300'800'000'000;
 
 enum class ChunkKind : std::uint8_t { header = 1, keys = 2, trailer = 3 };
 
@@ -21,12 +28,11 @@ std::string begin_payload(ChunkKind kind) { return {static_cast<char>(kind)}; }
 
 // Returns the contribution of the leases and the revision to the state hash.
 std::uint64_t state_hash_of(const BackupHeader& header) {
-  Leases leases;
+  std::uint64_t sum = StateMachine::digest_of(Revisions{header.revision, header.revision}).value;
   for (const auto& [id, ttl] : header.leases) {
-    leases.grant(id, ttl);
+    sum += Leases::digest_of(id, Leases::encode({.ttl = ttl})).value;
   }
-  return leases.digest().value +
-         StateMachine::digest_of(Revisions{header.revision, header.revision}).value;
+  return sum;
 }
 
 std::uint64_t state_hash_of(const std::vector<KeyValue>& kvs) {
@@ -40,14 +46,18 @@ std::uint64_t state_hash_of(const std::vector<KeyValue>& kvs) {
 BackupHeader read_header(ByteReader& in) {
   BackupHeader header{.cluster = {std::string(in.text())}, .revision = {in.varint()}, .leases = {}};
   header.time_us = in.signed_varint();
-  header.leases.resize(in.list_size(2));
+  if (header.cluster.text.size() > cluster_id_bytes_max || header.time_us < 0 ||
+      header.time_us >= year_10000_us) {
+    in.fail();
+  }
   LeaseId last;  // IDs must be strictly ascending.
-  for (auto& [id, ttl] : header.leases) {
-    id = {in.varint()};
-    ttl = read_lease_duration(in);
+  for (std::uint64_t left = in.list_size(2); left > 0 && in.ok(); --left) {
+    const LeaseId id{in.varint()};
+    const Duration ttl = read_lease_duration(in);
     if (id <= last || ttl <= Duration::zero()) {
       in.fail();
     }
+    header.leases.emplace_back(id, ttl);
     last = id;
   }
   return header;
@@ -100,6 +110,7 @@ std::string BackupWriter::end() {
 }
 
 BackupError BackupReader::feed(std::string_view bytes, const ChunkCallback& on_chunk) {
+  buffer_.erase(0, std::exchange(consumed_bytes_, 0));
   buffer_ += bytes;
   if (!has_magic_) {
     if (!buffer_.starts_with(magic_line.substr(0, buffer_.size()))) {
@@ -109,7 +120,7 @@ BackupError BackupReader::feed(std::string_view bytes, const ChunkCallback& on_c
       return std::nullopt;
     }
     has_magic_ = true;
-    buffer_.erase(0, magic_line.size());
+    consumed_bytes_ = magic_line.size();
   }
   for (;;) {
     auto next = next_chunk();
@@ -124,35 +135,37 @@ BackupError BackupReader::feed(std::string_view bytes, const ChunkCallback& on_c
 }
 
 std::variant<BackupChunk, BackupReader::NeedMoreData, std::string> BackupReader::next_chunk() {
-  if (buffer_.empty()) {
+  const std::string_view unread = std::string_view(buffer_).substr(consumed_bytes_);
+  if (unread.empty()) {
     return NeedMoreData{};
   }
   if (has_trailer_) {
-    if (buffer_.find_first_not_of('\0') != std::string::npos) {
+    if (unread.find_first_not_of('\0') != std::string::npos) {
       return "unexpected data after the end of the backup";
     }
-    buffer_.clear();  // Zero padding is allowed, because etcd clients expect certain sizes.
+    consumed_bytes_ +=
+        unread.size();  // Zero padding is allowed, because etcd clients expect certain sizes.
     return NeedMoreData{};
   }
-  ByteReader length_reader(buffer_);
+  ByteReader length_reader(unread);
   const std::uint64_t bytes = length_reader.varint();
-  if (!length_reader.ok() && buffer_.size() < varint_bytes_max) {
+  if (!length_reader.ok() && unread.size() < varint_bytes_max) {
     return NeedMoreData{};
   }
   if (!length_reader.ok() || bytes > chunk_bytes_max) {
     return "a chunk has an invalid length";
   }
-  const std::size_t length_bytes = buffer_.size() - length_reader.remaining();
+  const std::size_t length_bytes = unread.size() - length_reader.remaining();
   if (length_reader.remaining() < bytes + sizeof(std::uint64_t)) {
     return NeedMoreData{};
   }
-  const std::string payload = buffer_.substr(length_bytes, bytes);
-  ByteReader checksum_reader(std::string_view(buffer_).substr(length_bytes + bytes));
+  const std::string_view payload = unread.substr(length_bytes, bytes);
+  ByteReader checksum_reader(unread.substr(length_bytes + bytes));
   checksum_ = digest_of(payload, checksum_);
   if (checksum_reader.fixed64() != checksum_.value) {
     return "a chunk does not match its checksum";
   }
-  buffer_.erase(0, length_bytes + bytes + sizeof(std::uint64_t));
+  consumed_bytes_ += length_bytes + bytes + sizeof(std::uint64_t);
   return decode(payload);
 }
 
@@ -165,17 +178,21 @@ std::variant<BackupChunk, BackupReader::NeedMoreData, std::string> BackupReader:
     BackupHeader header = read_header(in);
     has_header_ = true;
     revision_ = header.revision;
-    if (revision_ == Revision{} || revision_.value >= json_safe_limit) {
+    if (revision_ == Revision{} || revision_.value > backup_revision_max) {
       return "the backup's revision is out of range";
     }
     state_hash_ = in.ok() ? state_hash_of(header) : 0;
+    for (const auto& lease : header.leases) {
+      lease_ids_.push_back(lease.first);
+    }
     chunk = std::move(header);
   } else if (kind == ChunkKind::keys && has_header_) {
-    std::vector<KeyValue> kvs(in.list_size(6));
+    const std::uint64_t count = in.list_size(6);
+    std::vector<KeyValue> kvs(count <= chunk_keys_max ? count : in.fail());
     for (KeyValue& kv : kvs) {
       kv = read_key_value(in);
-      if (kv.versioned.mod_revision > revision_) {
-        return "a key has a later revision than the backup";
+      if (const BackupError error = in.ok() ? check_next_key(kv) : std::nullopt) {
+        return *error;
       }
     }
     key_count_ += kvs.size();
@@ -195,6 +212,29 @@ std::variant<BackupChunk, BackupReader::NeedMoreData, std::string> BackupReader:
     return "a chunk cannot be decoded; a newer graftd may have written it";
   }
   return chunk;
+}
+
+// The checksums detect damage, but anyone can compute them. These checks reject a crafted file
+// whose keys a store could not contain.
+BackupError BackupReader::check_next_key(const KeyValue& kv) {
+  const KeyMetadata& metadata = kv.versioned.metadata;
+  if (last_key_ && kv.key <= *last_key_) {
+    return "a key is duplicated or out of order";
+  }
+  if (kv.versioned.mod_revision > revision_) {
+    return "a key has a later revision than the backup";
+  }
+  if (metadata.create_revision == Revision{} ||
+      metadata.create_revision > kv.versioned.mod_revision || metadata.version == 0 ||
+      metadata.version > backup_revision_max) {
+    return "a key has an invalid create revision or version";
+  }
+  if (metadata.lease != LeaseId{} &&
+      !std::binary_search(lease_ids_.begin(), lease_ids_.end(), metadata.lease)) {
+    return "a key is attached to a lease that the backup does not contain";
+  }
+  last_key_ = kv.key;
+  return std::nullopt;
 }
 
 BackupError BackupReader::finish() const {

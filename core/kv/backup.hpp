@@ -67,7 +67,7 @@ class BackupWriter {
 using BackupError = std::optional<std::string>;
 
 // Decodes and verifies a backup file incrementally. Pass the file's bytes to feed(), then call
-// finish().
+// finish(). The file is untrusted: a backup that passes yields a store that a node can load.
 class BackupReader {
  public:
   // Receives each decoded chunk of the backup, in file order, after its checksum has been verified.
@@ -87,8 +87,12 @@ class BackupReader {
   // Removes the next complete chunk from the buffer and decodes it. A string result is an error.
   std::variant<BackupChunk, NeedMoreData, std::string> next_chunk();
   std::variant<BackupChunk, NeedMoreData, std::string> decode(std::string_view payload);
+  BackupError check_next_key(const KeyValue& kv);
 
   std::string buffer_;
+  std::size_t consumed_bytes_ = 0;  // The decoded prefix of buffer_, which feed() removes.
+  std::vector<LeaseId> lease_ids_;  // In ascending order.
+  std::optional<std::string> last_key_;
   bool has_magic_ = false;
   bool has_trailer_ = false;
   bool has_header_ = false;

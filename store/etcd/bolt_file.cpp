@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <iterator>
+#include <map>
 
 namespace graftd::store::etcd {
 
@@ -17,6 +19,7 @@ constexpr std::uint16_t leaf_flag = 2;
 constexpr std::uint32_t bucket_flag = 1;  // A flag of a leaf element; the two above are page flags.
 // Limits the recursion. Branch pages have at least two children, so no real tree is this deep.
 constexpr std::size_t depth_max = 64;
+constexpr std::size_t key_bytes_max = 32768;  // bbolt's MaxKeySize.
 
 std::string_view checked_slice(std::string_view bytes, std::size_t offset, std::size_t size) {
   if (offset > bytes.size() || size > bytes.size() - offset) {
@@ -66,6 +69,88 @@ std::optional<Meta> parse_meta(std::string_view bytes, std::size_t offset) {
               .txid = load_integer<std::uint64_t>(meta, 48)};
 }
 
+// An entry of a leaf page: a key-value pair or a nested bucket.
+struct Element {
+  bool is_bucket = false;
+  std::string_view key;
+  std::string_view value;
+};
+
+// Visits the leaf elements of one B+ tree in key order. No two pages or elements may share a byte,
+// so the work is linear in the size of the file, whatever its references are.
+class TreeWalk {
+ public:
+  TreeWalk(std::string_view file,
+           std::size_t page_bytes,
+           std::function<void(const Element&)> on_element)
+      : file_(file), page_bytes_(page_bytes), on_element_(std::move(on_element)) {}
+
+  // `depth` is the number of pages above this one.
+  void visit_subtree(std::uint64_t page_id, std::size_t depth) {
+    if (depth > depth_max) {
+      throw CorruptFileError("the pages are nested too deeply");
+    }
+    const std::string_view page = claim_page(page_id);
+    if (load_integer<std::uint16_t>(page, 8) != branch_flag) {
+      return visit_leaf(page);
+    }
+    const auto count = load_integer<std::uint16_t>(page, 10);
+    for (std::size_t i = 0; i < count; ++i) {
+      visit_subtree(load_integer<std::uint64_t>(page, header_bytes + i * element_bytes + 8),
+                    depth + 1);
+    }
+  }
+
+  void visit_leaf(std::string_view page) {
+    if (load_integer<std::uint16_t>(page, 8) != leaf_flag) {
+      throw CorruptFileError("a page is neither a branch nor a leaf page");
+    }
+    const auto count = load_integer<std::uint16_t>(page, 10);
+    std::size_t used_bytes = header_bytes + count * element_bytes;
+    for (std::size_t i = 0; i < count; ++i) {
+      const std::size_t offset = header_bytes + i * element_bytes;
+      const std::size_t key_offset = offset + load_integer<std::uint32_t>(page, offset + 4);
+      if (key_offset < used_bytes) {
+        throw CorruptFileError("the elements of a page overlap");
+      }
+      const std::string_view key =
+          checked_slice(page, key_offset, load_integer<std::uint32_t>(page, offset + 8));
+      const std::string_view value = checked_slice(
+          page, key_offset + key.size(), load_integer<std::uint32_t>(page, offset + 12));
+      used_bytes = key_offset + key.size() + value.size();
+      if (key.size() > key_bytes_max || key <= last_key_) {
+        throw CorruptFileError("a key is empty, too long, duplicated or out of order");
+      }
+      last_key_ = key;
+      on_element_({.is_bucket = (load_integer<std::uint32_t>(page, offset) & bucket_flag) != 0,
+                   .key = key,
+                   .value = value});
+    }
+  }
+
+ private:
+  // Returns the bytes of a page and its overflow pages. Throws if one of them was claimed before.
+  std::string_view claim_page(std::uint64_t page_id) {
+    if (page_id >= file_.size() / page_bytes_) {
+      throw CorruptFileError("a referenced page is missing");
+    }
+    const std::size_t offset = page_id * page_bytes_;
+    const std::uint64_t pages = std::uint64_t{1} + load_integer<std::uint32_t>(file_, offset + 12);
+    const auto next = claimed_.lower_bound(page_id + pages);
+    if (next != claimed_.begin() && std::prev(next)->second > page_id) {
+      throw CorruptFileError("a page is referenced twice");
+    }
+    claimed_.emplace_hint(next, page_id, page_id + pages);
+    return checked_slice(file_, offset, pages * page_bytes_);
+  }
+
+  std::string_view file_;
+  std::size_t page_bytes_;
+  std::function<void(const Element&)> on_element_;
+  std::map<std::uint64_t, std::uint64_t> claimed_;  // Disjoint ranges [first, end) of page IDs.
+  std::string_view last_key_;
+};
+
 }  // namespace
 
 bool BoltFile::has_magic(std::string_view bytes) {
@@ -89,67 +174,26 @@ BoltFile::BoltFile(std::string_view bytes) : bytes_(bytes) {
   root_ = newest->root;
 }
 
-std::size_t BoltFile::page_offset(std::uint64_t page_id) const {
-  if (page_id >= bytes_.size() / page_bytes_) {
-    throw CorruptFileError("a referenced page is missing");
-  }
-  return static_cast<std::size_t>(page_id) * page_bytes_;
-}
-
-void BoltFile::walk(std::size_t offset,
-                    std::size_t depth,
-                    std::size_t& pages_left,
-                    const ElementCallback& on_element) const {
-  if (pages_left-- == 0) {
-    throw CorruptFileError("the page references form a cycle");
-  }
-  if (depth > depth_max) {
-    throw CorruptFileError("the pages are nested too deeply");
-  }
-  const auto flags = load_integer<std::uint16_t>(bytes_, offset + 8);
-  const auto count = load_integer<std::uint16_t>(bytes_, offset + 10);
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::size_t element_offset = offset + header_bytes + i * element_bytes;
-    if (flags == branch_flag) {
-      walk(page_offset(load_integer<std::uint64_t>(bytes_, element_offset + 8)),
-           depth + 1,
-           pages_left,
-           on_element);
-    } else if (flags == leaf_flag) {
-      const std::size_t key_offset =
-          element_offset + load_integer<std::uint32_t>(bytes_, element_offset + 4);
-      const auto key_bytes = load_integer<std::uint32_t>(bytes_, element_offset + 8);
-      on_element(
-          {.is_bucket = (load_integer<std::uint32_t>(bytes_, element_offset) & bucket_flag) != 0,
-           .key = checked_slice(bytes_, key_offset, key_bytes),
-           .value = checked_slice(bytes_,
-                                  key_offset + key_bytes,
-                                  load_integer<std::uint32_t>(bytes_, element_offset + 12))});
-    } else {
-      throw CorruptFileError("a page is neither a branch nor a leaf page");
-    }
-  }
-}
-
 // A bucket's value begins with its root page ID. For a small bucket the ID is 0, and its only page
 // is stored inline after the bucket header.
 void BoltFile::for_each(std::string_view bucket, const KeyValueCallback& visit) const {
   constexpr std::size_t bucket_header_bytes = 16;
-  std::size_t pages_left = bytes_.size() / page_bytes_ + 1;
-  std::optional<std::size_t> root_offset;
-  walk(page_offset(root_), 0, pages_left, [&](const Element& element) {
+  std::optional<std::string_view> found;
+  TreeWalk(bytes_, page_bytes_, [&](const Element& element) {
     if (element.is_bucket && element.key == bucket) {
-      const auto root = load_integer<std::uint64_t>(element.value, 0);
-      const auto inline_offset =
-          static_cast<std::size_t>(element.value.data() - bytes_.data()) + bucket_header_bytes;
-      root_offset = root == 0 ? inline_offset : page_offset(root);
+      found = element.value;
     }
-  });
-  if (root_offset) {
-    pages_left = bytes_.size() / page_bytes_ + 1;
-    walk(*root_offset, 0, pages_left, [&](const Element& element) {
-      visit(element.key, element.value);
-    });
+  }).visit_subtree(root_, 0);
+  if (!found) {
+    return;
+  }
+  TreeWalk walk(
+      bytes_, page_bytes_, [&](const Element& element) { visit(element.key, element.value); });
+  const std::string_view header = checked_slice(*found, 0, bucket_header_bytes);
+  if (const auto root = load_integer<std::uint64_t>(header, 0); root != 0) {
+    walk.visit_subtree(root, 0);
+  } else {
+    walk.visit_leaf(found->substr(bucket_header_bytes));
   }
 }
 

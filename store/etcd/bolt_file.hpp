@@ -17,7 +17,8 @@ class CorruptFileError : public std::runtime_error {
 
 // A read-only parser for a bbolt database held in memory. bbolt is etcd's storage engine: a B+ tree
 // of pages whose leaves hold key-value pairs and nested trees, called buckets (go.etcd.io/bbolt:
-// db.go, page.go, bucket.go). The input is untrusted, so all offsets are checked.
+// db.go, page.go, bucket.go). The input is untrusted, so all offsets are checked, and cycles,
+// shared pages, overlapping elements and unordered keys are errors.
 class BoltFile {
  public:
   // Receives one key-value pair of a bucket. Both views point into the bytes of the file.
@@ -35,24 +36,6 @@ class BoltFile {
   void for_each(std::string_view bucket, const KeyValueCallback& visit) const;
 
  private:
-  // An entry of a leaf page: a key-value pair or a nested bucket.
-  struct Element {
-    bool is_bucket = false;
-    std::string_view key;
-    std::string_view value;
-  };
-
-  using ElementCallback = std::function<void(const Element&)>;
-
-  std::size_t page_offset(std::uint64_t page_id) const;
-  // Visits the leaf elements of the subtree whose root page is at byte `offset`, in key order.
-  // `pages_left` limits the number of pages read, so that a cycle of pages ends in an error.
-  // `depth` is the number of pages above this one.
-  void walk(std::size_t offset,
-            std::size_t depth,
-            std::size_t& pages_left,
-            const ElementCallback& on_element) const;
-
   std::string_view bytes_;
   std::size_t page_bytes_ = 0;
   std::uint64_t root_ = 0;

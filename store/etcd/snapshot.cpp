@@ -1,6 +1,5 @@
 #include "store/etcd/snapshot.hpp"
 
-#include "core/bytes.hpp"
 #include "core/ensure.hpp"
 #include "store/etcd/bolt_file.hpp"
 
@@ -9,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <etcd_records.pb.h>
 #include <map>
 #include <utility>
 #include <vector>
@@ -21,64 +21,35 @@ constexpr std::size_t chunk_bytes = 256 << 10;
 // The size of a bbolt file is a multiple of this, so a remainder reveals an appended checksum.
 constexpr std::size_t sector_bytes = 512;
 
-// A protobuf tag combines the field number with the wire type: 0 for a varint, 2 for bytes.
-constexpr std::uint64_t varint_tag(std::uint64_t number) { return number << 3U; }
+// Far above the size of any request that etcd accepts, and below that of a backup's largest chunk.
+constexpr std::size_t record_bytes_max = std::size_t{60} << 20;
 
-constexpr std::uint64_t bytes_tag(std::uint64_t number) { return number << 3U | 2U; }
-
-// Decodes an mvccpb.KeyValue. See etcd.proto for its fields.
-kv::KeyValue parse_key_value(std::string_view bytes) {
-  kv::KeyValue kv;
-  kv::VersionedValue& versioned = kv.versioned;
-  ByteReader in(bytes);
-  while (in.ok() && in.remaining() > 0) {
-    switch (in.varint()) {
-      case bytes_tag(1):
-        kv.key = in.text();
-        break;
-      case varint_tag(2):
-        versioned.metadata.create_revision = {in.varint()};
-        break;
-      case varint_tag(3):
-        versioned.mod_revision = {in.varint()};
-        break;
-      case varint_tag(4):
-        versioned.metadata.version = in.varint();
-        break;
-      case bytes_tag(5):
-        versioned.value = in.text();
-        break;
-      case varint_tag(6):
-        versioned.metadata.lease = {in.varint()};
-        break;
-      default:
-        in.fail();
-    }
-  }
-  if (!in.finished()) {
-    throw CorruptFileError("a key cannot be decoded");
-  }
-  return kv;
+bool parse_record(std::string_view bytes, google::protobuf::MessageLite& record) {
+  return bytes.size() <= record_bytes_max &&
+         record.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
 }
 
-// Decodes a leasepb.Lease into its ID and its granted TTL. The remaining TTL is ignored.
-std::pair<LeaseId, Duration> parse_lease(std::string_view bytes) {
-  LeaseId id;
-  std::uint64_t seconds = 1;
-  ByteReader in(bytes);
-  while (in.ok() && in.remaining() > 0) {
-    const std::uint64_t tag = in.varint();
-    const std::uint64_t value = in.varint();
-    if (tag == varint_tag(1)) {
-      id = {value};
-    } else if (tag == varint_tag(2)) {
-      seconds = std::clamp<std::uint64_t>(value, 1, 9'000'000'000);
-    }
+kv::KeyValue parse_key_value(std::string_view bytes) {
+  etcd_records::KeyValue record;
+  if (!parse_record(bytes, record) || record.key().empty()) {
+    throw CorruptFileError("a key cannot be decoded");
   }
-  if (!in.finished() || id == LeaseId{}) {
+  return {std::move(*record.mutable_key()),
+          {std::move(*record.mutable_value()),
+           {record.mod_revision()},
+           {.create_revision = {record.create_revision()},
+            .version = record.version(),
+            .lease = {record.lease()}}}};
+}
+
+// Returns the ID and the granted TTL of a lease. The remaining TTL is ignored.
+std::pair<LeaseId, Duration> parse_lease(std::string_view bytes) {
+  etcd_records::Lease record;
+  if (!parse_record(bytes, record) || record.id() == 0) {
     throw CorruptFileError("a lease cannot be decoded");
   }
-  return {id, std::chrono::seconds(seconds)};
+  const std::uint64_t seconds = std::clamp<std::uint64_t>(record.ttl(), 1, 9'000'000'000);
+  return {LeaseId{record.id()}, std::chrono::seconds(seconds)};
 }
 
 constexpr std::size_t revision_bytes = 17;
@@ -121,7 +92,9 @@ void convert_to_backup(std::string_view bytes,
                 [&](std::string_view name, std::string_view value) { keys.add(name, value); });
   std::map<LeaseId, Duration> leases;
   file.for_each("lease", [&](std::string_view /*id*/, std::string_view value) {
-    leases.insert(parse_lease(value));
+    if (!leases.insert(parse_lease(value)).second) {
+      throw CorruptFileError("two leases have the same ID");
+    }
   });
   // If the latest changes were deletes, a compaction may have removed them and their revisions.
   file.for_each("meta", [&](std::string_view name, std::string_view value) {

@@ -78,3 +78,29 @@ TEST_CASE("a chunk missing from the middle of a backup is detected") {
   bytes += writer.add(second_kvs) + writer.end();
   CHECK(read_backup(bytes, 512) == "a chunk does not match its checksum");
 }
+
+TEST_CASE("a backup with valid checksums but impossible contents is rejected") {
+  const auto error_of = [](const BackupHeader& header, const std::vector<KeyValue>& kvs) {
+    BackupWriter writer;
+    std::string bytes = writer.begin(header);
+    bytes += writer.add(first_kvs);
+    bytes += writer.add(kvs);
+    return read_backup(bytes + writer.end(), 512);
+  };
+  for (const char* key : {"", "a", "b"}) {
+    CHECK(error_of(sample_header, {{key, {"", {3}, {{3}, 1}}}}) ==
+          "a key is duplicated or out of order");
+  }
+  for (const KeyMetadata& metadata : {KeyMetadata{{0}, 1}, {{4}, 1}, {{3}, 0}, {{3}, ~0ULL}}) {
+    CHECK(error_of(sample_header, {{"c", {"", {3}, metadata}}}) ==
+          "a key has an invalid create revision or version");
+  }
+  CHECK(error_of(sample_header, {{"c", {"", {3}, {{3}, 1, {5}}}}}) ==
+        "a key is attached to a lease that the backup does not contain");
+  BackupHeader header = sample_header;
+  header.revision = {json_safe_limit - 1};
+  CHECK(error_of(header, second_kvs) == "the backup's revision is out of range");
+  header = sample_header;
+  header.time_us = INT64_MAX;
+  CHECK(error_of(header, second_kvs) != "");
+}

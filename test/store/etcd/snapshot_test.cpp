@@ -101,6 +101,30 @@ std::string sample_snapshot() {
   return file + std::string(digest.begin(), digest.end());
 }
 
+std::string branch_page(const std::vector<std::uint64_t>& children) {
+  std::string page(8, '\0');
+  append_little_endian(page, std::uint16_t{1});
+  append_little_endian(page, static_cast<std::uint16_t>(children.size()));
+  append_little_endian(page, std::uint32_t{0});
+  for (const std::uint64_t child : children) {
+    page.append(8, '\0');
+    append_little_endian(page, child);
+  }
+  return page;
+}
+
+// Returns the error for a file in which `pages` have the IDs from 3, and page 3 is the root of the
+// `key` bucket.
+std::string error_for_key_pages(std::vector<std::string> pages) {
+  pages.insert(pages.begin(), leaf_page({{"key", '\3' + std::string(15, '\0'), 1}}));
+  std::string file = meta_page(1) + meta_page(2);
+  for (std::string& page : pages) {
+    page.resize(page_bytes);
+    file += page;
+  }
+  return read_snapshot(file, [](kv::BackupChunk&&) {}).value_or("");
+}
+
 std::string read_chunks(const std::string& bytes, std::vector<kv::BackupChunk>& chunks) {
   return read_snapshot(bytes, [&](kv::BackupChunk&& chunk) { chunks.push_back(std::move(chunk)); })
       .value_or("");
@@ -133,6 +157,38 @@ TEST_CASE("a bbolt file with a long chain of branch pages is rejected") {
   CHECK_THROWS_WITH_AS(BoltFile(file).for_each("key", [](std::string_view, std::string_view) {}),
                        "the pages are nested too deeply",
                        CorruptFileError);
+}
+
+TEST_CASE("a bbolt file with cycles, shared bytes or unordered keys is rejected") {
+  const LeafElement first{revision_key(2), encode_key_value("a", 2, 1, "x")};
+  const LeafElement second{revision_key(3), encode_key_value("b", 3, 1, "y")};
+  CHECK(error_for_key_pages({branch_page({4, 5}), leaf_page({first}), leaf_page({second})}) == "");
+  CHECK(error_for_key_pages({branch_page({3})}).ends_with("referenced twice"));
+  CHECK(error_for_key_pages({branch_page({4, 4}), leaf_page({})}).ends_with("referenced twice"));
+  CHECK(error_for_key_pages({branch_page({~0ULL})}).ends_with("page is missing"));
+  CHECK(error_for_key_pages({leaf_page({second, first})}).ends_with("out of order"));
+  CHECK(error_for_key_pages({leaf_page({first, first})}).ends_with("out of order"));
+
+  std::string overflowing = leaf_page({first});
+  overflowing[12] = 1;  // The page continues in the next one.
+  CHECK(error_for_key_pages({branch_page({4, 5}), overflowing, leaf_page({second})})
+            .ends_with("referenced twice"));
+  overflowing.replace(12, 4, 4, '\xff');
+  CHECK(error_for_key_pages({overflowing}).ends_with("a page is corrupt"));
+
+  std::string overlapping = leaf_page({first, second});
+  overlapping[36] = 16;  // The second element points to the first one's key.
+  CHECK(error_for_key_pages({overlapping}).ends_with("overlap"));
+}
+
+TEST_CASE("an etcd snapshot with an impossible key is rejected") {
+  const auto error_of = [](const std::string& revision, const std::string& record) {
+    return error_for_key_pages({leaf_page({{revision, record}})});
+  };
+  // The empty key would become graftd's list of users.
+  CHECK(error_of(revision_key(2), encode_key_value("", 2, 1, "x")).ends_with("cannot be decoded"));
+  CHECK(error_of(revision_key(2), encode_key_value("a", 2, 0, "x")).ends_with("or version"));
+  CHECK(error_of(std::string(17, '\xff'), encode_key_value("a", 2, 1, "x")).ends_with("range"));
 }
 
 TEST_CASE("a corrupted etcd snapshot is rejected") {
