@@ -29,13 +29,29 @@ include(cmake/precompiled.cmake)
 include(cmake/module_targets.cmake)
 include(cmake/ui.cmake)
 
-add_executable(graftd cmd/main.cpp)
-target_link_libraries(graftd PRIVATE graftd_settings graftd_cmd)
-target_compile_options(graftd PRIVATE ${graftd_cold_options})
-target_link_options(graftd PRIVATE -Wl,--as-needed)
-if(NOT GRAFTD_SANITIZE)
-  target_link_options(graftd PRIVATE -static-libstdc++ -static-libgcc -Wl,--gc-sections)
-endif()
+add_library(graftd_main OBJECT cmd/main.cpp)
+target_link_libraries(graftd_main PRIVATE graftd_settings graftd_cmd)
+target_compile_options(graftd_main PRIVATE ${graftd_cold_options})
+
+# graftd_link(NAME [LIBRARY...])
+# Links the program as NAME. The given libraries come first on the linker's command line.
+function(graftd_link name)
+  add_executable(${name} $<TARGET_OBJECTS:graftd_main>)
+  target_link_libraries(${name} PRIVATE ${ARGN} graftd_settings graftd_cmd)
+  target_link_options(${name} PRIVATE -Wl,--as-needed)
+  if(NOT GRAFTD_SANITIZE)
+    target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc -Wl,--gc-sections)
+  endif()
+endfunction()
+
+graftd_link(graftd)
+
+# The program of the Debian package (scripts/package.sh), which links the same objects with the shared
+# OpenSSL, nghttp2 and SQLite, so that the distribution's security updates reach it. The shared
+# libraries define their symbols first, so the linker takes nothing from the static ones.
+graftd_link(graftd-dynamic -Wl,--push-state,--no-as-needed -l:libssl.so -l:libcrypto.so
+            -l:libnghttp2.so -l:libsqlite3.so -Wl,--pop-state)
+set_target_properties(graftd-dynamic PROPERTIES EXCLUDE_FROM_ALL ON)
 
 enable_testing()
 add_subdirectory(test)

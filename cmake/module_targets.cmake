@@ -24,9 +24,11 @@ set(external_store graftd_fmt SQLite::SQLite3 Threads::Threads)
 set(external_net graftd_fmt graftd_asio Boost::json ZLIB::ZLIB OpenSSL::SSL)
 set(external_viz graftd_fmt graftd_asio Boost::json ZLIB::ZLIB)
 set(external_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
-set(external_graftd_store_etcd OpenSSL::Crypto)
+set(external_graftd_store_etcd OpenSSL::Crypto graftd_messages)
 set(external_graftd_net_grpc ${NGHTTP2_LIBRARY})
 set(external_graftd_net_etcd graftd_messages)
+set(external_graftd_cmd_help OpenSSL::Crypto SQLite::SQLite3 ZLIB::ZLIB protobuf::libprotobuf
+                             ${NGHTTP2_LIBRARY} ${CMAKE_DL_LIBS})
 set(external_graftd_cmd_modelcheck graftd_messages ${NGHTTP2_LIBRARY})
 
 # graftd_library(NAME DIRECTORY [DEPENDENCY...])

@@ -3,6 +3,7 @@
 #include "cmd/cli/hints.hpp"
 #include "cmd/help/completion.hpp"
 #include "cmd/help/man_page.hpp"
+#include "cmd/help/version.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <fmt/core.h>
@@ -15,7 +16,7 @@
 //   graftd man [PAGE]                prints a man page in roff (man_page.hpp)
 //   graftd completion bash|zsh|fish  prints a shell completion script (completion.hpp)
 //   graftd __complete WORD...        hidden; prints the candidates for the last word
-//   graftd version                   prints the version
+//   graftd version                   prints the versions of graftd and its libraries (version.hpp)
 //
 // Help, man pages and completion are generated at run time from the command tree
 // (cmd/cli/command.hpp), so a new command or flag appears in all of them without a change to this
@@ -72,11 +73,11 @@ int print_help(const cli::Invocation& invocation) {
   return 0;
 }
 
-int print_version(const cli::Invocation& invocation) {
+int print_version(const cli::Invocation& invocation, bool as_json) {
   if (!invocation.operands.empty()) {
     throw cli::UsageError("version takes no arguments");
   }
-  invocation.streams.out << "graftd " << GRAFTD_VERSION << "\n";
+  invocation.streams.out << (as_json ? version_json() : version_text());
   return 0;
 }
 
@@ -102,7 +103,14 @@ void add_help_commands(cli::Command& graftd) {
   graftd.add_command(
       {.name = "help", .operands = "[COMMAND ...]", .summary = "show help for a command"},
       print_help);
-  graftd.add_command({.name = "version", .summary = "print the version"}, print_version);
+  cli::Command& version =
+      graftd.add_command({.name = "version",
+                          .summary = "print the versions of graftd and its libraries",
+                          .env_prefix = ""});
+  bool& as_json = version.make_state<bool>();
+  version.json_flag(as_json, "print the versions as one JSON object");
+  version.set_action(
+      [&as_json](const cli::Invocation& invocation) { return print_version(invocation, as_json); });
   graftd.add_command({.name = "__complete"}, print_candidates);
 }
 

@@ -3,6 +3,7 @@
 import glob
 import hashlib
 import http.server
+import json
 import os
 import shutil
 import socket
@@ -203,4 +204,12 @@ class Program(unittest.TestCase):
 
     def test_the_version_is_printed(self):
         run = run_graftd("--version")
-        self.assertRegex(run.stdout.decode(), r"^graftd \d+\.\d+\.\d+\n$")
+        self.assertRegex(run.stdout.decode(), r"^graftd \d+\.\d+\.\d+\n")
+
+    def test_the_version_lists_the_linked_libraries_as_text_and_as_json(self):
+        version = json.loads(run_graftd("version", "-o", "json").stdout)
+        lines = ["{name} {version} ({linkage})".format(**library) for library in version["libraries"]]
+        self.assertEqual(run_graftd("version").stdout.decode().splitlines(),
+                         ["graftd " + version["version"], *lines])
+        for name in ("OpenSSL", "nghttp2", "SQLite", "zlib", "protobuf", "Boost"):
+            self.assertRegex("\n".join(lines), rf"(?m)^{name} \d+\.\d+")

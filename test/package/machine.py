@@ -8,7 +8,9 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 REPOSITORY = os.path.dirname(os.path.dirname(HERE))
-ROOT = os.path.join(REPOSITORY, "build", "debian-root")
+ROOT = os.path.join(REPOSITORY, "build", "debian-root-with-libraries")
+# Besides systemd, the libraries that the package depends on, because the machines cannot download them.
+ROOT_PACKAGES = "systemd-sysv,libssl3,libnghttp2-14,libsqlite3-0"
 REQUIRED_TOOLS = ("debootstrap", "unshare", "nsenter", "ip", "setpriv")
 BOOT_TIMEOUT_S = 60
 COMMAND_TIMEOUT_S = 120
@@ -48,7 +50,7 @@ def make_root():
     shutil.rmtree(new, ignore_errors=True)
     os.makedirs(new)
     try:
-        run(os.path.join(REPOSITORY, "scripts", "debootstrap.sh"), new, "systemd-sysv", timeout=900)
+        run(os.path.join(REPOSITORY, "scripts", "debootstrap.sh"), new, ROOT_PACKAGES, timeout=900)
     except Failed as error:
         raise Unsupported(f"cannot create the root file system:\n{error}") from error
     os.rename(new, ROOT)
