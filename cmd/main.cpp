@@ -1,5 +1,6 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/command_line.hpp"
+#include "cmd/cli/escaping_buffer.hpp"
 #include "cmd/cli/hints.hpp"
 #include "cmd/cli/quoting.hpp"
 #include "cmd/subcommands.hpp"
@@ -114,6 +115,7 @@ int run(const std::string& executable, const Arguments& arguments) {
 }  // namespace graftd
 
 int main(int argc, char** argv) {
+  graftd::cli::escape_standard_streams();
   if (argc == 0) {
     return graftd::run("", {});
   }

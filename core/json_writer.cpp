@@ -105,6 +105,12 @@ void append_escaped(std::string& out, std::uint32_t code, const char* digits) {
   }
 }
 
+// Returns true for the code points that a terminal may act on instead of displaying them.
+bool is_control(std::uint32_t code) {
+  return code < 0x20 || (code >= 0x7f && code <= 0x9f) || code == 0x61c || code == 0x200e ||
+         code == 0x200f || (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
+}
+
 void append_key(std::string& out, std::string_view name) {
   out += ",\"";
   out += name;
@@ -131,13 +137,30 @@ void append_hex(std::string& out, std::uint64_t value) {
   }
 }
 
+std::string escape_controls(std::string_view text) {
+  const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
+  std::string out;
+  out.reserve(text.size());
+  append_runs(out, text, is_printable, [&](const Character& character, std::string_view bytes) {
+    if (!character.valid) {
+      const auto byte = static_cast<unsigned char>(bytes.front());
+      out += {'\\', 'x', lower_digits[byte >> 4U], lower_digits[byte & 0xfU]};
+    } else if (is_control(character.code)) {
+      append_escaped(out, character.code, lower_digits);
+    } else {
+      out += bytes;
+    }
+  });
+  return out;
+}
+
 bool append_json_string(std::string& out, std::string_view text) {
   bool lossless = true;
   out += '"';
   append_runs(out, text, needs_no_escape, [&](const Character& character, std::string_view bytes) {
     if (character.code == '\r') {
       out += "\\r";
-    } else if (character.code < 0x80) {
+    } else if (character.code < 0x80 || is_control(character.code)) {
       append_escaped(out, character.code, upper_digits);
     } else {
       append_utf8(out, character, bytes);

@@ -20,9 +20,16 @@ void append_number(std::string& out, double value);
 // Appends `value` as exactly 16 lowercase hexadecimal digits, without quotes or a prefix.
 void append_hex(std::string& out, std::uint64_t value);
 
+// Returns `text` in a form that is safe to print within one line of a terminal. Control characters
+// (C0, DEL, C1, bidirectional controls and Unicode line separators) become JSON escapes such as \n
+// and \u001b, and each byte that is not valid UTF-8 becomes \xNN. Backslashes are not escaped, so a
+// second call changes nothing and a valid JSON string keeps its value.
+std::string escape_controls(std::string_view text);
+
 // Appends `text` as a quoted and escaped JSON string, for HTTP responses. Non-ASCII characters are
-// copied unchanged. Each byte that is not valid UTF-8 is replaced by U+FFFD, so the output is
-// always valid JSON. Returns false if a byte was replaced.
+// copied unchanged, except for the control characters of escape_controls(). Each byte that is not
+// valid UTF-8 is replaced by U+FFFD, so the output is always valid JSON. Returns false if a byte
+// was replaced.
 bool append_json_string(std::string& out, std::string_view text);
 // Appends `text` as a quoted JSON string that contains only printable ASCII, with \u escapes for
 // non-ASCII characters. Each byte that is not valid UTF-8 is replaced by U+FFFD. Event lines use

@@ -2,6 +2,7 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/subcommands.hpp"
+#include "core/json_writer.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/core.h>
@@ -198,8 +199,8 @@ bool warn_about_expiry(const std::vector<tls::CertificateInfo>& certificates) {
   for (const tls::CertificateInfo& certificate : certificates) {
     if (const std::string warning = tls::expiry_warning(certificate.not_after, std::time(nullptr));
         !warning.empty()) {
-      std::cerr << "graftd cert: the certificate of " << certificate.subject.name << " " << warning
-                << "\n";
+      std::cerr << "graftd cert: the certificate of " << escape_controls(certificate.subject.name)
+                << " " << warning << "\n";
       has_warned = true;
     }
   }

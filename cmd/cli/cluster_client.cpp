@@ -3,6 +3,7 @@
 #include "cmd/cli/client_events.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "core/json_writer.hpp"
 #include "net/http/served_by_header.hpp"
 
 #include <boost/json.hpp>
@@ -134,7 +135,7 @@ class EndpointErrors {
 std::string error_message(const http::Response& response) {
   const std::optional<ErrorBody> error = parse_error(response);
   if (error && !error->message.empty()) {
-    return error->message;
+    return escape_controls(error->message);
   }
   return fmt::format("HTTP status {} {}", response.status, http::reason_phrase(response.status));
 }

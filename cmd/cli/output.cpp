@@ -12,11 +12,12 @@
 
 namespace graftd::cli {
 
-std::string format_table(const std::vector<Row>& rows) {
+std::string format_table(std::vector<Row> rows) {
   std::vector<std::size_t> widths;
-  for (const Row& row : rows) {
+  for (Row& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
     for (std::size_t i = 0; i < row.size(); ++i) {
+      row[i] = escape_controls(row[i]);
       widths[i] = std::max(widths[i], row[i].size());
     }
   }
@@ -54,7 +55,7 @@ std::string field_text(const boost::json::value& object, std::string_view name) 
     return "-";
   }
   if (value->is_string()) {
-    return value->as_string().empty() ? "-" : std::string(value->as_string());
+    return value->as_string().empty() ? "-" : escape_controls(value->as_string());
   }
   if (value->is_bool()) {
     return value->as_bool() ? "yes" : "no";

@@ -1,5 +1,8 @@
 #include "cmd/cli/streams.hpp"
 
+#include "cmd/cli/escaping_buffer.hpp"
+#include "core/json_writer.hpp"
+
 #include <iostream>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -45,6 +48,14 @@ Streams process_streams(const Environment& environment) {
                        environment("TERM").value_or("dumb") != "dumb"};
 }
 
+void print_value(const Streams& streams, std::string_view value) {
+  if (streams.out_is_terminal) {
+    streams.out << value;
+  } else {
+    write_verbatim(streams.out, value);
+  }
+}
+
 std::string colorize(const Streams& streams, Color color, const std::string& text) {
   return streams.use_color ? "\x1b[" + std::string(ansi_code(color)) + "m" + text + "\x1b[0m"
                            : text;
@@ -55,13 +66,15 @@ ProgressLine::ProgressLine(const Streams& streams)
 
 ProgressLine::~ProgressLine() {
   if (is_visible_) {
-    *err_ << clear_line << std::flush;
+    write_verbatim(*err_, clear_line);
+    err_->flush();
   }
 }
 
 void ProgressLine::update(const std::string& text) {
   if (err_ != nullptr) {
-    *err_ << clear_line << text << std::flush;
+    write_verbatim(*err_, clear_line + escape_controls(text));
+    err_->flush();
     is_visible_ = true;
   }
 }

@@ -4,6 +4,7 @@
 
 #include <iosfwd>
 #include <string>
+#include <string_view>
 
 namespace graftd::cli {
 
@@ -23,11 +24,15 @@ struct Streams {
 // unless `environment` sets NO_COLOR (no-color.org) or TERM is unset or "dumb".
 Streams process_streams(const Environment& environment);
 
+// Prints a stored value to `streams.out`: with control characters escaped on a terminal (see
+// escaping_buffer.hpp), and otherwise byte for byte.
+void print_value(const Streams& streams, std::string_view value);
+
 // A text color for terminal output; see colorize().
 enum class Color : std::uint8_t { red, green, yellow, gray };
 
 // Returns `text` wrapped in the ANSI escape codes for `color`, or unchanged if `streams.use_color`
-// is false.
+// is false. Print the result with write_verbatim().
 std::string colorize(const Streams& streams, Color color, const std::string& text);
 
 // A progress message on standard error that is overwritten in place and erased on destruction.

@@ -1,5 +1,6 @@
 #include "cmd/client/client.hpp"
 
+#include "cmd/cli/escaping_buffer.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/options.hpp"
@@ -38,7 +39,9 @@ int run_subcommand(const Subcommand& subcommand, Context& context) {
 // that the display does not flicker.
 void run_and_redraw(const Subcommand& subcommand, const Context& context) {
   constexpr const char* clear_screen = "\x1b[H\x1b[2J";
-  std::ostringstream output;
+  std::stringbuf screen;
+  cli::EscapingBuffer escaping(screen);
+  std::ostream output(&escaping);
   Context buffered{.options = context.options,
                    .operands = context.operands,
                    .cluster = context.cluster,
@@ -46,9 +49,12 @@ void run_and_redraw(const Subcommand& subcommand, const Context& context) {
                    .streams = {.in = context.streams.in,
                                .out = output,
                                .err = output,
+                               .out_is_terminal = true,
                                .use_color = context.streams.use_color}};
   run_subcommand(subcommand, buffered);
-  context.streams.out << clear_screen << output.str() << std::flush;
+  output.flush();
+  cli::write_verbatim(context.streams.out, clear_screen + screen.str());
+  context.streams.out.flush();
 }
 
 // Implements -w: repeats a read-only subcommand until the process is killed.

@@ -249,7 +249,7 @@ int get_key(Context& context, const std::string& key) {
     return exit_unavailable;
   }
   if (response->status == status_not_found) {
-    context.streams.err << "graftd client: key not found: \"" << key << "\"\n";
+    context.streams.err << "graftd client: key not found: \"" << escape_controls(key) << "\"\n";
     return exit_failure;
   }
   if (!is_success(*response)) {
@@ -261,8 +261,10 @@ int get_key(Context& context, const std::string& key) {
         key, response->body, header_or_empty(*response, "x-graftd-revision"));
   } else {
     // If several keys were requested, each value is preceded by its key.
-    context.streams.out << (is_text && context.operands.size() > 1 ? key + "\t" : "")
-                        << response->body << (is_text ? "\n" : "");
+    context.streams.out << (is_text && context.operands.size() > 1 ? escape_controls(key) + "\t"
+                                                                   : "");
+    cli::print_value(context.streams, response->body);
+    context.streams.out << (is_text ? "\n" : "");
   }
   return 0;
 }

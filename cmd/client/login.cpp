@@ -1,6 +1,7 @@
 #include "cmd/client/login.hpp"
 
 #include "cmd/cli/output.hpp"
+#include "cmd/cli/private_file.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "net/password_hash.hpp"
 
@@ -41,11 +42,14 @@ void save_login_token(const std::filesystem::path& file, const std::string& toke
   using std::filesystem::perms;
   std::filesystem::create_directories(file.parent_path());
   std::filesystem::permissions(file.parent_path(), perms::owner_all);
-  if (!(std::ofstream(file) << token << std::endl)) {
+  try {
+    cli::PrivateFileWriter writer(file.string());
+    writer.write(token + "\n");
+    writer.commit();
+  } catch (const std::runtime_error& error) {
     throw std::runtime_error(
-        fmt::format("cannot write {}; set XDG_STATE_HOME to use another directory", file.string()));
+        fmt::format("{}; set XDG_STATE_HOME to use another directory", error.what()));
   }
-  std::filesystem::permissions(file, perms::owner_read | perms::owner_write);
 }
 
 std::string format_whoami(const boost::json::value& body) {

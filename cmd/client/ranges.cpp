@@ -1,6 +1,7 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/json_writer.hpp"
 #include "net/base64.hpp"
 #include "net/http/message.hpp"
 
@@ -120,7 +121,7 @@ int run_ls(Context& context) {
                     [&](const json::object& entry) {
                       context.streams.out << (context.options.output == OutputFormat::json
                                                   ? json::serialize(entry)
-                                                  : bytes_field(entry, "key"))
+                                                  : escape_controls(bytes_field(entry, "key")))
                                           << "\n";
                     });
 }
@@ -130,10 +131,10 @@ int get_prefix(Context& context, const std::string& prefix) {
     if (context.options.output == OutputFormat::json) {
       context.streams.out << json::serialize(entry) << "\n";
     } else if (context.options.output == OutputFormat::raw) {
-      context.streams.out << bytes_field(entry, "value");
+      cli::print_value(context.streams, bytes_field(entry, "value"));
     } else {
-      context.streams.out << bytes_field(entry, "key") << "\t" << bytes_field(entry, "value")
-                          << "\n";
+      context.streams.out << escape_controls(bytes_field(entry, "key")) << "\t";
+      cli::print_value(context.streams, bytes_field(entry, "value") + "\n");
     }
   });
 }

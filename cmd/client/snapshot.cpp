@@ -1,6 +1,7 @@
 #include "cmd/cli/backup_file.hpp"
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "cmd/cli/private_file.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
@@ -11,13 +12,7 @@
 
 #include <fmt/core.h>
 
-#include <cerrno>
-#include <cstdio>
-#include <fcntl.h>
-#include <filesystem>
-#include <iostream>
-#include <system_error>
-#include <unistd.h>
+#include <ostream>
 
 // The subcommand snapshot, which saves and inspects backups.
 
@@ -53,79 +48,10 @@ void print_backup_summary(Context& context, const std::string& path, const Backu
     context.streams.out << path << " has " << summary.trailer.key_count
                         << (summary.trailer.key_count == 1 ? " key" : " keys") << " at revision "
                         << summary.header.revision.value << " of cluster "
-                        << summary.header.cluster.text << (seconds == 0 ? "" : ", saved at " + time)
-                        << "\n";
+                        << escape_controls(summary.header.cluster.text)
+                        << (seconds == 0 ? "" : ", saved at " + time) << "\n";
   }
 }
-
-// Writes to PATH.part, which commit() fsyncs and renames to PATH. Without commit(), the destructor
-// deletes the temporary file. Throws std::runtime_error on I/O errors.
-class AtomicFileWriter {
- public:
-  explicit AtomicFileWriter(std::string path)
-      : path_(std::move(path)),
-        temp_path_(path_ + ".part"),
-        file_(std::fopen(temp_path_.c_str(), "we")) {
-    check(file_ != nullptr);
-  }
-
-  ~AtomicFileWriter() {
-    if (file_ != nullptr) {
-      std::fclose(file_);
-      std::remove(temp_path_.c_str());
-    }
-  }
-
-  AtomicFileWriter(const AtomicFileWriter&) = delete;
-  AtomicFileWriter& operator=(const AtomicFileWriter&) = delete;
-
-  // Calls fsync after each MiB. One large fsync at the end would stall the log of a node on the
-  // same disk.
-  void write(std::string_view bytes) {
-    constexpr std::size_t sync_interval_bytes = std::size_t{1} << 20;
-    check(std::fwrite(bytes.data(), 1, bytes.size(), file_) == bytes.size());
-    unsynced_bytes_ += bytes.size();
-    if (unsynced_bytes_ >= sync_interval_bytes) {
-      sync();
-    }
-  }
-
-  void commit() {
-    sync();
-    std::fclose(std::exchange(file_, nullptr));
-    check(std::rename(temp_path_.c_str(), path_.c_str()) == 0);
-    sync_directory();
-  }
-
- private:
-  // Makes the rename durable. Errors are ignored, because the file is complete, and a directory may
-  // be write-only or on a file system that cannot fsync directories.
-  void sync_directory() const {
-    const std::filesystem::path directory = std::filesystem::absolute(path_).parent_path();
-    const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0) {
-      ::fsync(fd);
-      ::close(fd);
-    }
-  }
-
-  void sync() {
-    check(std::fflush(file_) == 0 && ::fsync(::fileno(file_)) == 0);
-    unsynced_bytes_ = 0;
-  }
-
-  void check(bool ok) const {
-    if (!ok) {
-      throw std::runtime_error(
-          fmt::format("cannot write {}: {}", temp_path_, std::generic_category().message(errno)));
-    }
-  }
-
-  std::string path_;
-  std::string temp_path_;
-  std::FILE* file_;
-  std::size_t unsynced_bytes_ = 0;
-};
 
 // Downloads a backup from the first endpoint that delivers a complete and valid one.
 int save_snapshot(Context& context, const std::string& path) {
@@ -134,7 +60,7 @@ int save_snapshot(Context& context, const std::string& path) {
   request.target = "/v1/snapshot";
   std::string errors;
   for (const HostPort& endpoint : context.cluster.endpoints()) {
-    AtomicFileWriter file(path);
+    cli::PrivateFileWriter file(path);
     kv::BackupReader reader;
     BackupSummary summary;
     kv::BackupError error;

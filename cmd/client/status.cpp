@@ -1,3 +1,4 @@
+#include "cmd/cli/escaping_buffer.hpp"
 #include "cmd/cli/output.hpp"
 #include "cmd/client/incident.hpp"
 #include "cmd/client/subcommands.hpp"
@@ -264,7 +265,8 @@ int run_status(Context& context) {
   if (context.options.output == OutputFormat::json) {
     context.streams.out << format_status_json(nodes);
   } else if (failed_count < nodes.size()) {
-    context.streams.out << format_status_table(context.streams, nodes) << format_incidents(nodes);
+    cli::write_verbatim(context.streams.out, format_status_table(context.streams, nodes));
+    context.streams.out << format_incidents(nodes);
   }
   for (const EndpointStatus& node : nodes) {
     if (!node.error.empty()) {

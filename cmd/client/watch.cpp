@@ -6,6 +6,7 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/client/subprocess.hpp"
+#include "core/json_writer.hpp"
 #include "net/http/client.hpp"
 #include "net/http/message.hpp"
 #include "net/http/served_by_header.hpp"
@@ -127,10 +128,14 @@ class Watcher {
     const std::string key = bytes_field(change, "key");
     const std::string value = bytes_field(change, "value");
     if (command_.empty()) {
-      const bool is_raw = context_.options.output == OutputFormat::raw;
-      context_.streams.out << (is_raw       ? value
-                               : is_deleted ? fmt::format("del\t{}\n", key)
-                                            : fmt::format("put\t{}\t{}\n", key, value));
+      if (context_.options.output == OutputFormat::raw) {
+        cli::print_value(context_.streams, value);
+      } else if (is_deleted) {
+        context_.streams.out << "del\t" << escape_controls(key) << "\n";
+      } else {
+        context_.streams.out << "put\t" << escape_controls(key) << "\t";
+        cli::print_value(context_.streams, value + "\n");
+      }
       return;
     }
     const int exit_code = run_program({.argv = command_,

@@ -45,7 +45,7 @@ bool needs_logfmt_quotes(const std::string& value) {
 
 std::string format_whole_message(const Message& message, Format format) {
   const bool is_json = format == Format::json;
-  std::string body = is_json ? std::string("\"msg\":") : message.text;
+  std::string body = is_json ? std::string("\"msg\":") : escape_controls(message.text);
   if (is_json) {
     append_json_string(body, message.text);
   }
@@ -103,7 +103,7 @@ std::string format_line(const Layout& layout, const Record& record) {
     line += format_json_line(record);
   } else {
     line += layout.journal ? "" : format_time(record.time) + " ";
-    line += fmt::format("{} {}: ", record.node, level_names.at(level));
+    line += fmt::format("{} {}: ", escape_controls(record.node), level_names.at(level));
     line += record.body;
   }
   return line + "\n";

@@ -186,9 +186,10 @@ void print_json(const Summary& summary, const std::string& data_directory, const
 
 void print_text(const Summary& summary, const std::string& data_directory, const Flags& flags) {
   std::cout << "Restored " << summary.key_count << (summary.key_count == 1 ? " key" : " keys")
-            << " from a backup of cluster " << summary.header.cluster.text << " at revision "
-            << summary.header.revision.value << " into " << data_directory << ".\nThe new cluster "
-            << summary.cluster << " starts at revision " << summary.revision.value
+            << " from a backup of cluster " << escape_controls(summary.header.cluster.text)
+            << " at revision " << summary.header.revision.value << " into " << data_directory
+            << ".\nThe new cluster " << summary.cluster << " starts at revision "
+            << summary.revision.value
             << ". Earlier revisions are marked as compacted, so clients must read their keys "
                "again.\nStart the first node with this command, adding its usual flags (such as "
                "-certs, -haddr, -raddr and -peers):\n  graftd node -id "

@@ -17,6 +17,7 @@
 #include <optional>
 #include <poll.h>
 #include <stdexcept>
+#include <sys/stat.h>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -89,8 +90,32 @@ class DescriptorSink : public Sink {
   std::size_t written_ = 0;  // Bytes of the current batch that are already written.
 };
 
+// Returns true if `path` is a symbolic link that belongs to this user or to root, as /dev/stdout
+// does.
+bool is_trusted_link(const std::string& path) {
+  struct stat link {};
+
+  return ::lstat(path.c_str(), &link) == 0 && S_ISLNK(link.st_mode) &&
+         (link.st_uid == 0 || link.st_uid == ::geteuid());
+}
+
+// Returns a descriptor, or -1 with errno set. Events contain keys and values, so an existing file
+// that is open to all users becomes private. Access for only a group is the operator's choice.
 int open_event_file(const std::string& path) {
-  return ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  const int flags = O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC;
+  const int descriptor =
+      ::open(path.c_str(), flags | (is_trusted_link(path) ? 0 : O_NOFOLLOW), 0600);
+
+  struct stat file {};
+
+  if (descriptor >= 0 && ::fstat(descriptor, &file) == 0 && S_ISREG(file.st_mode) &&
+      (file.st_mode & S_IRWXO) != 0 && ::fchmod(descriptor, 0600) != 0) {
+    const int error = errno;
+    ::close(descriptor);
+    errno = error;
+    return -1;
+  }
+  return descriptor;
 }
 
 // Number of calls to request_reopen().

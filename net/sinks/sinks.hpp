@@ -144,6 +144,8 @@ class Runner {
 std::unique_ptr<Sink> make_descriptor_sink(int descriptor);
 
 // Returns a sink that appends to the file at `path`, creating it with mode 0600 if necessary.
+// An existing file that is open to all users gets that mode too. A symbolic link is followed only
+// if it belongs to this user or to root.
 // Throws std::runtime_error with a message for the operator if the file cannot be opened.
 std::unique_ptr<Sink> make_file_sink(const std::string& path);
 

@@ -66,3 +66,12 @@ TEST_CASE("truncate_utf8 does not split a character") {
   CHECK(truncate_utf8("aé", 2) == "a");
   CHECK(truncate_utf8("\x80\x80\x80\x80\x80\x80", 5).size() == 5);
 }
+
+TEST_CASE("control characters and invalid bytes are escaped for a terminal") {
+  CHECK(escape_controls("a\\ é😀") == "a\\ é😀");
+  CHECK(escape_controls("\x1b[2J\r\n\t\x7f") == R"(\u001b[2J\u000d\n\t\u007f)");
+  CHECK(escape_controls("\xc2\x9b \x9b \xc0\x9b") == R"(\u009b \x9b \xc0\x9b)");
+  const std::string right_to_left_override = {'\xe2', '\x80', '\xae'};
+  CHECK(escape_controls(right_to_left_override) == "\\u202e");
+  CHECK(to_json_string("\xc2\x9b" + right_to_left_override) == "\"\\u009B\\u202E\"");
+}

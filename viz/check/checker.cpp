@@ -375,9 +375,11 @@ std::string render_table(const Checker& checker) {
                        pad_right(std::to_string(report.violations()), 10),
                        report.unknowns());
     for (const Finding& finding : report.findings()) {
-      out += fmt::format("  {}{}", finding.violated ? "violated: " : "unknown: ", finding.message);
+      out += fmt::format("  {}{}",
+                         finding.violated ? "violated: " : "unknown: ",
+                         escape_controls(finding.message));
       for (const std::string& id : limit_evidence(finding.evidence)) {
-        out += " " + id;
+        out += " " + escape_controls(id);
       }
       out += "\n";
     }

@@ -1,5 +1,6 @@
 #include "viz/explain/summary.hpp"
 
+#include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "viz/timeline/timeline_builder.hpp"
 
@@ -22,7 +23,7 @@ std::string join_words(const std::vector<std::string>& items,
   std::string text;
   for (std::size_t i = 0; i < items.size(); ++i) {
     text += i == 0 ? "" : i + 1 == items.size() ? std::string(last_separator) : ", ";
-    text += items[i];
+    text += escape_controls(items[i]);
   }
   return text;
 }
@@ -98,16 +99,17 @@ std::string format_summary(const LogAnalyzer& analyzer) {
   if (stats.unparsed > 0) {
     text += fmt::format("{} could not be parsed; the first is {}.\n",
                         format_count(stats.unparsed, "line", "lines"),
-                        stats.first_unparsed);
+                        escape_controls(stats.first_unparsed));
   }
   for (const std::string& file : stats.corrupt_files) {
-    text += file + " is a truncated or corrupt gzip file; it was read up to that point.\n";
+    text += escape_controls(file) +
+            " is a truncated or corrupt gzip file; it was read up to that point.\n";
   }
   if (const std::vector<std::string> excluded = analyzer.excluded_members(); !excluded.empty()) {
     text += fmt::format(
         "These logs come from several clusters. Showing {}; skipped: {}. Analyze each cluster's "
         "logs separately.\n",
-        analyzer.cluster_id(),
+        escape_controls(analyzer.cluster_id()),
         join_words(excluded));
   }
   if (stats.assumed_utc) {
@@ -115,7 +117,7 @@ std::string format_summary(const LogAnalyzer& analyzer) {
   }
   for (const auto& [member, shift_us] : analyzer.clock_shifts()) {
     text += fmt::format("The clock of {} is {}{}{}",
-                        member,
+                        escape_controls(member),
                         format_clock_offset(shift_us),
                         shift_us < 0 ? " ahead" : " behind",
                         analyzer.corrects_timestamps() ? "; its timestamps were corrected.\n"

@@ -1,3 +1,4 @@
+#include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "viz/timeline/format.hpp"
 #include "viz/timeline/timeline.hpp"
@@ -12,13 +13,16 @@ namespace {
 
 constexpr const char* indent = "         ";
 
+// Names come from logs, and a newline in one must not start a line of the report.
+std::string to_line(const Text& text) { return escape_controls(to_text(text)); }
+
 std::string format_step(const Incident& incident, const Step& step) {
   std::string text = indent;
   const DurationRange range = elapsed(incident.from, step.at);
   const std::string offset = "+" + format_duration(range);
   text += fmt::format("{}{} ", offset, std::string(offset.size() < 8 ? 8 - offset.size() : 0, ' '));
-  text += to_text(step.text);
-  return step.reason.empty() ? text : fmt::format("{} {}", text, to_text(step.reason));
+  text += to_line(step.text);
+  return step.reason.empty() ? text : fmt::format("{} {}", text, to_line(step.reason));
 }
 
 }  // namespace
@@ -33,10 +37,10 @@ std::string to_text(const Text& text) {
 
 std::string to_text(const Incident& incident) {
   std::string text = fmt::format(
-      "{} {}\n", format_time_of_day(incident.from.from_us / second), to_text(incident.title));
+      "{} {}\n", format_time_of_day(incident.from.from_us / second), to_line(incident.title));
   for (const Text* line : {&incident.impact, &incident.cause}) {
     if (!line->empty()) {
-      text += fmt::format("{}{}\n", indent, to_text(*line));
+      text += fmt::format("{}{}\n", indent, to_line(*line));
     }
   }
   // Skip the first step, which repeats the title.

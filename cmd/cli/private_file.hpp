@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdio>
+#include <string>
+#include <string_view>
+
+namespace graftd::cli {
+
+// Atomically creates or replaces a file that holds secrets, such as a backup or a login token.
+//
+// The bytes go to a new temporary file with mode 0600 and an unpredictable name in the same
+// directory. commit() renames it, which replaces an existing file or symbolic link instead of
+// writing through it. All methods throw std::runtime_error on I/O errors.
+class PrivateFileWriter {
+ public:
+  // Creates the temporary file, PATH.RANDOM.part. Does not touch `path`.
+  explicit PrivateFileWriter(std::string path);
+  // Deletes the temporary file unless commit() has succeeded.
+  ~PrivateFileWriter();
+  PrivateFileWriter(const PrivateFileWriter&) = delete;
+  PrivateFileWriter& operator=(const PrivateFileWriter&) = delete;
+
+  // Appends `bytes`. Calls fsync after each MiB, because one large fsync at the end would stall the
+  // log of a node on the same disk.
+  void write(std::string_view bytes);
+  // Fsyncs the file and renames it to its final path. Call it at most once.
+  void commit();
+
+ private:
+  void sync();
+  void sync_directory() const;
+  void check(bool ok) const;
+
+  std::string path_;
+  std::string temp_path_;
+  std::FILE* file_ = nullptr;
+  std::size_t unsynced_bytes_ = 0;
+  bool is_committed_ = false;
+};
+
+}  // namespace graftd::cli
