@@ -12,8 +12,8 @@
 // they are terminals, because a pipe often ends in one. The few writes that must stay unchanged
 // (graftd's own colors, and values written to a pipe) use write_verbatim().
 //
-// The buffer cannot tell a command's own newlines and tabs from those in a name. Pass text that
-// must stay within one line or column through escape_controls() (core/json_writer.hpp).
+// The buffer cannot distinguish a command's own newlines and tabs from those in a name. Pass text
+// that must stay within one line or column through escape_controls() (core/json_writer.hpp).
 
 namespace graftd::cli {
 
