@@ -1,6 +1,6 @@
 """Test harness that starts real graftd processes on loopback and sends them client requests.
 
-The end-to-end tests use it, and so do test/bench, test/compat and test/soak.
+The end-to-end tests use it, and so do test/bench, test/compat, test/hostile and test/soak.
 """
 
 import contextlib
