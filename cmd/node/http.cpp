@@ -187,6 +187,7 @@ HttpRouter::HttpRouter(const Options& options,
                         .election_timeout = options.replica.election_timeout,
                         .key_bytes_max = options.replica.key_bytes_max,
                         .value_bytes_max = options.replica.value_bytes_max,
+                        .txn_ops_max = options.replica.txn_ops_max,
                         .scheme = options.certs_directory.empty() ? "http://" : "https://"})) {}
 
 void HttpRouter::handle(http::Request&& request, http::Responder&& respond) {
@@ -244,7 +245,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     return;
   }
   if (call.route.kind == api::RouteKind::auth) {
-    return api::handle_auth_call(std::move(call), auth_context, respond);
+    return api::handle_auth_call(std::move(call), limits_, auth_context, respond);
   }
   if (!call.request) {
     respond(api::render_local(call.route, node_info_));

@@ -149,7 +149,7 @@ Operation read_operation(ByteReader& in, int depth) {
       if (depth >= txn_depth_max) {
         break;
       }
-      return NestedTxn{{read_txn_body(in, depth + 1)}};
+      return NestedTxn{vector_of(read_txn_body(in, depth + 1))};
   }
   in.fail();
   return DeleteRangeOp{};
@@ -215,7 +215,7 @@ TxnResult read_results(ByteReader& in, int depth) {
       granted.ttl = Duration(in.signed_varint());
       result = granted;
     } else if (kind == 4 && depth < txn_depth_max) {
-      result = NestedTxnResult{{read_results(in, depth + 1)}};
+      result = NestedTxnResult{vector_of(read_results(in, depth + 1))};
     } else if (kind != 0) {
       in.fail();
     }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -114,6 +115,15 @@ struct RevokeLeaseOp {
   Index as_of{};
   bool operator==(const RevokeLeaseOp&) const = default;
 };
+
+// Returns a vector that contains only `element`, for NestedTxn and NestedTxnResult. An initializer
+// list would copy the element, once for each level of nesting.
+template <class T>
+std::vector<T> vector_of(T element) {
+  std::vector<T> elements;
+  elements.push_back(std::move(element));
+  return elements;
+}
 
 struct Txn;
 

@@ -162,7 +162,9 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
 
 void StateMachine::resolve_path(const Txn& txn, TxnPath& path) const {
   for (const Comparison& comparison : txn.comparisons) {
-    path.keys_compared += count(DeleteRangeOp{.range = comparison.range});
+    if (path.keys_compared <= txn_keys_max) {
+      path.keys_compared += count(DeleteRangeOp{.range = comparison.range});
+    }
   }
   const bool succeeded = path.keys_compared <= txn_keys_max &&
                          std::ranges::all_of(txn.comparisons, [this](const Comparison& comparison) {
@@ -247,7 +249,7 @@ OperationResult StateMachine::execute(const Operation& operation, TxnContext& ct
             return DeleteResult{revoke_lease(ctx.revision, op.id)};
           },
           [&](const NestedTxn& op) -> OperationResult {
-            return NestedTxnResult{{execute(op.nested.front(), ctx)}};
+            return NestedTxnResult{vector_of(execute(op.nested.front(), ctx))};
           },
       },
       operation);

@@ -1,5 +1,7 @@
 #include "core/replica/admission_control.hpp"
 
+#include "core/kv/range_set.hpp"
+
 #include <algorithm>
 #include <array>
 #include <set>
@@ -29,7 +31,7 @@ class WriteSet {
   std::optional<std::string> add(const std::vector<kv::Operation>& operations) {
     for (const kv::Operation& operation : operations) {
       if (const auto* del = std::get_if<kv::DeleteRangeOp>(&operation)) {
-        deleted_ranges_.push_back(&del->range);
+        deleted_ranges_.add(del->range);
       }
     }
     std::optional<std::string> error;
@@ -60,8 +62,7 @@ class WriteSet {
     }
     for (const WriteSet& branch : branches) {
       put_keys_.insert(branch.put_keys_.begin(), branch.put_keys_.end());
-      deleted_ranges_.insert(
-          deleted_ranges_.end(), branch.deleted_ranges_.begin(), branch.deleted_ranges_.end());
+      deleted_ranges_.add(branch.deleted_ranges_);
     }
     return error;
   }
@@ -70,14 +71,13 @@ class WriteSet {
     if (put_keys_.contains(key)) {
       return "the transaction puts \"" + std::string(key) + "\" twice";
     }
-    const auto contains_key = [key](const kv::KeyRange* range) { return range->contains(key); };
-    return std::ranges::any_of(deleted_ranges_, contains_key)
+    return deleted_ranges_.contains(key)
                ? std::optional("the transaction both puts and deletes \"" + std::string(key) + "\"")
                : std::nullopt;
   }
 
   std::set<std::string_view> put_keys_;
-  std::vector<const kv::KeyRange*> deleted_ranges_;
+  kv::RangeSet deleted_ranges_;
 };
 
 // Returns the number of comparisons and operations in both branches, including nested transactions.
@@ -149,13 +149,21 @@ std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {
                          "the number of comparisons and operations", count, options_.txn_ops_max)};
   }
   for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
-    for (const kv::Operation& operation : *operations) {
-      if (std::optional<kv::Error> error = check_operation(operation)) {
-        return error;
-      }
+    if (std::optional<kv::Error> error = check_operations(*operations)) {
+      return error;
     }
     if (std::optional<std::string> error = WriteSet().add(*operations)) {
       return kv::Error{kv::ErrorCode::duplicate_key, *std::move(error)};
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<kv::Error> AdmissionControl::check_operations(
+    const std::vector<kv::Operation>& operations) const {
+  for (const kv::Operation& operation : operations) {
+    if (std::optional<kv::Error> error = check_operation(operation)) {
+      return error;
     }
   }
   return std::nullopt;
@@ -169,7 +177,8 @@ std::optional<kv::Error> AdmissionControl::check_operation(const kv::Operation& 
     return check_put_op({.key = update->key, .value = update->value.value_or("")});
   }
   if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
-    return check_txn(nested->nested.front());
+    const std::optional<kv::Error> error = check_operations(nested->nested.front().then_ops);
+    return error ? error : check_operations(nested->nested.front().else_ops);
   }
   const auto* grant = std::get_if<kv::GrantLeaseOp>(&operation);
   if (grant != nullptr && (grant->ttl < lease_ttl_min || grant->ttl > lease_ttl_max)) {

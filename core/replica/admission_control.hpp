@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 namespace graftd::replica {
 
@@ -33,6 +34,7 @@ class AdmissionControl {
  private:
   std::optional<kv::Error> check_put_op(const kv::PutOp& op) const;
   std::optional<kv::Error> check_txn(const kv::Txn& txn) const;
+  std::optional<kv::Error> check_operations(const std::vector<kv::Operation>& operations) const;
   std::optional<kv::Error> check_operation(const kv::Operation& operation) const;
 
   const Options& options_;

@@ -309,6 +309,10 @@ http::Response handle_link_fault(const std::string& id,
 }  // namespace
 
 std::variant<peers::LinkFault, LinkFaultError> parse_link_fault(std::string_view text) {
+  constexpr std::size_t text_bytes_max = 4096;
+  if (text.size() > text_bytes_max) {
+    return LinkFaultError{fmt::format("the body must be at most {} bytes", text_bytes_max)};
+  }
   boost::system::error_code error;
   const json::value document = json::parse(json::string_view(text.data(), text.size()), error);
   if (error || !document.is_object()) {

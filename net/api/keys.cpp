@@ -26,6 +26,17 @@ std::optional<http::Response> validate_key(const std::string& key, const Limits&
   return std::nullopt;
 }
 
+// Checks the size of the query parameters that contain a key or a prefix.
+std::optional<http::Response> validate_key_parameters(const RouteRequest& input) {
+  for (const char* name : {"prefix", "after"}) {
+    const std::string* key = find_parameter(input, name);
+    if (key != nullptr && key->size() > input.limits.key_bytes_max) {
+      return validate_key(*key, input.limits);
+    }
+  }
+  return std::nullopt;
+}
+
 constexpr std::string_view invalid_revision_message =
     "revision must be 1 or more, such as the X-Graftd-Revision of an earlier response";
 
@@ -156,6 +167,9 @@ ParseResult parse_delete(const RouteRequest& input) {
 }
 
 ParseResult parse_range(const RouteRequest& input) {
+  if (auto error = validate_key_parameters(input)) {
+    return *std::move(error);
+  }
   const std::string* prefix = find_parameter(input, "prefix");
   kv::RangeRequest request{.range = kv::prefix_range(prefix == nullptr ? "" : *prefix)};
   if (const std::string* after = find_parameter(input, "after")) {
@@ -188,6 +202,9 @@ ParseResult parse_compact(const RouteRequest& input) {
 }
 
 ParseResult parse_delete_prefix(const RouteRequest& input) {
+  if (auto error = validate_key_parameters(input)) {
+    return *std::move(error);
+  }
   const std::string* prefix = find_parameter(input, "prefix");
   if (prefix == nullptr) {
     return http::bad_request(

@@ -5,6 +5,7 @@
 #include "net/api/key_value_json.hpp"
 #include "net/api/leases.hpp"
 #include "net/base64.hpp"
+#include "net/json_size.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
@@ -36,12 +37,12 @@ constexpr std::string_view txn_example =
 // unknown fields. Throws TxnParseError for invalid input.
 class TxnFieldReader {
  public:
-  TxnFieldReader(const json::value& value, std::string_view description)
-      : description_(description) {
+  TxnFieldReader(json::value&& value, std::string_view description, const Limits& limits)
+      : description_(description), limits_(limits) {
     if (!value.is_object()) {
       throw TxnParseError(description_ + " must be an object");
     }
-    unread_ = value.get_object();
+    unread_ = std::move(value.get_object());
   }
 
   std::optional<json::value> extract(std::string_view name) {
@@ -83,29 +84,42 @@ class TxnFieldReader {
     return bytes;
   }
 
+  // Like extract_bytes(), for a key or a prefix.
+  std::optional<std::string> extract_key(const std::string& name) {
+    std::optional<std::string> key = extract_bytes(name);
+    if (key && key->size() > limits_.key_bytes_max) {
+      throw TxnParseError(fmt::format(
+          "the key size in bytes is {}, the limit is {}", key->size(), limits_.key_bytes_max));
+    }
+    return key;
+  }
+
   // Returns the range for the single key in `key_field` or the prefix in `prefix_field`, or nullopt
   // if both are absent.
   std::optional<kv::KeyRange> extract_range(const std::string& key_field,
                                             const std::string& prefix_field) {
-    if (const std::optional<std::string> key = extract_bytes(key_field)) {
+    if (const std::optional<std::string> key = extract_key(key_field)) {
       if (key->empty()) {
         throw TxnParseError("a key must have at least one character");
       }
       return kv::single_key_range(*key);
     }
-    const std::optional<std::string> prefix = extract_bytes(prefix_field);
+    const std::optional<std::string> prefix = extract_key(prefix_field);
     return prefix ? std::optional(kv::prefix_range(*prefix)) : std::nullopt;
   }
 
   void check_all_read() const {
     if (!unread_.empty()) {
-      throw TxnParseError(
-          fmt::format("\"{}\" is not a valid field in {}", unread_.begin()->key(), description_));
+      constexpr std::size_t quoted_bytes_max = 64;
+      const std::string_view name = unread_.begin()->key();
+      throw TxnParseError(fmt::format(
+          "\"{}\" is not a valid field in {}", name.substr(0, quoted_bytes_max), description_));
     }
   }
 
  private:
   std::string description_;
+  const Limits& limits_;
   json::object unread_;
 };
 
@@ -123,8 +137,8 @@ kv::Relation parse_relation(const std::optional<std::string>& text) {
   throw TxnParseError("\"is\" must be one of =, !=, > and <");
 }
 
-kv::Comparison parse_comparison(const json::value& value) {
-  TxnFieldReader fields(value, "a condition");
+kv::Comparison parse_comparison(json::value&& value, const Limits& limits) {
+  TxnFieldReader fields(std::move(value), "a condition", limits);
   const std::optional<kv::KeyRange> range = fields.extract_range("key", "prefix");
   kv::Comparison comparison{.range = range.value_or(kv::KeyRange{}), .value = {}};
   comparison.relation = parse_relation(fields.extract_string("is"));
@@ -153,10 +167,10 @@ kv::Comparison parse_comparison(const json::value& value) {
   return comparison;
 }
 
-kv::Operation parse_operation(const json::value& value) {
-  TxnFieldReader fields(value, "an operation");
+kv::Operation parse_operation(json::value&& value, const Limits& limits) {
+  TxnFieldReader fields(std::move(value), "an operation", limits);
   std::optional<kv::Operation> operation;
-  if (const std::optional<std::string> key = fields.extract_bytes("put")) {
+  if (const std::optional<std::string> key = fields.extract_key("put")) {
     const std::optional<std::string> put_value = fields.extract_bytes("value");
     if (key->empty() || !put_value) {
       throw TxnParseError("a put needs a key and a \"value\"");
@@ -177,14 +191,15 @@ kv::Operation parse_operation(const json::value& value) {
 template <class Item>
 std::vector<Item> parse_array(TxnFieldReader& fields,
                               std::string_view name,
-                              Item (*parse_item)(const json::value&)) {
+                              Item (*parse_item)(json::value&&, const Limits&),
+                              const Limits& limits) {
   std::vector<Item> items;
-  const std::optional<json::value> list = fields.extract(name);
+  std::optional<json::value> list = fields.extract(name);
   if (list && !list->is_array()) {
     throw TxnParseError(fmt::format("\"{}\" must be an array", name));
   }
   for (std::size_t i = 0; list && i < list->get_array().size(); ++i) {
-    items.push_back(parse_item(list->get_array()[i]));
+    items.push_back(parse_item(std::move(list->get_array()[i]), limits));
   }
   return items;
 }
@@ -265,18 +280,28 @@ http::Response render_precondition_failed(const kv::TxnResponse& txn) {
 std::string format_etag(Revision revision) { return fmt::format("\"{}\"", revision.value); }
 
 ParseResult parse_txn_request(const RouteRequest& input) {
+  // An operation has at most three fields. The margin lets the store report a count that is only
+  // slightly too high.
+  constexpr std::size_t values_per_operation = 16;
+  if (net::has_more_json_values_than(input.http_request.body,
+                                     values_per_operation * (input.limits.pairs_max + 1))) {
+    return http::bad_request(
+        fmt::format("the transaction is too large: the limit is {} comparisons and operations; "
+                    "nothing was written",
+                    input.limits.pairs_max));
+  }
   boost::system::error_code ec;
-  const json::value body = json::parse(input.http_request.body, ec);
+  json::value body = json::parse(input.http_request.body, ec);
   if (ec) {
     return http::bad_request("the body is not valid JSON; example transaction: " +
                              std::string(txn_example));
   }
   try {
-    TxnFieldReader fields(body, "a transaction");
+    TxnFieldReader fields(std::move(body), "a transaction", input.limits);
     kv::TxnRequest request;
-    request.txn.comparisons = parse_array(fields, "if", parse_comparison);
-    request.txn.then_ops = parse_array(fields, "then", parse_operation);
-    request.txn.else_ops = parse_array(fields, "else", parse_operation);
+    request.txn.comparisons = parse_array(fields, "if", parse_comparison, input.limits);
+    request.txn.then_ops = parse_array(fields, "then", parse_operation, input.limits);
+    request.txn.else_ops = parse_array(fields, "else", parse_operation, input.limits);
     fields.check_all_read();
     return with_session(input, std::move(request));
   } catch (const TxnParseError& error) {

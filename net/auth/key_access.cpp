@@ -1,6 +1,7 @@
 #include "net/auth/key_access.hpp"
 
 #include "core/json_writer.hpp"
+#include "core/kv/range_set.hpp"
 #include "core/overloaded.hpp"
 
 #include <algorithm>
@@ -166,6 +167,26 @@ bool is_granted(const Permissions& permissions,
   return permissions.admin;
 }
 
+// Returns the first of `ranges` for which is_granted() is false, or null. For many ranges the
+// grants are merged first, so that the cost is not the product of both numbers.
+const kv::KeyRange* first_denied_range(const Permissions& permissions,
+                                       const std::vector<kv::KeyRange>& ranges,
+                                       bool KeyGrant::*permission) {
+  constexpr std::size_t few_ranges = 16;
+  const bool merges = ranges.size() > few_ranges && !permissions.admin;
+  kv::RangeSet granted;
+  for (auto grant = permissions.grants.begin(); merges && grant != permissions.grants.end();
+       ++grant) {
+    if ((*grant).*permission) {
+      granted.add(grant->range);
+    }
+  }
+  const auto denied = std::ranges::find_if_not(ranges, [&](const kv::KeyRange& range) {
+    return merges ? granted.covers(range) : is_granted(permissions, range, permission);
+  });
+  return denied == ranges.end() ? nullptr : &*denied;
+}
+
 std::string describe_range(const kv::KeyRange& range) {
   if (range.from <= first_key && !range.to) {
     return "all keys";
@@ -218,15 +239,11 @@ bool can_write(const Permissions& permissions, const kv::KeyRange& range) {
 
 std::optional<std::string> first_denied_access(const Permissions& permissions,
                                                const KeyAccess& access) {
-  for (const kv::KeyRange& range : access.write_ranges) {
-    if (!can_write(permissions, range)) {
-      return "write " + describe_range(range);
-    }
+  if (const auto* range = first_denied_range(permissions, access.write_ranges, &KeyGrant::write)) {
+    return "write " + describe_range(*range);
   }
-  for (const kv::KeyRange& range : access.read_ranges) {
-    if (!can_read(permissions, range)) {
-      return "read " + describe_range(range);
-    }
+  if (const auto* range = first_denied_range(permissions, access.read_ranges, &KeyGrant::read)) {
+    return "read " + describe_range(*range);
   }
   const bool modifies_leases =
       access.grants_lease || (!access.leases.empty() && !access.inspects_leases);

@@ -97,32 +97,17 @@ void call_method(const Method& method,
                  const std::shared_ptr<ServiceContext>& context,
                  const http::Request& request,
                  const http::Responder& respond) {
-  const auto reject = [&respond](std::string error) {
-    respond(json_error_response({grpc::StatusCode::invalid_argument, std::move(error)}));
-  };
-  const std::optional<JsonBody> body =
-      split_json(request.body, *method.request_prototype().GetDescriptor());
-  if (!body) {
-    return reject("the body is not a JSON object");
+  auto parsed = parse_json_requests(request.body, method, context->options());
+  if (const auto* error = std::get_if<grpc::Status>(&parsed)) {
+    return respond(json_error_response(*error));
   }
   const std::string* has_leader = request.header("grpc-metadata-hasleader");
   CallOptions options{.credentials = api::credentials_of(request),
                       .requires_leader = has_leader != nullptr && *has_leader == "true",
                       .wire_format = WireFormat::json};
   const std::shared_ptr<Handler> handler = Handler::open(method, context, std::move(options));
-  for (const std::string_view document : body->documents) {
-    std::unique_ptr<ProtoMessage> message(method.request_prototype().New());
-    if (std::string error = parse_json(document, *message); !error.empty()) {
-      return reject(std::move(error));
-    }
+  for (std::unique_ptr<ProtoMessage>& message : std::get<JsonRequests>(parsed)) {
     handler->on_parsed_message(std::move(message));
-    if (!method.is_streaming) {
-      break;
-    }
-  }
-  // A unary method uses only the first document, so an error in a later one is ignored.
-  if (!body->error.empty() && (method.is_streaming || body->documents.empty())) {
-    return reject(body->error);
   }
   handler->on_half_close();
   respond_with_output(method, handler, respond);

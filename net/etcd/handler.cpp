@@ -3,14 +3,12 @@
 #include "core/ensure.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
+#include "net/etcd/request_limits.hpp"
 
 #include <utility>
 
 namespace graftd::etcd {
 namespace {
-
-// etcd's default limit, 1.5 MiB. The gRPC connection enforces a higher limit of its own.
-constexpr std::size_t request_bytes_max = 3 << 19;
 
 // The limit for requests that are buffered during authentication, and the overhead charged for
 // each.
@@ -105,13 +103,9 @@ void Handler::deny(const kv::Error& error) {
 // ---- requests ----
 
 void Handler::on_message(std::string_view bytes) {
-  if (bytes.size() > request_bytes_max) {
-    return abort(etcd_error(grpc::StatusCode::invalid_argument, "request is too large"));
-  }
   std::unique_ptr<ProtoMessage> request(method_->request_prototype().New());
-  if (!request->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return abort({grpc::StatusCode::invalid_argument,
-                  "grpc: cannot parse the request message for this method"});
+  if (std::optional<grpc::Status> error = parse_request(bytes, context_->options(), *request)) {
+    return abort(*std::move(error));
   }
   on_parsed_message(std::move(request));
 }

@@ -23,6 +23,7 @@
 //
 //   grpc_calls.hpp, gateway.hpp   the transports: gRPC, and JSON over HTTP/1.1 (json.hpp)
 //   methods.hpp                   the table of methods, with their paths and permissions
+//   request_limits.hpp            the limits on the size and structure of requests
 //   service_context.hpp           access to the replica, response headers, error mapping
 //   ranges.hpp, transactions.hpp  the KV service (with txn_convert.hpp and submit_txn.hpp)
 //   watches.hpp, leases.hpp       the Watch and Lease services

@@ -1,17 +1,26 @@
 #include "net/etcd/json.hpp"
 
+#include "core/ensure.hpp"
 #include "core/json_writer.hpp"
 #include "net/base64.hpp"
+#include "net/etcd/request_limits.hpp"
+#include "net/json_size.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/stream_parser.hpp>
 #include <boost/json/value.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <cstdint>
 #include <google/protobuf/descriptor.h>
-#include <google/protobuf/util/json_util.h>
+#include <optional>
 #include <utility>
+
+// Both directions use protobuf's reflection and cover the field types of etcd.proto. protobuf's own
+// JSON converter is not used, because it blocks the thread for about 200 ms per MiB.
 
 namespace graftd::etcd {
 
@@ -19,38 +28,264 @@ namespace json = boost::json;
 
 namespace {
 
-using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
+using google::protobuf::Reflection;
 
-bool has_strict_base64(const json::value& value, const Descriptor& message);
+// ---- From JSON ----
 
-// protobuf accepts base64 without padding and in the URL alphabet; etcd does not.
-bool has_strict_base64(const json::value& value, const FieldDescriptor& field) {
-  if (const json::array* list = value.if_array()) {
-    return std::ranges::all_of(
-        *list, [&](const json::value& element) { return has_strict_base64(element, field); });
-  }
-  const json::string* text = value.if_string();
-  if (text != nullptr && field.type() == FieldDescriptor::TYPE_BYTES) {
-    return net::decode_base64(std::string_view(*text)).has_value();
-  }
-  return field.message_type() == nullptr || has_strict_base64(value, *field.message_type());
+// Describes why a conversion failed, or is nullopt on success. It never quotes the input.
+using ConversionError = std::optional<grpc::Status>;
+
+grpc::Status invalid_json_error(std::string message) {
+  return {grpc::StatusCode::invalid_argument, std::move(message)};
 }
 
-bool has_strict_base64(const json::value& value, const Descriptor& message) {
-  const json::object* object = value.if_object();
-  return object == nullptr || std::ranges::all_of(*object, [&](const auto& item) {
-           const std::string name(std::string_view(item.key()));
-           const FieldDescriptor* by_name = message.FindFieldByName(name);
-           const FieldDescriptor* field =
-               by_name != nullptr ? by_name : message.FindFieldByCamelcaseName(name);
-           return field == nullptr || has_strict_base64(item.value(), *field);
-         });
+grpc::Status invalid_field_error(const FieldDescriptor& field, std::string_view requirement) {
+  return invalid_json_error(
+      fmt::format("invalid request: the field \"{}\" must be {}", field.name(), requirement));
+}
+
+// Accepts a number without a fraction, or a string of decimal digits.
+template <class Integer>
+std::optional<Integer> to_integer(const json::value& value) {
+  if (const json::string* text = value.if_string()) {
+    Integer number = 0;
+    const auto [end, ec] = std::from_chars(text->begin(), text->end(), number);
+    return ec == std::errc{} && end == text->end() ? std::optional(number) : std::nullopt;
+  }
+  boost::system::error_code ec;
+  const auto number = value.to_number<Integer>(ec);
+  return ec ? std::nullopt : std::optional(number);
+}
+
+// Stores JSON values in one field of a message, or appends them if the field is repeated.
+class FieldSetter {
+ public:
+  FieldSetter(ProtoMessage& message, const FieldDescriptor& field)
+      : message_(message), field_(field), reflection_(*message.GetReflection()) {}
+
+  // Stores all known fields of `object` in `message`. A null stands for the default value.
+  static ConversionError set_all(ProtoMessage& message, const json::object& object) {
+    const google::protobuf::Descriptor& type = *message.GetDescriptor();
+    for (const json::key_value_pair& item : object) {
+      const std::string name(std::string_view(item.key()));
+      const FieldDescriptor* by_name = type.FindFieldByName(name);
+      const FieldDescriptor* field =
+          by_name != nullptr ? by_name : type.FindFieldByCamelcaseName(name);
+      if (field == nullptr || item.value().is_null()) {
+        continue;
+      }
+      if (ConversionError error = FieldSetter(message, *field).set(item.value())) {
+        return error;
+      }
+    }
+    return std::nullopt;
+  }
+
+ private:
+  ConversionError set(const json::value& value) {
+    const auto* oneof = field_.containing_oneof();
+    if (oneof != nullptr && reflection_.HasOneof(message_, oneof)) {
+      return invalid_field_error(field_, "the only field of " + oneof->name());
+    }
+    if (!field_.is_repeated() || !value.is_array()) {
+      return set_element(value);
+    }
+    for (const json::value& element : value.get_array()) {
+      if (ConversionError error = set_element(element)) {
+        return error;
+      }
+    }
+    return std::nullopt;
+  }
+
+  ConversionError set_element(const json::value& value) {
+    switch (field_.cpp_type()) {
+      case FieldDescriptor::CPPTYPE_MESSAGE:
+        return set_message(value);
+      case FieldDescriptor::CPPTYPE_STRING:
+        return set_string(value);
+      case FieldDescriptor::CPPTYPE_ENUM:
+        return set_enum(value);
+      case FieldDescriptor::CPPTYPE_BOOL:
+        return set_bool(value);
+      case FieldDescriptor::CPPTYPE_INT64:
+        return set_integer(value, &Reflection::SetInt64, &Reflection::AddInt64);
+      case FieldDescriptor::CPPTYPE_UINT64:
+        return set_integer(value, &Reflection::SetUInt64, &Reflection::AddUInt64);
+      default:
+        return invalid_field_error(field_, "omitted");
+    }
+  }
+
+  template <class Value>
+  using Setter = void (Reflection::*)(ProtoMessage*, const FieldDescriptor*, Value) const;
+
+  template <class Value>
+  ConversionError store(Value value, Setter<Value> set_single, Setter<Value> add) {
+    (reflection_.*(field_.is_repeated() ? add : set_single))(&message_, &field_, std::move(value));
+    return std::nullopt;
+  }
+
+  template <class Integer>
+  ConversionError set_integer(const json::value& value,
+                              Setter<Integer> set_single,
+                              Setter<Integer> add) {
+    const std::optional<Integer> number = to_integer<Integer>(value);
+    return number ? store(*number, set_single, add)
+                  : invalid_field_error(field_, "an integer within the range of its type");
+  }
+
+  ConversionError set_message(const json::value& value) {
+    if (!value.is_object()) {
+      return invalid_field_error(field_, "an object");
+    }
+    return set_all(field_.is_repeated() ? *reflection_.AddMessage(&message_, &field_)
+                                        : *reflection_.MutableMessage(&message_, &field_),
+                   value.get_object());
+  }
+
+  ConversionError set_string(const json::value& value) {
+    if (!value.is_string()) {
+      return invalid_field_error(field_, "a string");
+    }
+    const std::string_view text = value.get_string();
+    const bool is_bytes = field_.type() == FieldDescriptor::TYPE_BYTES;
+    if (text.size() > (is_bytes ? request_bytes_max / 3 * 4 : text_field_bytes_max)) {
+      return request_too_large_error();
+    }
+    std::optional<std::string> content = is_bytes ? net::decode_base64(text) : std::string(text);
+    if (!content) {
+      return invalid_json_error("invalid request: a bytes field is not valid base64");
+    }
+    return store<std::string>(*std::move(content), &Reflection::SetString, &Reflection::AddString);
+  }
+
+  // As in etcd, an unknown name is ignored, and an unknown number is left to the method.
+  ConversionError set_enum(const json::value& value) {
+    const json::string* name = value.if_string();
+    if (name == nullptr || to_integer<int>(value)) {
+      return set_integer(value, &Reflection::SetEnumValue, &Reflection::AddEnumValue);
+    }
+    const auto* known = field_.enum_type()->FindValueByName(std::string(std::string_view(*name)));
+    return known == nullptr
+               ? std::nullopt
+               : store(known->number(), &Reflection::SetEnumValue, &Reflection::AddEnumValue);
+  }
+
+  ConversionError set_bool(const json::value& value) {
+    const json::string* text = value.if_string();
+    if (!value.is_bool() && (text == nullptr || (*text != "true" && *text != "false"))) {
+      return invalid_field_error(field_, "true or false");
+    }
+    const bool is_true = text != nullptr ? *text == "true" : value.get_bool();
+    return store(is_true, &Reflection::SetBool, &Reflection::AddBool);
+  }
+
+  ProtoMessage& message_;
+  const FieldDescriptor& field_;
+  const Reflection& reflection_;
+};
+
+ConversionError add_request(JsonRequests& requests,
+                            const ProtoMessage& prototype,
+                            const json::object& object) {
+  std::unique_ptr<ProtoMessage> request(prototype.New());
+  if (ConversionError error = FieldSetter::set_all(*request, object)) {
+    return error;
+  }
+  if (request->ByteSizeLong() > request_bytes_max) {
+    return request_too_large_error();
+  }
+  requests.push_back(std::move(request));
+  return std::nullopt;
+}
+
+// ---- To JSON ----
+
+void append_message(std::string& out, const ProtoMessage& message);
+
+void append_quoted(std::string& out, std::string_view text) {
+  out += '"';
+  out += text;
+  out += '"';
+}
+
+// Appends the value of `field`, or its element `index` if the field is repeated.
+void append_value(std::string& out,
+                  const ProtoMessage& message,
+                  const FieldDescriptor* field,
+                  int index) {
+  const Reflection& reflection = *message.GetReflection();
+  const auto get = [&](auto single, auto repeated) -> decltype(auto) {
+    return field->is_repeated() ? (reflection.*repeated)(message, field, index)
+                                : (reflection.*single)(message, field);
+  };
+  switch (field->cpp_type()) {
+    case FieldDescriptor::CPPTYPE_MESSAGE:
+      return append_message(out,
+                            field->is_repeated()
+                                ? reflection.GetRepeatedMessage(message, field, index)
+                                : reflection.GetMessage(message, field));
+    case FieldDescriptor::CPPTYPE_STRING: {
+      const std::string text = get(&Reflection::GetString, &Reflection::GetRepeatedString);
+      if (field->type() == FieldDescriptor::TYPE_BYTES) {
+        return append_quoted(out, net::encode_base64(text));
+      }
+      append_json_string(out, text);
+      return;
+    }
+    case FieldDescriptor::CPPTYPE_ENUM:
+      return append_quoted(out, get(&Reflection::GetEnum, &Reflection::GetRepeatedEnum)->name());
+    case FieldDescriptor::CPPTYPE_INT64:
+      return append_quoted(
+          out, std::to_string(get(&Reflection::GetInt64, &Reflection::GetRepeatedInt64)));
+    case FieldDescriptor::CPPTYPE_UINT64:
+      return append_quoted(
+          out, std::to_string(get(&Reflection::GetUInt64, &Reflection::GetRepeatedUInt64)));
+    case FieldDescriptor::CPPTYPE_UINT32:
+      out += std::to_string(get(&Reflection::GetUInt32, &Reflection::GetRepeatedUInt32));
+      return;
+    case FieldDescriptor::CPPTYPE_BOOL:
+      out += get(&Reflection::GetBool, &Reflection::GetRepeatedBool) ? "true" : "false";
+      return;
+    default:
+      ensure(false, "a response has only fields of the supported types");
+  }
+}
+
+void append_message(std::string& out, const ProtoMessage& message) {
+  const Reflection& reflection = *message.GetReflection();
+  std::vector<const FieldDescriptor*> fields;
+  reflection.ListFields(message, &fields);
+  out += '{';
+  for (const FieldDescriptor* field : fields) {
+    out += field == fields.front() ? "" : ",";
+    append_quoted(out, field->name());
+    out += field->is_repeated() ? ":[" : ":";
+    const int count = field->is_repeated() ? reflection.FieldSize(message, field) : 1;
+    for (int index = 0; index < count; ++index) {
+      out += index == 0 ? "" : ",";
+      append_value(out, message, field, index);
+    }
+    out += field->is_repeated() ? "]" : "";
+  }
+  out += '}';
 }
 
 }  // namespace
 
-std::optional<JsonBody> split_json(std::string_view body, const Descriptor& type) {
+std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view body,
+                                                             const Method& method,
+                                                             const Options& options) {
+  constexpr std::size_t values_per_streamed_request = 4;
+  const ProtoMessage& prototype = method.request_prototype();
+  const std::size_t values_max = method.is_streaming
+                                     ? json_requests_max * values_per_streamed_request
+                                     : request_fields_max(options);
+  if (net::has_more_json_values_than(body, values_max)) {
+    return too_many_fields_error(prototype);
+  }
   std::string_view remaining =
       body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
   if (remaining.empty()) {
@@ -58,49 +293,39 @@ std::optional<JsonBody> split_json(std::string_view body, const Descriptor& type
   }
   std::array<unsigned char, 4096> scratch;  // Saves the parser an allocation for small documents.
   json::stream_parser parser({}, {}, scratch.data(), scratch.size());
-  JsonBody result;
+  JsonRequests requests;
   while (!remaining.empty()) {
     if (remaining.front() != '{') {
-      return std::nullopt;
+      return invalid_json_error("the body is not a JSON object");
+    }
+    if (!method.is_streaming && !requests.empty()) {
+      break;
+    }
+    if (requests.size() == json_requests_max) {
+      return invalid_json_error(fmt::format(
+          "the body has more than {} requests; send them in several calls", json_requests_max));
     }
     // The parser consumes one document and the whitespace after it.
     parser.reset();
     boost::system::error_code ec;
-    const std::size_t size = parser.write_some(remaining.data(), remaining.size(), ec);
+    remaining.remove_prefix(parser.write_some(remaining.data(), remaining.size(), ec));
     if (!ec && !parser.done()) {
       parser.finish(ec);
     }
     if (ec) {
-      if (result.error.empty()) {
-        result.error = "invalid JSON: " + ec.message();
-      }
-      break;
+      return invalid_json_error("invalid JSON: " + ec.message());
     }
-    if (result.error.empty()) {
-      if (has_strict_base64(parser.release(), type)) {
-        result.documents.push_back(remaining.substr(0, size));
-      } else {
-        result.error = "invalid request: a bytes field is not valid base64";
-      }
+    if (ConversionError error = add_request(requests, prototype, parser.release().get_object())) {
+      return *std::move(error);
     }
-    remaining.remove_prefix(size);
   }
-  return result;
-}
-
-std::string parse_json(std::string_view text, ProtoMessage& message) {
-  google::protobuf::util::JsonParseOptions options;
-  options.ignore_unknown_fields = true;
-  const auto status =
-      google::protobuf::util::JsonStringToMessage({text.data(), text.size()}, &message, options);
-  return status.ok() ? "" : "invalid request: " + std::string(status.message());
+  return requests;
 }
 
 std::string to_json(const ProtoMessage& message) {
-  google::protobuf::util::JsonPrintOptions options;
-  options.preserve_proto_field_names = true;
   std::string text;
-  return google::protobuf::util::MessageToJsonString(message, &text, options).ok() ? text : "{}";
+  append_message(text, message);
+  return text;
 }
 
 unsigned to_http_status(grpc::StatusCode code) {

@@ -1,36 +1,35 @@
 #pragma once
 
 #include "net/etcd/handler.hpp"
+#include "net/etcd/methods.hpp"
 #include "net/http/message.hpp"
 
-#include <optional>
+#include <cstddef>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 // The JSON encoding of requests, responses and errors that etcd's JSON gateway uses.
 
 namespace graftd::etcd {
 
-// A request body, which may hold several JSON objects in sequence.
-struct JsonBody {
-  // The objects before the first invalid one. They point into the body.
-  std::vector<std::string_view> documents;
-  // Describes the first invalid object; empty if all are valid.
-  std::string error;
-};
+// The maximum number of requests in the body of a streaming call.
+constexpr std::size_t json_requests_max = 10'000;
 
-// Splits `body` into JSON objects that represent messages of `type`. An object is invalid if it is
-// malformed, is nested more than 32 levels deep, or has a bytes field that is not padded standard
-// base64. An empty body counts as "{}". Returns nullopt if the body has anything other than an
-// object at the top level. The text after a malformed object is not examined.
-std::optional<JsonBody> split_json(std::string_view body, const google::protobuf::Descriptor& type);
+// The request messages of one call, in the order of the body.
+using JsonRequests = std::vector<std::unique_ptr<ProtoMessage>>;
 
-// Parses one document from split_json() into `message`, ignoring unknown fields. Returns an error
-// message, or an empty string on success.
-std::string parse_json(std::string_view text, ProtoMessage& message);
-// Serializes `message` in protobuf's JSON mapping, with the field names of the .proto file. Returns
-// "{}" if serialization fails.
+// Parses `body`, a sequence of JSON objects, into requests of `method`, ignoring unknown fields. An
+// empty body counts as "{}". A unary method uses only the first object. Returns INVALID_ARGUMENT if
+// an object is malformed, is nested more than 32 levels deep, has a bytes field that is not padded
+// standard base64, or exceeds a limit of request_limits.hpp. Values are counted before parsing.
+std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view body,
+                                                             const Method& method,
+                                                             const Options& options);
+
+// Serializes `message` in protobuf's JSON mapping, with the field names of the .proto file.
 std::string to_json(const ProtoMessage& message);
 
 // Returns the HTTP status code that etcd's JSON gateway uses for the gRPC status `code`, for

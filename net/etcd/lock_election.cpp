@@ -2,6 +2,7 @@
 
 #include "core/json_writer.hpp"
 #include "net/etcd/ranges.hpp"
+#include "net/etcd/request_limits.hpp"
 #include "net/etcd/submit_txn.hpp"
 
 #include <fmt/core.h>
@@ -154,7 +155,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     txn.comparisons.push_back(create_revision_equals(key, 0));
     txn.then_ops.emplace_back(kv::PutOp{key, value_, lease});
     txn.else_ops.emplace_back(kv::RangeOp{.range = kv::single_key_range(key)});
-    txn.else_ops.emplace_back(kv::PutOp{key, value_, lease});
+    txn.else_ops.emplace_back(kv::PutOp{key, std::move(value_), lease});
     context_->submit(kv::TxnRequest{std::move(txn)},
                      [weak = weak_from_this(), context = context_, own_key = key](
                          const replica::ClientResponse& result) {
@@ -223,7 +224,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   }
 
   std::shared_ptr<ServiceContext> context_;
-  std::string value_;
+  std::string value_;  // Released once it has been submitted, since the wait can be long.
   DoneCallback done_;
   Revision put_revision_;  // The revision at which this Waiter wrote the key.
   // True if giving up must delete the key. False while a key from an earlier call may hold the
@@ -251,6 +252,10 @@ void write_owner_key(pb::CampaignResponse& response, const Waiter& waiter) {
 template <class Request, class Response>
 class AcquireHandler final : public UnaryHandler<Request, Response> {
   void on_request(const Request& request) override {
+    if (std::optional<grpc::Status> error =
+            check_key_size(this->context().options(), request.name())) {
+      return this->respond(*std::move(error));
+    }
     waiter_ = std::make_shared<Waiter>(
         this->context().shared_from_this(),
         request.name(),
@@ -284,6 +289,9 @@ void submit_if_leader(ServiceContext& context,
                       const pb::LeaderKey& leader,
                       kv::Operation operation,
                       const Responder<ProtoResponse>& respond) {
+  if (std::optional<grpc::Status> error = check_key_size(context.options(), leader.key())) {
+    return respond(*std::move(error));
+  }
   kv::Txn txn;
   txn.comparisons.push_back(
       create_revision_equals(leader.key(), static_cast<std::uint64_t>(leader.rev())));
@@ -303,6 +311,9 @@ void submit_if_leader(ServiceContext& context,
 // leader, it continues only when the client has received that response.
 class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderResponse> {
   void on_request(const pb::LeaderRequest& request) override {
+    if (std::optional<grpc::Status> error = check_key_size(context().options(), request.name())) {
+      return finish(*std::move(error));
+    }
     if (!candidates_) {  // The method has one request; any others are ignored.
       candidates_ = waiter_range(request.name());
       read_candidates();
@@ -384,6 +395,9 @@ std::shared_ptr<Handler> make_lock_handler() {
 void handle_unlock(ServiceContext& context,
                    const pb::UnlockRequest& request,
                    const Responder<pb::UnlockResponse>& respond) {
+  if (std::optional<grpc::Status> error = check_key_size(context.options(), request.key())) {
+    return respond(*std::move(error));
+  }
   submit_txn(context, kv::DeleteRangeOp{.range = kv::single_key_range(request.key())}, respond);
 }
 
@@ -404,6 +418,9 @@ void handle_proclaim(ServiceContext& context,
 void handle_leader(ServiceContext& context,
                    const pb::LeaderRequest& request,
                    const Responder<pb::LeaderResponse>& respond) {
+  if (std::optional<grpc::Status> error = check_key_size(context.options(), request.name())) {
+    return respond(*std::move(error));
+  }
   context.submit(
       kv::RangeRequest{.range = waiter_range(request.name())},
       [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {

@@ -1,5 +1,7 @@
 #include "net/etcd/ranges.hpp"
 
+#include "net/etcd/request_limits.hpp"
+
 #include <algorithm>
 #include <compare>
 #include <cstdint>
@@ -173,7 +175,8 @@ void write_key_value(pb::KeyValue& out, const kv::KeyValue& kv) {
   out.set_lease(static_cast<std::int64_t>(versioned.metadata.lease.value));
 }
 
-std::optional<grpc::Status> validate_range(const pb::RangeRequest& request) {
+std::optional<grpc::Status> validate_range(const pb::RangeRequest& request,
+                                           const Options& options) {
   if (request.key().empty()) {
     return etcd_error(grpc::StatusCode::invalid_argument, "key is not provided");
   }
@@ -181,7 +184,7 @@ std::optional<grpc::Status> validate_range(const pb::RangeRequest& request) {
       !pb::RangeRequest::SortTarget_IsValid(request.sort_target())) {
     return etcd_error(grpc::StatusCode::invalid_argument, "invalid sort option");
   }
-  return std::nullopt;
+  return check_key_size(options, request.key(), request.range_end());
 }
 
 kv::RangeOp to_range_op(const pb::RangeRequest& request) {
@@ -227,7 +230,7 @@ void write_range_response(pb::RangeResponse& out,
 void handle_range(ServiceContext& context,
                   const pb::RangeRequest& request,
                   const Responder<pb::RangeResponse>& respond) {
-  if (std::optional<grpc::Status> error = validate_range(request)) {
+  if (std::optional<grpc::Status> error = validate_range(request, context.options())) {
     return respond(*std::move(error));
   }
   std::make_shared<RangeReader>(context, request, respond)->read_page();

@@ -3,6 +3,8 @@
 #include "core/entry.hpp"
 
 #include <algorithm>
+#include <google/protobuf/stubs/logging.h>
+#include <mutex>
 #include <utility>
 
 namespace graftd::etcd {
@@ -14,7 +16,11 @@ std::uint64_t to_etcd_id(std::string_view name) {
 ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
     : authorizer_(authorizer),
       options_(std::move(options)),
-      member_id_(to_etcd_id(options_.node_id.text)) {}
+      member_id_(to_etcd_id(options_.node_id.text)) {
+  // libprotobuf would write a line to stderr for each message with invalid UTF-8.
+  static std::once_flag silenced;
+  std::call_once(silenced, [] { google::protobuf::SetLogHandler(nullptr); });
+}
 
 std::shared_ptr<ServiceContext> ServiceContext::with_auth_context(
     std::shared_ptr<auth::AuthContext> auth_context) const {

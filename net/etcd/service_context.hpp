@@ -28,9 +28,10 @@ struct Options {
   };
   // How long a new stream with etcd's "hasleader" metadata waits for an election to finish.
   Duration election_timeout = std::chrono::milliseconds(500);
-  // A put with a longer key or value is rejected with "request is too large".
+  // A request with a longer key or value is rejected with "request is too large".
   std::size_t key_bytes_max = 1024;
   std::size_t value_bytes_max = 1 << 20;
+  std::size_t txn_ops_max = 1000;  // The store's limit, which includes nested transactions.
   std::string scheme = "http://";  // The prefix of the URLs in member lists.
 
   // Returns true if this member is currently in contact with a leader.

@@ -81,7 +81,7 @@ void handle_delete_range(ServiceContext& context,
                          const pb::DeleteRangeRequest& request,
                          const Responder<pb::DeleteRangeResponse>& respond) {
   std::vector<kv::Operation> operations;
-  if (ValidationError error = add_operation(operations, request)) {
+  if (ValidationError error = add_operation(operations, request, context.options())) {
     return respond(*std::move(error));
   }
   submit_single_op(context, std::move(operations), request, respond);

@@ -1,6 +1,7 @@
 #include "net/etcd/txn_convert.hpp"
 
 #include "net/etcd/ranges.hpp"
+#include "net/etcd/request_limits.hpp"
 
 #include <algorithm>
 #include <array>
@@ -72,19 +73,19 @@ ValidationError add_operations(std::vector<kv::Operation>& out,
     ValidationError error;
     switch (op.request_case()) {
       case pb::RequestOp::kRequestRange:
-        error = validate_range(op.request_range());
+        error = validate_range(op.request_range(), options);
         out.emplace_back(to_range_op(op.request_range()));
         break;
       case pb::RequestOp::kRequestPut:
         error = add_operation(out, op.request_put(), options);
         break;
       case pb::RequestOp::kRequestDeleteRange:
-        error = add_operation(out, op.request_delete_range());
+        error = add_operation(out, op.request_delete_range(), options);
         break;
       case pb::RequestOp::kRequestTxn: {
         kv::Txn nested;
         error = convert_txn(nested, op.request_txn(), options, depth + 1);
-        out.emplace_back(kv::NestedTxn{{std::move(nested)}});
+        out.emplace_back(kv::NestedTxn{kv::vector_of(std::move(nested))});
         break;
       }
       case pb::RequestOp::REQUEST_NOT_SET:
@@ -114,7 +115,7 @@ ValidationError add_operation(std::vector<kv::Operation>& out,
   }
   if (request.key().size() > options.key_bytes_max ||
       request.value().size() > options.value_bytes_max) {
-    return etcd_error(grpc::StatusCode::invalid_argument, "request is too large");
+    return request_too_large_error();
   }
   const LeaseId lease{static_cast<std::uint64_t>(request.lease())};
   if (lease == kv::lease_granted_in_txn) {
@@ -135,9 +136,13 @@ ValidationError add_operation(std::vector<kv::Operation>& out,
 }
 
 ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const pb::DeleteRangeRequest& request) {
+                              const pb::DeleteRangeRequest& request,
+                              const Options& options) {
   if (request.key().empty()) {
     return missing_key_error();
+  }
+  if (ValidationError error = check_key_size(options, request.key(), request.range_end())) {
+    return error;
   }
   kv::KeyRange range = to_key_range(request.key(), request.range_end());
   if (request.prev_kv()) {
@@ -163,6 +168,9 @@ ValidationError convert_txn(kv::Txn& out,
     if (!pb::Compare::CompareResult_IsValid(compare.result()) ||
         !pb::Compare::CompareTarget_IsValid(compare.target())) {
       return etcd_error(grpc::StatusCode::invalid_argument, "invalid comparison");
+    }
+    if (ValidationError error = check_key_size(options, compare.key(), compare.range_end())) {
+      return error;
     }
     out.comparisons.push_back(to_comparison(compare));
   }

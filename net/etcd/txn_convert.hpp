@@ -26,9 +26,10 @@ ValidationError add_operation(std::vector<kv::Operation>& out,
                               const etcdserverpb::PutRequest& request,
                               const Options& options);
 // Validates a delete and appends its store operations to `out`: a read of the range if prev_kv is
-// set, then the delete. Returns an error if the key is empty, otherwise nullopt.
+// set, then the delete. Returns an error if the key is empty or too long, otherwise nullopt.
 ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const etcdserverpb::DeleteRangeRequest& request);
+                              const etcdserverpb::DeleteRangeRequest& request,
+                              const Options& options);
 // Validates an etcd transaction, including nested ones, and converts it into `out`. Returns nullopt
 // on success, or the first error, after which `out` is incomplete. `depth` is the nesting level;
 // callers leave it at 0.

@@ -112,6 +112,32 @@ TEST_CASE("invalid requests are rejected with etcd's error messages") {
   CHECK(node.call("/kv/nothing", "{}").status == 404);
 }
 
+TEST_CASE("the key size limit applies to every key and range end") {
+  EtcdNode node;
+  const std::vector<std::array<std::string, 3>> rows = {
+      {"/kv/range", R"({"key":)", "}"},
+      {"/kv/range", R"({"key":"YQ==","range_end":)", "}"},
+      {"/kv/deleterange", R"({"key":)", "}"},
+      {"/kv/txn", R"({"compare":[{"key":"YQ==","range_end":)", "}]}"},
+      {"/kv/txn", R"({"failure":[{"request_txn":{"success":[{"request_range":{"key":)", "}}]}}]}"},
+      {"/lock/lock", R"({"name":)", "}"},
+      {"/lock/unlock", R"({"key":)", "}"},
+      {"/election/leader", R"({"name":)", "}"},
+      {"/election/resign", R"({"leader":{"key":)", "}}"},
+      {"/auth/role/grant", R"({"name":"r","perm":{"key":)", "}}"}};
+  const auto key_of_size = [](std::size_t size) {
+    return '"' + net::encode_base64(std::string(size, 'k')) + '"';
+  };
+  for (const std::array<std::string, 3>& row : rows) {
+    CAPTURE(row[1]);
+    CHECK(error_text(node.call(row[0], row[1] + key_of_size(1026) + row[2])) ==
+          "400 etcdserver: request is too large");
+  }
+  // A client continues after the longest key by appending a zero byte to it.
+  CHECK(node.call("/kv/range", R"({"range_end":"AA==","key":)" + key_of_size(1025) + "}").status ==
+        200);
+}
+
 TEST_CASE("a transaction whose reads exceed the response limit fails, even when nested") {
   EtcdNode node;
   for (int key = 0; key < 300; ++key) {
