@@ -339,6 +339,16 @@ std::shared_ptr<ClientAccount> ClientBudget::open_account(std::string_view remot
   return account;
 }
 
+std::shared_ptr<ClientAccount> ClientBudget::open_anonymous_account(
+    std::string_view remote, ClientAccount::EvictCallback on_evicted) {
+  auto account =
+      std::make_shared<ClientAccount>(shared_from_this(), address_of(remote), Trust::anonymous);
+  account->on_evicted(std::move(on_evicted));
+  const std::lock_guard lock(mutex_);
+  admit_connection(*account);
+  return account;
+}
+
 SharedOutput ClientBudget::share(std::string bytes) {
   class CountedBytes {
    public:

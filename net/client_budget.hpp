@@ -301,6 +301,11 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   std::shared_ptr<ClientAccount> open_account(std::string_view remote,
                                               ClientAccount::EvictCallback on_evicted);
 
+  // Like open_account(), but the account is anonymous even if no credentials are required, so the
+  // result is never null. A server uses it to find out whether a refused connection is a probe.
+  std::shared_ptr<ClientAccount> open_anonymous_account(std::string_view remote,
+                                                        ClientAccount::EvictCallback on_evicted);
+
   // Wraps `bytes` for sending on several connections. The bytes count toward the memory limit once,
   // until the last reference is released.
   SharedOutput share(std::string bytes);

@@ -55,7 +55,7 @@ api::NodeInfo make_node_info(const Options& options) {
                      {"body_bytes_max", http.body_bytes_max},
                      {"header_bytes_max", http.header_bytes_max},
                      {"target_bytes_max", http.target_bytes_max},
-                     {"connections_max", http.connections_max},
+                     {"connections_max", make_budget_options(options).limits.connections},
                      {"requests_max", replica.pending_requests_max},
                      {"request_bytes_max", replica.pending_bytes_max},
                      {"uncommitted_bytes_max", replica.uncommitted_bytes_max},
@@ -90,13 +90,17 @@ std::shared_ptr<net::ClientBudget> make_client_budget(const Options& options,
   return std::make_shared<net::ClientBudget>(std::move(budget));
 }
 
-// Adds `budget` to the server's settings. With TLS enabled, also makes the server write an audit
-// record for each client that it rejects.
+// Adds `budget` to the server's settings. With TLS enabled, also makes the server identify clients
+// by their certificates and write an audit record for each client that it rejects.
 http::ServerOptions with_access_control(http::ServerOptions http,
                                         std::shared_ptr<net::ClientBudget> budget,
                                         auth::AuthService& auth_service) {
   http.budget = std::move(budget);
   if (auth_service.tls_mode() != auth::TlsMode::disabled) {
+    http.on_client_certificate = [&auth_service](const net::PeerIdentity& certificate,
+                                                 net::ClientAccount& account) {
+      auth_service.identify(account, certificate);
+    };
     http.on_rejected = [&auth_service](const http::RejectedClient& client) {
       auth_service.audit({.remote_address = client.remote,
                           .action = client.subject,
@@ -105,6 +109,11 @@ http::ServerOptions with_access_control(http::ServerOptions http,
     };
   }
   return http;
+}
+
+auth::RequiredPermission permission_for(const http::Request& request) {
+  return api::is_chaos_path(request.path) ? auth::RequiredPermission::chaos
+                                          : api::required_permission_for(request);
 }
 
 http::Response chaos_disabled_response() {
@@ -147,6 +156,7 @@ net::ClientBudgetOptions make_budget_options(const Options& options) {
   // The replica's limits leave room for the budget's reserve and for the node's own requests.
   budget.limits.requests = options.replica.pending_requests_max * 3 / 4 + 1;
   budget.limits.request_bytes = options.replica.pending_bytes_max * 3 / 4 + 1;
+  http::fit_to_fd_limit(budget, options.open_files_max);
   return budget;
 }
 
@@ -154,7 +164,12 @@ http::ServerOptions make_http_options(const Options& options) {
   http::ServerOptions http;
   http.origin_check.hosts = options.allowed_hosts;
   http.response_headers = {{std::string(http::served_by_header), options.id.text}};
-  http.body_limit_for_path = api::body_limit_for;
+  http.body_limit_for_path = [](const std::string& path) -> std::optional<std::size_t> {
+    if (api::is_chaos_path(path) || path == "/health") {
+      return api::priority_body_bytes_max;
+    }
+    return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max : api::body_limit_for(path);
+  };
   http.is_priority = [](const std::string& path) {
     return api::is_chaos_path(path) || path == "/health" || api::is_priority_path(path);
   };
@@ -162,7 +177,6 @@ http::ServerOptions make_http_options(const Options& options) {
   http.certificates = options.certificates;
   http.requires_client_certificate = options.client_cert_auth;
   http.routes = api::list_routes().size();
-  http::fit_to_fd_limit(http, options.open_files_max);
   return http;
 }
 
@@ -190,29 +204,54 @@ HttpRouter::HttpRouter(const Options& options,
                         .txn_ops_max = options.replica.txn_ops_max,
                         .scheme = options.certs_directory.empty() ? "http://" : "https://"})) {}
 
+HttpRouter::AuthContextPtr HttpRouter::make_auth_context(const http::Request& request,
+                                                         auth::RequiredPermission required) {
+  return std::make_shared<auth::AuthContext>(
+      authorizer_, api::credentials_of(request), required, api::describe_for_audit(request));
+}
+
+void HttpRouter::authenticate(const http::Request& request, const http::Admission& admission) {
+  if (etcd::is_gateway_path(request.path)) {
+    return etcd::authenticate_gateway_request(etcd_, request, admission);
+  }
+  const auth::RequiredPermission required = permission_for(request);
+  if (required == auth::RequiredPermission::keys && authorizer_.can_skip_auth()) {
+    return admission.accept();
+  }
+  const AuthContextPtr auth_context = make_auth_context(request, required);
+  auth_context->authenticate([auth_context, admission](const auth::AuthResult& error) {
+    error ? admission.reject(api::render_failure(*error)) : admission.accept(auth_context);
+  });
+}
+
+// The client may have lost its access while it was sending the body. For key requests,
+// Authorizer::submit() checks that.
 void HttpRouter::handle(http::Request&& request, http::Responder&& respond) {
   if (etcd::is_gateway_path(request.path)) {
     return etcd::handle_gateway_request(etcd_, request, respond);
   }
-  const auth::RequiredPermission required = api::is_chaos_path(request.path)
-                                                ? auth::RequiredPermission::chaos
-                                                : api::required_permission_for(request);
-  if (required == auth::RequiredPermission::keys && authorizer_.can_skip_auth()) {
-    return handle_api_request(nullptr, std::move(request), std::move(respond));
+  const auto auth_context =
+      std::static_pointer_cast<auth::AuthContext>(std::exchange(request.auth_context, nullptr));
+  if (auth_context == nullptr && !authorizer_.can_skip_auth()) {
+    // The first user was created after the header arrived.
+    const AuthContextPtr late = make_auth_context(request, auth::RequiredPermission::keys);
+    return late->authenticate(
+        [this, late, request = std::move(request), respond = std::move(respond)](
+            const auth::AuthResult& error) mutable {
+          error ? respond(api::render_failure(*error))
+                : handle_api_request(late, std::move(request), std::move(respond));
+        });
   }
-  const auto auth_context = std::make_shared<auth::AuthContext>(
-      authorizer_, api::credentials_of(request), required, api::describe_for_audit(request));
-  auth_context->authenticate(
-      [this, auth_context, request = std::move(request), respond = std::move(respond)](
-          const auth::AuthResult& error) mutable {
-        if (error) {
-          respond(api::render_failure(*error));
-        } else if (api::is_chaos_path(request.path)) {
-          handle_chaos_request(std::move(request), std::move(respond));
-        } else {
-          handle_api_request(auth_context, std::move(request), std::move(respond));
-        }
-      });
+  if (auth_context != nullptr &&
+      auth_context->required_permission() != auth::RequiredPermission::keys) {
+    if (const auth::AuthResult error = auth_context->authorize_route()) {
+      return respond(api::render_failure(auth_context->audit_denial(*error)));
+    }
+    if (api::is_chaos_path(request.path)) {
+      return handle_chaos_request(std::move(request), std::move(respond));
+    }
+  }
+  handle_api_request(auth_context, std::move(request), std::move(respond));
 }
 
 void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&& respond) {
@@ -357,18 +396,28 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
           [&authorizer = worker->router->authorizer()] { authorizer.reauthorize_streams(); });
     }
   });
+  server_pool_.set_authenticator([this](asio::io_context& worker_loop) {
+    return [&router = router_of(worker_loop)](const http::Request& request,
+                                              const http::Admission& admission) {
+      router.authenticate(request, admission);
+    };
+  });
   server_pool_.on_http2(
       [this](asio::io_context& worker_loop) { return make_grpc_handler(worker_loop); });
   server_pool_.listen(options.http_listen.host, options.http_listen.port);
 }
 
-// Returns the handler for the HTTP/2 connections of `worker_loop`. Their gRPC calls run on that
-// thread and share its router's etcd context.
-http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop) {
+HttpRouter& ClientServer::router_of(const asio::io_context& worker_loop) {
   const auto worker = std::ranges::find_if(
       workers_, [&](const auto& candidate) { return &candidate->io_context == &worker_loop; });
   ensure(worker != workers_.end(), "every server loop has a worker context");
-  return [&router = *(*worker)->router](http::ConnectionHandoff connection) {
+  return *(*worker)->router;
+}
+
+// Returns the handler for the HTTP/2 connections of `worker_loop`. Their gRPC calls run on that
+// thread and share its router's etcd context.
+http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop) {
+  return [&router = router_of(worker_loop)](http::ConnectionHandoff connection) {
     grpc::Limits limits;
     limits.logger = logging::detail_logger(logging::Level::warn, "gRPC server problem");
     return grpc::serve(std::move(connection), limits, etcd::make_call_factory(router.etcd()));

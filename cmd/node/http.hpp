@@ -92,10 +92,10 @@ struct HttpCallbacks {
 // Returns the limits on key size, value size and operations per request that the HTTP API enforces
 // under `options`.
 api::Limits make_api_limits(const Options& options);
-// Returns the limits on what the clients of a node with `options` may hold together.
+// Returns the limits on what the clients of a node with `options` may hold together, with the
+// connection limits reduced to fit the open file limit.
 net::ClientBudgetOptions make_budget_options(const Options& options);
-// Returns the HTTP server's settings for a node with `options`, with the connection limit reduced
-// to fit the open file limit.
+// Returns the HTTP server's settings for a node with `options`.
 http::ServerOptions make_http_options(const Options& options);
 
 // Authenticates HTTP requests and dispatches them: the native API and etcd's JSON gateway to the
@@ -114,8 +114,11 @@ class HttpRouter {
   HttpRouter(const HttpRouter&) = delete;
   HttpRouter& operator=(const HttpRouter&) = delete;
 
-  // Authenticates, parses and executes `request`. Calls `respond` with the result or an error
-  // response, possibly before returning.
+  // Authenticates the client of `request`, whose body has not been read, and checks the permission
+  // that the route requires. Implements http::Authenticator.
+  void authenticate(const http::Request& request, const http::Admission& admission);
+  // Parses and executes `request`, which authenticate() has accepted. Calls `respond` with the
+  // result or an error response, possibly before returning.
   void handle(http::Request&& request, http::Responder&& respond);
 
   // Returns the context shared by the etcd-compatible services (gRPC and JSON gateway) on this
@@ -129,6 +132,7 @@ class HttpRouter {
   // Null for a key request on a node without TLS and without users, which needs no authorization.
   using AuthContextPtr = std::shared_ptr<auth::AuthContext>;
 
+  AuthContextPtr make_auth_context(const http::Request& request, auth::RequiredPermission required);
   void handle_chaos_request(http::Request&& request, http::Responder&& respond);
   void handle_api_request(const AuthContextPtr& auth_context,
                           http::Request&& request,
@@ -190,6 +194,7 @@ class ClientServer {
                            const Options& options);
   std::function<std::shared_ptr<http::UpgradedConnection>(http::ConnectionHandoff)>
   make_grpc_handler(boost::asio::io_context& worker_loop);
+  HttpRouter& router_of(const boost::asio::io_context& worker_loop);
   HttpCallbacks make_cross_thread_callbacks(http::Mailbox& responses);
 
   HttpCallbacks callbacks_;

@@ -193,19 +193,19 @@ void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
 
   const replica::Options& replica = input.options.replica;
   const kv::StatusResponse& status = input.status;
-  const http::ServerOptions http = make_http_options(input.options);
+  const net::ResourceAmounts& clients = input.budget.options().limits;
   const std::array items = {
       Queue{"requests", status.pending_requests, replica.pending_requests_max},
       Queue{"watches", status.watches, replica.watches_max},
-      Queue{"http_connections", input.http.connections, http.connections_max},
-      Queue{"http_requests", input.http.in_flight_requests, http.in_flight_requests_max},
+      Queue{"http_connections", input.http.connections, clients.connections},
+      Queue{"http_requests", input.http.in_flight_requests, clients.requests},
       Queue{"peer_messages", input.peers.queue_messages, input.peers.queue_messages_max},
       Queue{"events",
             input.events.queued,
             make_event_stream_options(input.options).queue_events_max}};
   const std::array bytes = {
       Queue{"requests", status.pending_bytes, replica.pending_bytes_max},
-      Queue{"http_requests", input.http.in_flight_bytes, http.in_flight_bytes_max},
+      Queue{"http_requests", input.http.in_flight_bytes, clients.request_bytes},
       Queue{"peer_messages", input.peers.queue_bytes, input.peers.queue_bytes_max},
       Queue{"uncommitted", status.uncommitted_bytes, replica.uncommitted_bytes_max},
       Queue{"log", status.log_bytes, replica.log_bytes_max}};

@@ -39,10 +39,10 @@ void exit_immediately_on_signal() {
 
 void raise_fd_limit(Options& options) {
   options.open_files_max = cli::raise_open_file_limit();
-  const http::ServerOptions http = make_http_options(options);
-  if (http.connections_max < http::ServerOptions().connections_max) {
+  const net::ClientBudgetOptions budget = make_budget_options(options);
+  if (budget.limits.connections < net::ClientBudgetOptions().limits.connections) {
     logging::log_warning("open file limit restricts client connections",
-                         {{"detail", http::fd_limit_warning(http, options.open_files_max)}});
+                         {{"detail", http::fd_limit_warning(budget, options.open_files_max)}});
   }
 }
 

@@ -471,9 +471,9 @@ Findings check_certificates(const Options& options) {
 Findings check_fd_limit(const Options& options) {
   Options raised = options;
   raised.open_files_max = cli::raise_open_file_limit();
-  const http::ServerOptions http = make_http_options(raised);
-  if (http.connections_max < http::ServerOptions().connections_max) {
-    return {{Severity::warning, http::fd_limit_warning(http, raised.open_files_max)}};
+  const net::ClientBudgetOptions budget = make_budget_options(raised);
+  if (budget.limits.connections < net::ClientBudgetOptions().limits.connections) {
+    return {{Severity::warning, http::fd_limit_warning(budget, raised.open_files_max)}};
   }
   return {{Severity::ok, fmt::format("the open file limit is {}", raised.open_files_max)}};
 }

@@ -23,9 +23,6 @@ namespace graftd::api {
 
 namespace {
 
-// The body size limit on priority paths (see is_priority_path()).
-constexpr std::size_t priority_body_bytes_max = 64 << 10;
-
 ParseResult parse_nothing(const RouteRequest& /*request*/) { return std::monostate{}; }
 
 ParseResult parse_status(const RouteRequest& input) {

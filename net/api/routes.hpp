@@ -23,6 +23,7 @@
 // all derived from it. The node's HttpRouter (cmd/node/http.cpp) serves a request in these steps:
 //
 //   1. required_permission_for() finds the permission, and net/auth authenticates the client.
+//      The server reads the body only after that.
 //   2. parse_request() validates the request and returns a Call or an error response.
 //   3. The router submits Call::request to the replica.
 //   4. render_response() converts the replica's response into an HTTP response.
@@ -155,6 +156,9 @@ struct RouteInfo {
 // Returns all routes of the HTTP API in table order. Element i describes the responses whose
 // http::Response::route is i + 1.
 std::vector<RouteInfo> list_routes();
+
+// The body size limit on priority paths (see is_priority_path()).
+inline constexpr std::size_t priority_body_bytes_max = 64 << 10;
 
 // Returns the maximum request body size for `path` in bytes: 0 if its POST route takes no body, 64
 // KiB for the other cluster, health and auth routes (see is_priority_path()), or nullopt for the

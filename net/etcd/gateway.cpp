@@ -102,15 +102,31 @@ void call_method(const Method& method,
     return respond(json_error_response(*error));
   }
   const std::string* has_leader = request.header("grpc-metadata-hasleader");
-  CallOptions options{.credentials = api::credentials_of(request),
-                      .requires_leader = has_leader != nullptr && *has_leader == "true",
-                      .wire_format = WireFormat::json};
+  CallOptions options{
+      .credentials = api::credentials_of(request),
+      .requires_leader = has_leader != nullptr && *has_leader == "true",
+      .auth_context = std::static_pointer_cast<auth::AuthContext>(request.auth_context),
+      .wire_format = WireFormat::json};
   const std::shared_ptr<Handler> handler = Handler::open(method, context, std::move(options));
   for (std::unique_ptr<ProtoMessage>& message : std::get<JsonRequests>(parsed)) {
     handler->on_parsed_message(std::move(message));
   }
   handler->on_half_close();
   respond_with_output(method, handler, respond);
+}
+
+// Returns null if `path` names no method.
+const Method* method_for(std::string_view path) {
+  return find_method_by_path(path.substr(std::min(path.find('/', 1), path.size())));
+}
+
+// Returns the response that respond_with_output() sends for a call that fails at once.
+http::Response denial_response(const Method& method, const grpc::Status& status) {
+  if (!method.is_streaming) {
+    return json_error_response(status);
+  }
+  return verbatim_response(method.is_blocking ? 200 : to_http_status(status.code),
+                           stream_error_line(status));
 }
 
 void handle_http_health(const std::shared_ptr<ServiceContext>& context,
@@ -132,12 +148,31 @@ bool is_gateway_path(std::string_view path) {
                              [path](std::string_view prefix) { return path.starts_with(prefix); });
 }
 
+void authenticate_gateway_request(const std::shared_ptr<ServiceContext>& context,
+                                  const http::Request& request,
+                                  const http::Admission& admission) {
+  const bool is_call = request.method == "POST" && request.path != "/health";
+  const Method* method = is_call ? method_for(request.path) : nullptr;
+  if (method == nullptr || (method->required == auth::RequiredPermission::keys &&
+                            context->authorizer().can_skip_auth())) {
+    return admission.accept();
+  }
+  const auto auth_context = std::make_shared<auth::AuthContext>(context->authorizer(),
+                                                                api::credentials_of(request),
+                                                                method->required,
+                                                                std::string(method->name));
+  auth_context->authenticate([method, auth_context, admission](const auth::AuthResult& error) {
+    error ? admission.reject(denial_response(*method, denial_status(*auth_context, *error)))
+          : admission.accept(auth_context);
+  });
+}
+
 void handle_gateway_request(const std::shared_ptr<ServiceContext>& context,
                             const http::Request& request,
                             const http::Responder& respond) {
   const std::string_view path = request.path;
   const bool is_health_check = path == "/health";
-  const Method* method = find_method_by_path(path.substr(std::min(path.find('/', 1), path.size())));
+  const Method* method = method_for(path);
   if (!is_health_check && method == nullptr) {
     return respond(json_error_response({grpc::StatusCode::not_found, "Not Found"}));
   }

@@ -29,11 +29,12 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
   handler->context_ = context;
   handler->account_ = options.credentials.account;
   handler->wire_format_ = options.wire_format;
-  handler->start(std::move(options.credentials), options.requires_leader);
+  handler->start(std::move(options));
   return handler;
 }
 
-void Handler::start(auth::Credentials credentials, bool requires_leader) {
+void Handler::start(CallOptions options) {
+  const bool requires_leader = options.requires_leader;
   const replica::LeaderContact contact =
       requires_leader ? context_->options().leader_contact() : replica::LeaderContact::present;
   // When the leader crashes, its clients reopen their streams on other members in the middle of the
@@ -48,10 +49,13 @@ void Handler::start(auth::Credentials credentials, bool requires_leader) {
     is_running_ = true;  // Authentication is disabled, so the call needs no auth context.
     return;
   }
-  auto auth_context = std::make_shared<auth::AuthContext>(context_->authorizer(),
-                                                          std::move(credentials),
-                                                          method_->required,
-                                                          std::string(method_->name));
+  was_authenticated_ = options.auth_context != nullptr;
+  auto auth_context = was_authenticated_
+                          ? std::move(options.auth_context)
+                          : std::make_shared<auth::AuthContext>(context_->authorizer(),
+                                                                std::move(options.credentials),
+                                                                method_->required,
+                                                                std::string(method_->name));
   const auto anonymous =
       std::exchange(context_, context_->with_auth_context(std::move(auth_context)));
   if (ends_with_leader) {
@@ -73,6 +77,12 @@ void Handler::await_election(ServiceContext& anonymous) {
 }
 
 void Handler::authenticate() {
+  if (was_authenticated_) {
+    // Access may have been revoked while the transport was reading the request.
+    auth::AuthContext& client = *context_->auth_context();
+    const auth::AuthResult error = client.authorize_route();
+    return error ? deny(client.audit_denial(*error)) : on_authenticated();
+  }
   context_->auth_context()->authenticate(if_alive(
       [this](const auth::AuthResult& error) { error ? deny(*error) : on_authenticated(); }));
 }
@@ -93,11 +103,15 @@ void Handler::on_authenticated() {
 }
 
 // etcd clients log in again after "invalid auth token", but give up after "user name is empty".
+grpc::Status denial_status(const auth::AuthContext& client, const kv::Error& error) {
+  const bool is_anonymous = error.code == kv::ErrorCode::unauthenticated && !client.has_token();
+  return is_anonymous ? etcd_error(grpc::StatusCode::invalid_argument, "user name is empty")
+                      : to_grpc_status(error);
+}
+
 void Handler::deny(const kv::Error& error) {
-  const bool is_anonymous =
-      error.code == kv::ErrorCode::unauthenticated && !context_->auth_context()->has_token();
-  abort(is_anonymous ? etcd_error(grpc::StatusCode::invalid_argument, "user name is empty")
-                     : to_grpc_status(error));
+  const auto& client = context_->auth_context();
+  abort(client != nullptr ? denial_status(*client, error) : to_grpc_status(error));
 }
 
 // ---- requests ----

@@ -68,8 +68,14 @@ struct CallOptions {
   // True if the client sent etcd's "hasleader: true" metadata, which asks the member to fail the
   // call while it has no leader.
   bool requires_leader = false;
+  // Set if the transport has already authenticated the client for this method. `credentials` then
+  // only supplies the account.
+  std::shared_ptr<auth::AuthContext> auth_context{};
   WireFormat wire_format = WireFormat::protobuf;
 };
+
+// Returns the etcd status for the authentication or authorization `error` of `client`.
+grpc::Status denial_status(const auth::AuthContext& client, const kv::Error& error);
 
 // Serves one etcd RPC: authenticates the client, passes its requests to the method, and holds each
 // response until the transport pulls it. Methods derive from the subclasses UnaryHandler and
@@ -161,7 +167,7 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   virtual void on_requests_done() {}
 
   // Checks the leader requirement and begins authentication, unless the call needs none.
-  void start(auth::Credentials credentials, bool requires_leader);
+  void start(CallOptions options);
   // Authenticates the client if a linearizable read through `anonymous` succeeds within an election
   // timeout, and aborts the call otherwise.
   void await_election(ServiceContext& anonymous);
@@ -184,7 +190,8 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Registered with ServiceContext::bind_to_leader(), which holds only a weak pointer to it.
   std::shared_ptr<std::function<void()>> on_leader_lost_;
 
-  bool is_running_ = false;  // The client has been authenticated, or does not need to be.
+  bool is_running_ = false;         // The client has been authenticated, or does not need to be.
+  bool was_authenticated_ = false;  // By the transport; see CallOptions::auth_context.
   bool is_half_closed_ = false;
   bool is_paused_ = false;
   bool is_delivering_ = false;

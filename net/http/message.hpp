@@ -40,6 +40,8 @@ struct Request {
   std::shared_ptr<const net::PeerIdentity> peer_identity{};
   // The resources of the client's connection. The server always sets it.
   std::shared_ptr<net::ClientAccount> account{};
+  // What the server's Authenticator passed to Admission::accept(), or null.
+  std::shared_ptr<void> auth_context{};
 
   // Returns the value of the first header called `name`, or null if there is none. `name` must be
   // lowercase.

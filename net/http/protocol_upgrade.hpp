@@ -15,11 +15,11 @@ namespace graftd::http {
 // An accepted connection whose ownership passes from Server to an HTTP/2 implementation, because
 // the client sent the HTTP/2 connection preface.
 struct ConnectionHandoff {
-  Socket socket;
+  Socket socket;  // Charges its own TLS state and ciphertext buffers to `account`.
   // The bytes that Server has already read, beginning with the preface.
   std::string received;
   std::string remote;  // The client's "ip:port".
-  // The connection counts toward ServerOptions::connections_max until this is released.
+  // The connection counts as open until this is released.
   std::shared_ptr<void> slot;
   // The identity in the verified TLS client certificate, or null if the client presented none.
   std::shared_ptr<const net::PeerIdentity> peer_identity{};

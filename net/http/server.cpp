@@ -1,6 +1,5 @@
 #include "net/http/server.hpp"
 
-#include "net/http/header_parser.hpp"
 #include "net/http/server_state.hpp"
 #include "net/http/session.hpp"
 
@@ -11,7 +10,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdexcept>
+#include <sys/socket.h>
 #include <utility>
 #include <vector>
 
@@ -72,16 +74,26 @@ std::vector<typename Set::value_type> to_vector(const Set& set) {
   return {set.begin(), set.end()};
 }
 
-// Sends a 429 with a single non-blocking write. This is best effort: the caller closes the socket
-// right away.
-void reject_connection(Socket::TcpSocket& socket, const Headers& common) {
-  const Response response = busy_error("too many connections; try again later");
-  std::string text;
-  write_response_header(text, response, common, {.close = true, .http10 = false});
-  text += response.body;
-  boost::system::error_code ignored;
-  socket.write_some(boost::asio::buffer(text), ignored);
-  socket.shutdown(tcp::socket::shutdown_send, ignored);
+// Sets the options that accepted sockets inherit from `listener`. A failure is ignored, because the
+// server works without them.
+void set_inherited_options(int listener) {
+  const auto set = [listener](int level, int name, int value) {
+    ::setsockopt(listener, level, name, &value, sizeof(value));
+  };
+  // A stream without events never writes, so only TCP keep-alive detects that its client is gone.
+  // That takes two minutes.
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 10);
+  set(IPPROTO_TCP, TCP_KEEPCNT, 6);
+  // By default, the kernel buffers up to 4 MiB for each client that does not read.
+  set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, static_cast<int>(kernel_unsent_bytes_max));
+}
+
+// Returns how much of `resource` anonymous and authenticated clients hold together.
+std::size_t total_used(const net::ClientBudget& budget, net::Resource resource) {
+  const net::ClientBudgetStats stats = budget.stats();
+  return stats.used[resource] + stats.anonymous_used[resource];
 }
 
 }  // namespace
@@ -89,7 +101,7 @@ void reject_connection(Socket::TcpSocket& socket, const Headers& common) {
 Server::State::State(boost::asio::io_context& io,
                      ServerOptions server_options,
                      Handler request_handler,
-                     std::shared_ptr<Load> shared_load)
+                     std::shared_ptr<RejectionLog> rejection_log)
     : loop(io),
       options(std::move(server_options)),
       budget(options.budget ? options.budget : std::make_shared<net::ClientBudget>()),
@@ -99,7 +111,7 @@ Server::State::State(boost::asio::io_context& io,
       sweep_timer(io.get_executor()),
       stop_timer(io.get_executor()),
       sweep_interval(choose_sweep_interval(options)),
-      load(std::move(shared_load)),
+      rejections(std::move(rejection_log)),
       latencies(options.routes),
       loop_clock(io) {}
 
@@ -119,6 +131,7 @@ void Server::State::listen(const std::string& host, std::uint16_t port) {
     acceptor.bind(endpoint, ec);
   }
   if (!ec) {
+    set_inherited_options(acceptor.native_handle());
     acceptor.listen(boost::asio::socket_base::max_listen_connections, ec);
   }
   if (ec) {
@@ -159,10 +172,10 @@ void Server::State::on_accept(boost::system::error_code ec, Socket::TcpSocket so
                          ec == boost::asio::error::no_buffer_space ||
                          ec == boost::asio::error::no_memory;
   if (exhausted) {
-    load->rejections.add(fmt::format("this process has run out of file descriptors ({}); raise its "
-                                     "limit (ulimit -n, LimitNOFILE)",
-                                     ec.message()),
-                         options.logger);
+    rejections->add(fmt::format("this process has run out of file descriptors ({}); raise its "
+                                "limit (ulimit -n, LimitNOFILE)",
+                                ec.message()),
+                    options.logger);
     accept_timer.expires_after(options.accept_backoff);
     accept_timer.async_wait([self = shared_from_this()](boost::system::error_code canceled) {
       if (!canceled && self->acceptor.is_open()) {
@@ -185,73 +198,11 @@ void Server::State::start_session(Socket::TcpSocket socket) {
   }
   socket.non_blocking(true, ec);
   socket.set_option(tcp::no_delay(true), ec);
-  const bool is_reserved = load->connections >= options.connections_max && !evict_idle_session();
-  if (is_reserved && !acquire_reserved_slot()) {
-    load->rejections.add(
-        fmt::format("{} connections are open, which is the limit", options.connections_max),
-        options.logger);
-    // With TLS, close without a response: an overloaded server cannot afford the handshake.
-    return options.certificates ? void() : reject_connection(socket, options.response_headers);
-  }
   const auto session = std::make_shared<Session>(
-      shared_from_this(), Socket(std::move(socket)), tls::format_endpoint(remote), is_reserved);
+      shared_from_this(), Socket(std::move(socket)), tls::format_endpoint(remote));
   sessions.insert(session);
-  if (is_reserved) {
-    reserved_sessions.push_back(session);
-  }
   session->start();
   schedule_sweep();
-}
-
-bool Server::State::evict_idle_session() {
-  const auto oldest =
-      std::min_element(sessions.begin(), sessions.end(), [](const auto& a, const auto& b) {
-        return a->idle_since() < b->idle_since();
-      });
-  if (oldest == sessions.end() ||
-      SteadyClock::now() - options.idle_eviction_after < (*oldest)->idle_since()) {
-    return false;
-  }
-  // The copy keeps the session alive while close() removes it from `sessions`.
-  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
-  const std::shared_ptr<Session> session = *oldest;
-  session->close();
-  return true;
-}
-
-void Server::State::evict_slowest_reader() {
-  const auto slowest =
-      std::min_element(sessions.begin(), sessions.end(), [](const auto& a, const auto& b) {
-        return a->stalled_since() < b->stalled_since();
-      });
-  if (slowest != sessions.end()) {
-    load->rejections.add(
-        fmt::format("unsent responses occupy {} MiB, so the slowest clients are disconnected",
-                    options.unsent_bytes_max >> 20),
-        options.logger);
-    // The copy keeps the session alive while close() removes it from `sessions`.
-    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
-    const std::shared_ptr<Session> session = *slowest;
-    session->close();
-  }
-}
-
-bool Server::State::acquire_reserved_slot() {
-  if (!options.is_priority) {
-    return false;
-  }
-  if (load->connections < options.connections_max + options.connections_reserved) {
-    return true;
-  }
-  const auto found = std::find_if(reserved_sessions.begin(),
-                                  reserved_sessions.end(),
-                                  [](const auto& session) { return session->has_no_request(); });
-  if (found == reserved_sessions.end()) {
-    return reserved_sessions.empty();  // If so, other threads' servers hold all reserved slots.
-  }
-  const std::shared_ptr<Session> oldest = *found;
-  oldest->close();
-  return true;
 }
 
 void Server::State::schedule_sweep() {
@@ -280,7 +231,6 @@ void Server::State::sweep() {
 
 void Server::State::remove_session(const std::shared_ptr<Session>& session) {
   sessions.erase(session);
-  std::erase(reserved_sessions, session);
 }
 
 void Server::State::stop(Duration grace, std::function<void()> done) {
@@ -308,7 +258,10 @@ void Server::State::stop(Duration grace, std::function<void()> done) {
 }
 
 void Server::State::hand_off_to_http2(ConnectionHandoff connection) {
-  std::erase_if(upgraded_connections, [](const auto& upgraded) { return upgraded.expired(); });
+  if (upgraded_connections.size() >= upgraded_prune_size) {
+    std::erase_if(upgraded_connections, [](const auto& upgraded) { return upgraded.expired(); });
+    upgraded_prune_size = 2 * upgraded_connections.size() + 16;
+  }
   upgraded_connections.push_back(http2_handler(std::move(connection)));
 }
 
@@ -352,25 +305,30 @@ void Server::State::close() {
   close_connections();
 }
 
-ConnectionSlot::ConnectionSlot(std::shared_ptr<Server::State> state) : state_(std::move(state)) {
+ConnectionSlot::ConnectionSlot(std::shared_ptr<Server::State> state,
+                               std::shared_ptr<net::ClientAccount> account)
+    : state_(std::move(state)), account_(std::move(account)) {
   ++state_->connections;
-  ++state_->load->connections;
 }
 
 ConnectionSlot::~ConnectionSlot() {
+  account_->close();
   --state_->connections;
-  --state_->load->connections;
   state_->finish_if_drained();
 }
 
 Server::Server(boost::asio::io_context& loop,
                ServerOptions options,
                Handler handler,
-               std::shared_ptr<Load> load)
-    : state_(
-          std::make_shared<State>(loop, std::move(options), std::move(handler), std::move(load))) {}
+               std::shared_ptr<RejectionLog> rejections)
+    : state_(std::make_shared<State>(
+          loop, std::move(options), std::move(handler), std::move(rejections))) {}
 
 Server::~Server() { close(); }
+
+void Server::set_authenticator(Authenticator authenticator) {
+  state_->authenticator = std::move(authenticator);
+}
 
 void Server::on_websocket(std::string path,
                           std::function<void(std::unique_ptr<WebSocket>)> handler) {
@@ -391,13 +349,19 @@ void Server::stop(Duration grace, std::function<void()> done) {
 
 void Server::close() { state_->close(); }
 
-std::size_t Server::connections() const { return state_->load->connections; }
+std::size_t Server::connections() const {
+  return total_used(*state_->budget, net::Resource::connections);
+}
 
-std::size_t Server::in_flight_requests() const { return state_->load->in_flight_requests; }
+std::size_t Server::in_flight_requests() const {
+  return total_used(*state_->budget, net::Resource::requests);
+}
 
-std::size_t Server::in_flight_bytes() const { return state_->load->in_flight_bytes; }
+std::size_t Server::in_flight_bytes() const {
+  return total_used(*state_->budget, net::Resource::request_bytes);
+}
 
-std::uint64_t Server::rejections() const { return state_->load->rejections.count(); }
+std::uint64_t Server::rejections() const { return state_->rejections->count(); }
 
 const LatencyMetrics& Server::latencies() const { return state_->latencies; }
 

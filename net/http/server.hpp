@@ -7,7 +7,6 @@
 #include "net/http/origin_check.hpp"
 #include "net/http/rejection_log.hpp"
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -23,12 +22,15 @@
 //  * It rejects every request that a proxy might frame differently (request smuggling). Boost.Beast
 //    checks the grammar, and header_parser.hpp and chunked_decoder.hpp add the remaining rules.
 //  * It rejects browser requests from other sites (origin_check.hpp).
-//  * Connections, requests in flight and buffered bytes have limits, and reads and writes have
-//    timeouts (ServerOptions). Under overload clients receive 429, while reserved capacity keeps
-//    health checks and administration working.
+//  * Everything that a connection holds is charged to its net::ClientAccount, and reads and writes
+//    have timeouts (ServerOptions). Under contention the largest consumer is slowed, receives 429
+//    or is closed; see net/client_budget.hpp.
+//  * A client is authenticated before its body is read, and an anonymous one may send only a few
+//    KiB. Anonymous connections are evicted in the order of their age, whatever they are doing.
 //
 // A Server runs on one Asio event loop and needs no locks. Each connection is a Session, which
-// handles one request at a time: it reads the header and the whole body, calls the Handler, and
+// handles one request at a time and at most one per iteration of the loop: it reads the header,
+// calls the Authenticator, reads the whole body, calls the Handler, and
 // writes the Response. A response may be complete, streamed in chunks with backpressure, or
 // deferred for a long poll. One periodic sweep checks the deadlines of all sessions, so there is no
 // timer per connection. A connection can leave its Session to become a WebSocket, or an HTTP/2
@@ -57,6 +59,7 @@ class io_context;
 
 namespace graftd::http {
 
+class Exchange;
 class WebSocket;
 class UpgradedConnection;
 struct ConnectionHandoff;
@@ -99,34 +102,17 @@ struct ServerOptions {
   // many clients read the response only after sending the whole body. Beyond this amount, or after
   // request_timeout, the connection is closed.
   std::size_t discard_bytes_max = 64 << 20;
+  // The lower limits that replace the previous two for a client that is still net::Trust::anonymous
+  // after the Authenticator has run.
+  std::size_t anonymous_body_bytes_max = 4 << 10;
+  std::size_t anonymous_discard_bytes_max = 256 << 10;
   // Optional. Returns the body size limit for `path`, or nullopt to use body_bytes_max. A limit of
   // 0 means that the path accepts no body, and POST and PUT to it need no Content-Length.
   std::function<std::optional<std::size_t>(const std::string& path)> body_limit_for_path;
-  // Maximum number of open connections, including WebSocket and HTTP/2 connections. At the limit, a
-  // new connection evicts the longest-idle one or uses a reserved slot. If neither is possible, it
-  // receives 429 (except with TLS) and is closed.
-  std::size_t connections_max = 16'384;
-  // How long a connection must have been idle before it can be evicted for a new one.
-  Duration idle_eviction_after = std::chrono::seconds(1);
-  // Maximum number of requests in flight; further requests receive 429. A request is in flight from
-  // the end of its header until its response is written.
-  std::size_t in_flight_requests_max = 4096;
-  // Maximum total size of the request and response bodies in flight, over all connections. Beyond
-  // it, requests receive 429.
-  std::size_t in_flight_bytes_max = 256 << 20;
-  // Maximum total size of the responses that wait for slow readers, over all connections. Beyond
-  // it, the connection that has made no progress for the longest time is closed.
-  std::size_t unsent_bytes_max = 64 << 20;
 
-  // Optional. Returns true for paths that are served even when other requests receive 429, so that
-  // health checks and administration keep working under overload.
+  // Optional. Returns true for paths that are neither throttled nor rejected with 429, so that
+  // health checks and administration keep working under overload. Their bodies must be small.
   std::function<bool(const std::string& path)> is_priority;
-  // Number of additional connections beyond connections_max, each of which may serve one priority
-  // request. When all are in use, the oldest one that has not sent a complete request is evicted.
-  std::size_t connections_reserved = 64;
-  // Additional bytes beyond in_flight_bytes_max for the bodies of priority requests that have a
-  // Content-Length.
-  std::size_t bytes_reserved = 4 << 20;
   // Optional. Receives a log message, at most once a minute, when clients are rejected for lack of
   // capacity. Called on any server thread.
   std::function<void(const std::string& message)> logger;
@@ -156,9 +142,6 @@ struct ServerOptions {
   // Settings for the CSRF and DNS rebinding check, which runs before the handler and before a
   // WebSocket upgrade, and rejects with 403 or 421.
   OriginCheckOptions origin_check;
-  // Optional. Called after the origin check and before the body is read. Returns the error response
-  // that rejects the request, or nullopt to accept it.
-  std::function<std::optional<Response>(const Request& request)> authenticate;
 
   WebSocketOptions websocket;
 
@@ -166,22 +149,15 @@ struct ServerOptions {
   std::shared_ptr<tls::Certificates> certificates;
   // If true, the TLS handshake fails unless the client presents a certificate.
   bool requires_client_certificate = false;
+  // Optional. Called after a TLS handshake in which the client presented a valid certificate, so
+  // that the connection can leave the anonymous limits before its first request, for which it then
+  // has idle_timeout. Called on any server thread.
+  std::function<void(const net::PeerIdentity&, net::ClientAccount&)> on_client_certificate;
 
   // Optional audit hook for the clients that fail the TLS handshake or the origin check, which the
   // handler never sees. Not called for a client that merely disconnects. Called on any server
   // thread.
   std::function<void(const RejectedClient&)> on_rejected;
-};
-
-// The connections, requests and bytes currently in use, which are checked against the limits in
-// ServerOptions. All servers on one port share one instance. Checking and incrementing are separate
-// steps, so each server may exceed a limit by one request. Thread-safe.
-struct Load {
-  std::atomic<std::size_t> connections = 0;
-  std::atomic<std::size_t> in_flight_requests = 0;
-  std::atomic<std::size_t> in_flight_bytes = 0;  // Request and response bodies.
-  std::atomic<std::size_t> unsent_bytes = 0;     // Response bytes that wait for slow readers.
-  RejectionLog rejections;
 };
 
 // Sends the response to one request. Call it once, on the server's thread, either inside the
@@ -192,6 +168,30 @@ using Responder = std::function<void(Response)>;
 // and only with a complete request that is valid HTTP and within the limits of ServerOptions. If
 // the handler throws a std::exception before responding, the client receives a 500.
 using Handler = std::function<void(Request, Responder)>;
+
+// Delivers the decision of an Authenticator about one request. Call one of the methods once, on the
+// server's thread, either inside the Authenticator or later. If all copies are destroyed without a
+// call, the client receives a 500.
+class Admission {
+ public:
+  // Only the server calls this.
+  explicit Admission(std::shared_ptr<Exchange> exchange) : exchange_(std::move(exchange)) {}
+
+  // Lets the server read the body and call the Handler, with `auth_context` in
+  // Request::auth_context.
+  void accept(std::shared_ptr<void> auth_context = nullptr) const;
+  // Sends `response` without reading the body. The connection stays open only if the whole request
+  // has already arrived.
+  void reject(Response response) const;
+
+ private:
+  std::shared_ptr<Exchange> exchange_;
+};
+
+// Decides whether the server reads the body of `request`, of which only the header has been parsed.
+// Runs after the origin check and before "100 Continue" or a WebSocket upgrade. `request` is valid
+// until the function returns or uses `admission`, whichever happens first.
+using Authenticator = std::function<void(const Request& request, const Admission& admission)>;
 
 // An HTTP/1.1 and HTTP/1.0 server that runs on the caller's single-threaded io_context. Unless
 // noted otherwise, call its methods on that thread or before the loop runs. Responses are sent in
@@ -207,16 +207,19 @@ class Server {
   // The implementation, shared with the connections. Defined in server_state.hpp.
   struct State;
 
-  // Creates a server that is not listening yet. Servers that are given the same `load` share their
-  // limits. `loop` must outlive the server.
+  // Creates a server that is not listening yet. Servers that are given the same `rejections` count
+  // and log them together. `loop` must outlive the server.
   Server(boost::asio::io_context& loop,
          ServerOptions options,
          Handler handler,
-         std::shared_ptr<Load> load = std::make_shared<Load>());
+         std::shared_ptr<RejectionLog> rejections = std::make_shared<RejectionLog>());
   // Closes all connections immediately.
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
+
+  // Sets the function that authenticates each request. Without one, all requests are accepted.
+  void set_authenticator(Authenticator authenticator);
 
   // Registers `path` as a WebSocket endpoint. `handler` receives ownership of each connection after
   // its handshake. Requests to `path` that are not WebSocket upgrades receive 426.
@@ -244,17 +247,15 @@ class Server {
   // Stops accepting and closes all connections immediately, without answering pending requests.
   void close();
 
-  // Returns the number of open connections, summed over this server and those constructed with the
-  // same Load object. Thread-safe.
+  // Returns the number of open connections of all servers that share the budget. Thread-safe.
   std::size_t connections() const;
-  // Returns the number of requests in flight, summed over this server and those constructed with
-  // the same Load object. Thread-safe.
+  // Returns the number of requests that have been passed to a handler and not answered yet, on all
+  // servers that share the budget. Thread-safe.
   std::size_t in_flight_requests() const;
-  // Returns the size of the request and response bodies currently held, summed over this server and
-  // those constructed with the same Load object. Thread-safe.
+  // Returns the total size of the bodies of those requests. Thread-safe.
   std::size_t in_flight_bytes() const;
-  // Returns how many connections and requests were rejected for lack of capacity, summed over this
-  // server and those constructed with the same Load object. Thread-safe.
+  // Returns how many connections and requests were rejected for lack of capacity, summed over the
+  // servers that share the RejectionLog. Thread-safe.
   std::uint64_t rejections() const;
 
   // Returns the latency histograms of this server alone. Any thread may take a snapshot of them.

@@ -24,7 +24,7 @@ struct Server::State : std::enable_shared_from_this<State> {
   State(boost::asio::io_context& io,
         ServerOptions server_options,
         Handler request_handler,
-        std::shared_ptr<Load> shared_load);
+        std::shared_ptr<RejectionLog> rejection_log);
 
   // Implements Server::listen(): binds the socket and starts accepting. Throws on failure.
   void listen(const std::string& host, std::uint16_t port);
@@ -35,19 +35,8 @@ struct Server::State : std::enable_shared_from_this<State> {
   // Starts a session for the accepted socket and accepts again, after a backoff if the process is
   // out of descriptors or memory.
   void on_accept(boost::system::error_code ec, Socket::TcpSocket socket);
-  // Creates and starts a Session for a new connection. At the connection limit, first tries to
-  // evict an idle session, then to use one of ServerOptions::connections_reserved. If both fail,
-  // rejects the connection.
+  // Creates and starts a Session for a new connection.
   void start_session(Socket::TcpSocket socket);
-  // Closes the session that has been idle the longest. Returns false if none has been idle for
-  // ServerOptions::idle_eviction_after.
-  bool evict_idle_session();
-  // Returns true if there is room for a new connection among ServerOptions::connections_reserved,
-  // the extra connections for health checks and administration. If all are taken, tries to make
-  // room by closing the oldest one that has not sent a complete request.
-  bool acquire_reserved_slot();
-  // Closes the session whose pending response has made no progress for the longest time.
-  void evict_slowest_reader();
   // Implements Server::stop(): drains the connections for at most `grace`, then calls `done`.
   void stop(Duration grace, std::function<void()> done);
   // Implements Server::close(): stops accepting, cancels the timers and closes all connections.
@@ -76,11 +65,14 @@ struct Server::State : std::enable_shared_from_this<State> {
   const ServerOptions options;
   const std::shared_ptr<net::ClientBudget> budget;  // Never null.
   Handler handler;
+  Authenticator authenticator;  // May be empty.
   std::map<std::string, std::function<void(std::unique_ptr<WebSocket>)>, std::less<>>
       websocket_handlers;
 
   UpgradeHandler http2_handler;
   std::vector<std::weak_ptr<UpgradedConnection>> upgraded_connections;
+  // Expired entries are removed when upgraded_connections reaches this size.
+  std::size_t upgraded_prune_size = 0;
 
   Acceptor acceptor;
   Timer accept_timer;
@@ -90,11 +82,9 @@ struct Server::State : std::enable_shared_from_this<State> {
   bool sweeping = false;  // True while sweep_timer is armed.
 
   std::set<std::shared_ptr<Session>> sessions;
-  // The sessions that occupy a reserved slot, oldest first.
-  std::vector<std::shared_ptr<Session>> reserved_sessions;
   std::set<std::weak_ptr<WebSocket::Session>, std::owner_less<>> websocket_sessions;
 
-  const std::shared_ptr<Load> load;
+  const std::shared_ptr<RejectionLog> rejections;
   LatencyMetrics latencies;
   LoopClock loop_clock;
   // One in this many reads of a new request measures how long the request waited in the kernel. The
@@ -102,26 +92,28 @@ struct Server::State : std::enable_shared_from_this<State> {
   static constexpr std::uint64_t sample_every = 16;
   std::uint64_t request_reads = 0;         // Counts the reads of new requests, for sampling.
   std::chrono::nanoseconds queue_delay{};  // The latest sample of the wait in the kernel.
-  std::size_t connections = 0;             // Of this server only; `load` has the total.
+  std::size_t connections = 0;             // Of this server only; `budget` has the total.
+  std::size_t handling_sessions = 0;  // The sessions that wait for the handler's response.
   bool stopping = false;                   // stop() was called.
   bool closed = false;                     // close() was called.
   std::function<void()> on_drained;        // The callback passed to stop().
 };
 
-// Counts one connection toward ServerOptions::connections_max for as long as this object exists. A
-// Session holds it and passes it on when the connection switches to WebSocket or HTTP/2.
+// Counts one connection as open for as long as this object exists. A Session holds it and passes it
+// on when the connection switches to WebSocket or HTTP/2.
 class ConnectionSlot {
  public:
   // Counts one more open connection of the server `state`, until this object is destroyed.
-  explicit ConnectionSlot(std::shared_ptr<Server::State> state);
-  // Decrements the count of open connections. If the server is stopping and this was its last
-  // connection, schedules the callback that was passed to Server::stop().
+  ConnectionSlot(std::shared_ptr<Server::State> state, std::shared_ptr<net::ClientAccount> account);
+  // Closes the account. If the server is stopping and this was its last connection, schedules the
+  // callback that was passed to Server::stop().
   ~ConnectionSlot();
   ConnectionSlot(const ConnectionSlot&) = delete;
   ConnectionSlot& operator=(const ConnectionSlot&) = delete;
 
  private:
   std::shared_ptr<Server::State> state_;
+  std::shared_ptr<net::ClientAccount> account_;
 };
 
 // The following functions are defined in websocket.cpp, so that the server does not depend on

@@ -11,9 +11,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <exception>
+#include <tuple>
 #include <utility>
 #include <variant>
 
@@ -25,36 +24,20 @@ constexpr std::size_t body_step_bytes_min = 64 << 10;
 constexpr std::string_view http2_line = "PRI * HTTP/2.0\r\n";
 constexpr std::string_view continue_line = "HTTP/1.1 100 Continue\r\n\r\n";
 
-// The state shared by all copies of a Responder. Sends a 500 if it is destroyed unused.
-class ResponseHandle {
- public:
-  ResponseHandle(std::weak_ptr<Session> session, std::uint64_t request_id)
-      : session_(std::move(session)), request_id_(request_id) {}
+// Estimates of the heap memory that cannot be measured: for a connection, Asio's descriptor state,
+// the account and list nodes; for a request, the callbacks and the authentication context.
+constexpr std::size_t connection_overhead_bytes = 1 << 10;
+constexpr std::size_t request_overhead_bytes = 1 << 10;
 
-  ~ResponseHandle() {
-    if (!used_) {
-      respond(json_error(500, "internal", "the server dropped this request without a response"));
-    }
-  }
+// A body up to this size is never refused for lack of memory, because rejecting it saves little.
+constexpr std::size_t small_body_bytes_max = 4 << 10;
 
-  ResponseHandle(const ResponseHandle&) = delete;
-  ResponseHandle& operator=(const ResponseHandle&) = delete;
+Responder to_responder(const std::shared_ptr<Exchange>& exchange) {
+  return [exchange](Response response) { exchange->respond(std::move(response)); };
+}
 
-  void respond(Response response) {
-    used_ = true;
-    if (const std::shared_ptr<Session> session = session_.lock()) {
-      session->respond(request_id_, std::move(response));
-    }
-  }
-
- private:
-  std::weak_ptr<Session> session_;
-  std::uint64_t request_id_;
-  bool used_ = false;
-};
-
-Responder to_responder(const std::shared_ptr<ResponseHandle>& handle) {
-  return [handle](Response response) { handle->respond(std::move(response)); };
+Response body_too_large(std::size_t limit) {
+  return json_error(413, "too_large", fmt::format("the body exceeds the limit of {} bytes", limit));
 }
 
 constexpr std::size_t read_bytes_min = 4096;
@@ -91,44 +74,61 @@ class ChunkHandle {
   bool used_ = false;
 };
 
-// Applies the chunked transfer coding (RFC 9112 §7.1). Empty data produces no chunk, because a
-// zero-length chunk would end the body.
-std::string encode_chunk(const Chunk& chunk) {
-  std::array<char, 16> size{};
-  const auto [end, ec] =
-      std::to_chars(size.data(), size.data() + size.size(), chunk.bytes.size(), 16);
-  std::string encoded;
-  if (!chunk.bytes.empty()) {
-    encoded.reserve(chunk.bytes.size() + size.size());
-    encoded.append(size.data(), end).append("\r\n").append(chunk.bytes).append("\r\n");
-  }
-  return chunk.last ? encoded + "0\r\n\r\n" : encoded;
-}
-
 }  // namespace
 
-Session::Session(std::shared_ptr<Server::State> state,
-                 Socket socket,
-                 std::string remote,
-                 bool is_reserved)
+Exchange::~Exchange() {
+  if (!is_answered_) {
+    respond(json_error(500, "internal", "the server dropped this request without a response"));
+  }
+}
+
+void Exchange::respond(Response response) {
+  is_answered_ = true;
+  request_.reset();
+  request_bytes_.reset();
+  net::Charge memory = std::move(memory_);
+  if (const std::shared_ptr<Session> session = session_.lock()) {
+    session->respond(request_id_, std::move(response), std::move(memory));
+  }
+}
+
+void Admission::accept(std::shared_ptr<void> auth_context) const {
+  if (const std::shared_ptr<Session> session = exchange_->session_.lock()) {
+    session->admit(exchange_, std::move(auth_context));
+  }
+}
+
+void Admission::reject(Response response) const { exchange_->respond(std::move(response)); }
+
+Session::Session(std::shared_ptr<Server::State> state, Socket socket, std::string remote)
     : state_(std::move(state)),
-      slot_(std::make_unique<ConnectionSlot>(state_)),
       socket_(std::move(socket)),
       remote_(std::move(remote)),
-      is_reserved_(is_reserved),
       buffer_(state_->options.header_bytes_max) {}
 
 void Session::start() {
-  account_ = state_->budget->open_account(remote_, [](net::Resource) {});
+  const auto on_evicted = [&loop = state_->loop, weak = weak_from_this()](net::Resource) {
+    boost::asio::post(loop, [weak] {
+      if (const std::shared_ptr<Session> session = weak.lock()) {
+        session->close();
+      }
+    });
+  };
+  account_ = state_->budget->open_account(remote_, on_evicted);
   if (!account_) {
-    return close();
+    is_over_limit_ = true;
+    account_ = state_->budget->open_anonymous_account(remote_, on_evicted);
   }
+  slot_ = std::make_unique<ConnectionSlot>(state_, account_);
+  account_->set_idle(true);
+  buffer_memory_ = account_->charge(net::Resource::memory, sizeof(Session));
   enable_receive_timestamps(socket_.next_layer());
   set_timeout(state_->options.header_timeout);
   request_deadline_ = SteadyClock::now() + state_->options.request_timeout;
   if (!state_->options.certificates) {
     return read();
   }
+  socket_.charge_to(*account_);
   socket_.async_handshake(
       state_->options.certificates,
       state_->options.requires_client_certificate ? tls::Role::mutual_server : tls::Role::server,
@@ -136,6 +136,13 @@ void Session::start() {
       [self = shared_from_this()](const tls::HandshakeResult& handshake) {
         self->on_handshake(handshake);
       });
+}
+
+void Session::reject_connection() {
+  state_->rejections->add(fmt::format("{} connections are open, which is the limit",
+                                      state_->budget->options().limits.connections),
+                          state_->options.logger);
+  reject(busy_error("too many connections; try again later"));
 }
 
 void Session::on_handshake(const tls::HandshakeResult& handshake) {
@@ -147,6 +154,13 @@ void Session::on_handshake(const tls::HandshakeResult& handshake) {
   if (handshake.status == tls::HandshakeResult::Status::established ||
       (is_plaintext && options.certificates->allows_plaintext())) {
     peer_identity_ = handshake.peer_identity;
+    if (peer_identity_ && !is_over_limit_ && options.on_client_certificate) {
+      options.on_client_certificate(*peer_identity_, *account_);
+      if (!is_anonymous()) {
+        set_phase(Phase::idle);
+        set_timeout(options.idle_timeout);
+      }
+    }
     return read();
   }
   report_rejection("a connection", handshake.reason);
@@ -165,17 +179,9 @@ void Session::report_rejection(std::string subject, std::string reason) const {
   }
 }
 
-// Processes buffered requests as long as they are answered synchronously, then reads more input if
-// it is needed.
+// Starts the next buffered request, or reads more input if its header is incomplete.
 void Session::serve() {
-  if (serving_) {
-    return;
-  }
-  serving_ = true;
-  while ((phase_ == Phase::idle || phase_ == Phase::header) && process_header()) {
-  }
-  serving_ = false;
-  if (phase_ == Phase::idle || phase_ == Phase::header || phase_ == Phase::body) {
+  if (!process_header() && (phase_ == Phase::idle || phase_ == Phase::header)) {
     read();
   }
 }
@@ -190,7 +196,7 @@ bool Session::process_header() {
     request_start_ = state_->loop_clock.iteration_start() - state_->queue_delay;
   }
   if (phase_ == Phase::idle) {
-    phase_ = Phase::header;
+    set_phase(Phase::header);
     deadline_ = state_->loop_clock.iteration_start() + state_->options.header_timeout;
     request_deadline_ = state_->loop_clock.iteration_start() + state_->options.request_timeout;
   }
@@ -211,14 +217,15 @@ bool Session::process_header() {
     }
     return false;
   }
-  if (state_->http2_handler && !is_reserved_ && bytes.starts_with(http2_line)) {
-    upgrade_to_http2();
+  if (state_->http2_handler && bytes.starts_with(http2_line)) {
+    is_over_limit_ ? reject_connection() : upgrade_to_http2();
     return false;
   }
   is_head_request_ = bytes.starts_with("HEAD ");
+  const std::size_t header_bytes = header_scanner_.size();
   std::variant<RequestHeader, Response> parsed =
-      parse_request_header(bytes.substr(0, header_scanner_.size()), state_->options);
-  buffer_.consume(header_scanner_.size());
+      parse_request_header(bytes.substr(0, header_bytes), state_->options);
+  buffer_.consume(header_bytes);
   header_scanner_.reset();
   blank_line_skipped_ = false;
   if (Response* rejection = std::get_if<Response>(&parsed)) {
@@ -228,7 +235,7 @@ bool Session::process_header() {
     reject(std::move(*rejection));
     return false;
   }
-  on_header(std::move(std::get<RequestHeader>(parsed)));
+  on_header(std::move(std::get<RequestHeader>(parsed)), header_bytes);
   return true;
 }
 
@@ -246,33 +253,86 @@ bool Session::skip_blank_line() {
   return bytes.size() > 2;
 }
 
-void Session::on_header(RequestHeader&& header) {
+void Session::on_header(RequestHeader&& header, std::size_t header_bytes) {
   header_ = std::move(header);
   header_.request.remote = remote_;
   header_.request.account = account_;
-  close_after_response_ = is_reserved_ || !header_.keep_alive;
+  close_after_response_ = !header_.keep_alive;
   if (peer_identity_) {
     header_.request.peer_identity = peer_identity_;
     // If the certificates have changed or the client's has expired, force a new handshake.
     close_after_response_ = close_after_response_ || socket_.tls()->is_outdated();
   }
-  if (is_busy()) {
-    return reject_busy();
+  if (is_over_limit_) {
+    if (!is_priority()) {
+      return reject_connection();
+    }
+    // Only a server that requires no credentials refuses a new connection, and there every client
+    // may act as an administrator.
+    account_->identify("", net::Trust::admin);
+    close_after_response_ = true;
   }
-  if (state_->options.authenticate) {
-    if (std::optional<Response> rejection = state_->options.authenticate(header_.request)) {
-      return reject(*std::move(rejection));
+  auto exchange = std::make_shared<Exchange>(weak_from_this(), ++request_id_);
+  // The target and the credentials are each held twice.
+  exchange->memory_ =
+      account_->charge(net::Resource::memory,
+                       request_overhead_bytes + 2 * header_bytes +
+                           header_.request.headers.capacity() * sizeof(Headers::value_type));
+  set_phase(Phase::authenticating);
+  deadline_ = SteadyClock::time_point::max();
+  if (!state_->authenticator) {
+    return admit(std::move(exchange), nullptr);
+  }
+  const Admission admission(std::move(exchange));
+  try {
+    state_->authenticator(header_.request, admission);
+  } catch (const std::exception& error) {
+    admission.reject(json_error(500, "internal", error.what()));
+  }
+  if (phase_ == Phase::authenticating) {
+    request_deadline_ = SteadyClock::time_point::max();  // The wait is not the client's fault.
+  }
+}
+
+void Session::admit(std::shared_ptr<Exchange> exchange, std::shared_ptr<void> auth_context) {
+  if (phase_ != Phase::authenticating || exchange->request_id_ != request_id_) {
+    return;
+  }
+  const ServerOptions& options = state_->options;
+  exchange_ = std::move(exchange);
+  header_.request.auth_context = std::move(auth_context);
+  if (request_deadline_ == SteadyClock::time_point::max()) {
+    request_deadline_ = SteadyClock::now() + options.request_timeout;
+  }
+  account_->set_idle(false);
+  if (is_anonymous() && !requires_credentials()) {
+    account_->identify("", net::Trust::user);  // Authentication was disabled after the accept.
+  }
+  if (is_anonymous()) {
+    header_.body_bytes_max = std::min(header_.body_bytes_max, options.anonymous_body_bytes_max);
+    if (header_.body_bytes > header_.body_bytes_max) {
+      return reject(body_too_large(header_.body_bytes_max));
     }
   }
-  counted_in_flight_ = true;
-  ++state_->load->in_flight_requests;
+  start_body();
+}
+
+// Only the start of a request is throttled. If bodies were paused halfway, the uploads of one
+// client could fill the memory and then wait for each other.
+void Session::start_body() {
+  if (account_->is_throttled() && !is_priority()) {
+    set_phase(Phase::throttled);
+    deadline_ = request_deadline_;
+    return retry_later(&Session::start_body);
+  }
   if (state_->websocket_handlers.contains(header_.request.path)) {
     return upgrade();
   }
   if (header_.body_bytes == 0 && !header_.chunked) {
     return dispatch();
   }
-  phase_ = Phase::body;
+  set_phase(Phase::body);
+  transfer_start_ = state_->loop_clock.iteration_start();
   extend_body_deadline();
   body_received_ = 0;
   chunked_decoder_ = ChunkedDecoder(header_.body_bytes_max);
@@ -282,42 +342,67 @@ void Session::on_header(RequestHeader&& header) {
   if (phase_ == Phase::body) {
     header_.chunked ? decode_chunks() : consume_buffered_body();
   }
+  if (phase_ == Phase::body) {
+    read();
+  }
 }
 
-bool Session::is_busy() const {
-  const bool is_full = is_reserved_ ||
-                       state_->load->in_flight_requests >= state_->options.in_flight_requests_max ||
-                       state_->load->in_flight_bytes >= state_->options.in_flight_bytes_max;
-  return is_full && !is_priority();
+bool Session::requires_credentials() const {
+  const auto& callback = state_->budget->options().requires_credentials;
+  return callback && callback();
 }
 
-// Priority requests may bypass the in-flight limits because they are small, and the connection
-// limit bounds their number.
 bool Session::is_priority() const {
   return state_->options.is_priority && state_->options.is_priority(header_.request.path);
 }
 
-// Returns true if the current request may not raise the server's in-flight bytes to `bytes`.
-bool Session::exceeds_byte_limit(std::size_t bytes) const {
-  const std::size_t bytes_max = state_->options.in_flight_bytes_max;
-  return bytes > bytes_max &&
-         (bytes > bytes_max + state_->options.bytes_reserved || !is_priority());
+void Session::retry_later(void (Session::*resume)()) {
+  const auto timer =
+      std::make_shared<Timer>(state_->loop.get_executor(), net::ClientAccount::throttle_interval);
+  timer->async_wait([timer, resume, weak = weak_from_this(), phase = phase_, id = request_id_](
+                        boost::system::error_code /*error*/) {
+    if (const auto self = weak.lock(); self && self->phase_ == phase && self->request_id_ == id) {
+      ((*self).*resume)();
+    }
+  });
 }
 
-// Responds with 429. Keeps the connection open if the whole request has been received, so that the
-// client can retry without reconnecting.
-void Session::reject_busy() {
-  const ServerOptions& options = state_->options;
-  const std::string reason = is_reserved_
-                                 ? fmt::format("{} connections are open", options.connections_max)
-                                 : "too many requests are in progress";
-  state_->load->rejections.add(reason + ", which is the limit", options.logger);
-  Response response = busy_error(reason + "; the request was not executed, try again later");
-  if (phase_ != Phase::body && !header_.chunked && header_.body_bytes <= buffer_.size()) {
-    buffer_.consume(static_cast<std::size_t>(header_.body_bytes));
-    return send(std::move(response));
+// Charges `growth` more bytes of the body. Responds with 429 and returns false if that is refused.
+bool Session::charge_body(std::size_t growth) {
+  const bool is_small = header_.request.body.size() + growth <= small_body_bytes_max;
+  if (!is_small && !account_->try_charge(net::Resource::memory, growth) && !is_priority()) {
+    reject(busy_response(net::Resource::memory));
+    return false;
   }
-  reject(std::move(response));
+  exchange_->memory_.resize(exchange_->memory_.amount() + growth);
+  return true;
+}
+
+Response Session::busy_response(net::Resource scarce) {
+  const std::string reason = account_->describe_refusal(scarce);
+  state_->rejections->add(reason, state_->options.logger);
+  return busy_error(reason);
+}
+
+// Rejects a request whose body has not been read. Keeps the connection open if the whole body is in
+// the buffer, so that the client can retry without reconnecting.
+void Session::reject_request(Response response) {
+  if (header_.chunked || header_.body_bytes > buffer_.size()) {
+    return reject(std::move(response));
+  }
+  buffer_.consume(static_cast<std::size_t>(header_.body_bytes));
+  drop_request();
+  send(std::move(response));
+}
+
+// Frees a request that the handler will not receive. Requires: no read into its body is pending.
+void Session::drop_request() {
+  std::ignore = std::exchange(header_.request, {});
+  if (exchange_) {
+    exchange_->is_answered_ = true;
+    exchange_->memory_.reset();
+    exchange_.reset();
+  }
 }
 
 void Session::extend_body_deadline() {
@@ -347,13 +432,13 @@ void Session::consume_buffered_body() {
 }
 
 void Session::decode_chunks() {
-  const std::size_t size_before = header_.request.body.size();
+  const std::size_t capacity_before = header_.request.body.capacity();
   std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
   const ChunkedDecoder::Status status = chunked_decoder_.decode(bytes, header_.request.body);
   buffer_.consume(buffer_.size() - bytes.size());
-  reserve_bytes(header_.request.body.size() - size_before);
-  if (exceeds_byte_limit(state_->load->in_flight_bytes)) {
-    return reject_busy();
+  const std::size_t growth = header_.request.body.capacity() - capacity_before;
+  if (growth > 0 && !charge_body(growth)) {
+    return;
   }
   switch (status) {
     case ChunkedDecoder::Status::incomplete:
@@ -363,43 +448,55 @@ void Session::decode_chunks() {
     case ChunkedDecoder::Status::malformed:
       return reject(bad_request("the body has invalid chunked encoding"));
     case ChunkedDecoder::Status::too_large:
-      return reject(json_error(
-          413,
-          "too_large",
-          fmt::format("the body exceeds the limit of {} bytes", header_.body_bytes_max)));
+      return reject(body_too_large(header_.body_bytes_max));
   }
 }
 
 // Doubles the body buffer, so that memory use follows the bytes received rather than the announced
-// length. Responds with 429 and returns false if that would exceed the in-flight limit.
+// length. Responds with 429 and returns false if the budget refuses the memory.
 bool Session::grow_body() {
   std::string& body = header_.request.body;
   const auto total = static_cast<std::size_t>(header_.body_bytes);
   const std::size_t size = std::min(total, std::max(body_step_bytes_min, body.size() * 2));
-  const std::size_t growth = size - body.size();
-  if (exceeds_byte_limit(state_->load->in_flight_bytes + growth)) {
-    reject_busy();
+  if (!charge_body(size - body.size())) {
     return false;
   }
-  reserve_bytes(growth);
   body.resize(size);
   return true;
 }
 
+// A priority request proceeds even if the budget refuses it. Such requests are small, and their
+// memory is charged regardless.
 void Session::dispatch() {
-  phase_ = Phase::handling;
+  if (account_->is_evicted()) {
+    return close();
+  }
+  const std::size_t body_bytes = header_.request.body.size();
+  exchange_->request_ = account_->try_charge(net::Resource::requests);
+  if (exchange_->request_ && body_bytes > 0) {
+    exchange_->request_bytes_ = account_->try_charge(net::Resource::request_bytes, body_bytes);
+  }
+  const bool is_refused = !exchange_->request_ || (body_bytes > 0 && !exchange_->request_bytes_);
+  if (is_refused && !is_priority()) {
+    const net::Resource scarce =
+        exchange_->request_ ? net::Resource::request_bytes : net::Resource::requests;
+    drop_request();
+    return send(busy_response(scarce));
+  }
+  set_phase(Phase::handling);
+  account_->set_idle(false);
   deadline_ = SteadyClock::time_point::max();
-  const auto handle = std::make_shared<ResponseHandle>(weak_from_this(), ++request_id_);
+  const std::shared_ptr<Exchange> exchange = std::move(exchange_);
   header_.request.started_at = *request_start_;
   try {
-    state_->handler(std::move(header_.request), to_responder(handle));
+    state_->handler(std::move(header_.request), to_responder(exchange));
   } catch (const std::exception& error) {
-    handle->respond(json_error(500, "internal", error.what()));
+    exchange->respond(json_error(500, "internal", error.what()));
   }
 }
 
 Responder Session::make_responder() {
-  return to_responder(std::make_shared<ResponseHandle>(weak_from_this(), ++request_id_));
+  return to_responder(std::make_shared<Exchange>(weak_from_this(), ++request_id_));
 }
 
 void Session::upgrade() {
@@ -415,23 +512,22 @@ void Session::upgrade() {
   }
   const auto handler = state_->websocket_handlers.find(header_.request.path);
   const std::shared_ptr<Session> self = shared_from_this();
-  phase_ = Phase::closed;
-  release();
+  set_phase(Phase::closed);
   accept_websocket(state_, std::move(slot_), std::move(socket_), header_.request, handler->second);
+  drop_request();
   state_->remove_session(self);
 }
 
 void Session::upgrade_to_http2() {
   const std::shared_ptr<Session> self = shared_from_this();
-  phase_ = Phase::closed;
-  release();
+  set_phase(Phase::closed);
   state_->hand_off_to_http2(
       {.socket = std::move(socket_),
        .received = {static_cast<const char*>(buffer_.data().data()), buffer_.size()},
        .remote = remote_,
        .slot = std::move(slot_),
        .peer_identity = peer_identity_,
-       .account = std::move(account_)});
+       .account = account_});
   state_->remove_session(self);
 }
 
@@ -502,8 +598,10 @@ boost::asio::mutable_buffer Session::read_target() {
   if (phase_ == Phase::body && !header_.chunked) {
     return boost::asio::buffer(header_.request.body) + body_received_;
   }
-  return buffer_.prepare(
+  const boost::asio::mutable_buffer space = buffer_.prepare(
       std::min(buffer_.max_size() - buffer_.size(), std::max(read_bytes_min, buffer_.size())));
+  charge_buffers();
+  return space;
 }
 
 void Session::on_read(boost::system::error_code ec, std::size_t size) {
@@ -533,19 +631,8 @@ void Session::on_read(boost::system::error_code ec, std::size_t size) {
     }
     return;
   }
-  if (discards_input_ && phase_ != Phase::lingering) {
-    linger_bytes_ += size;
-    return linger_bytes_ < state_->options.discard_bytes_max ? read() : close();
-  }
-  if (phase_ == Phase::lingering) {
-    const std::size_t steps_before = linger_bytes_ / linger_step_bytes;
-    linger_bytes_ += size;
-    if (linger_bytes_ / linger_step_bytes > steps_before) {
-      deadline_ = std::min(SteadyClock::now() + linger_time, request_deadline_);
-    }
-    // Free the body only here, because a pending read may have been using it as its buffer.
-    std::string().swap(header_.request.body);
-    return linger_bytes_ < state_->options.discard_bytes_max ? read() : close();
+  if (discards_input_ || phase_ == Phase::lingering) {
+    return discard_input(size);
   }
   if (phase_ == Phase::idle || phase_ == Phase::header) {
     buffer_.commit(size);
@@ -553,15 +640,52 @@ void Session::on_read(boost::system::error_code ec, std::size_t size) {
   }
 }
 
+void Session::discard_input(std::size_t size) {
+  const std::size_t steps_before = linger_bytes_ / linger_step_bytes;
+  linger_bytes_ += size;
+  if (phase_ == Phase::lingering && linger_bytes_ / linger_step_bytes > steps_before) {
+    deadline_ = std::min(SteadyClock::now() + linger_time, request_deadline_);
+  }
+  drop_request();  // reject() could not free it if this read was pending.
+  const ServerOptions& options = state_->options;
+  const std::size_t limit =
+      is_anonymous() ? options.anonymous_discard_bytes_max : options.discard_bytes_max;
+  if (linger_bytes_ < limit) {
+    read();
+  } else if (phase_ != Phase::lingering) {
+    close();
+  }
+  // A lingering connection stays open until its deadline, so the client can still read the
+  // response.
+}
+
 void Session::reject(Response response) {
   close_after_response_ = true;
+  if (!reading_) {
+    drop_request();
+  }
   send(std::move(response));
 }
 
-void Session::respond(std::uint64_t request_id, Response response) {
-  if (phase_ == Phase::handling && request_id == request_id_) {
-    response.deferred ? defer_response(std::move(response)) : send(std::move(response));
+void Session::respond(std::uint64_t request_id, Response response, net::Charge request_memory) {
+  if (request_id != request_id_ || (phase_ != Phase::handling && phase_ != Phase::authenticating)) {
+    return;
   }
+  if (account_->is_evicted()) {
+    return close();
+  }
+  if (phase_ == Phase::authenticating) {
+    return reject_request(std::move(response));
+  }
+  if ((response.next_chunk || response.deferred) && !stream_) {
+    stream_ = account_->try_charge(net::Resource::streams);
+    if (!stream_) {
+      return reject(busy_response(net::Resource::streams));
+    }
+    stream_memory_ = std::move(request_memory);
+  }
+  request_memory.reset();
+  response.deferred ? defer_response(std::move(response)) : send(std::move(response));
 }
 
 void Session::defer_response(Response response) {
@@ -589,45 +713,86 @@ void Session::send(Response response) {
   route_ = response.route;
   status_ = response.status;
   next_chunk_ = bodiless ? nullptr : std::move(response.next_chunk);
-  if (next_chunk_ && !header_.http10) {
-    response.body = encode_chunk({.bytes = std::move(response.body)});
+  if (next_chunk_) {
+    set_chunk_output({.bytes = std::move(response.body)});
+  } else if (!bodiless) {
+    out_body_ = std::move(response.body);
   }
-  out_body_ = bodiless ? std::string() : std::move(response.body);
+  write();
+}
+
+// Makes `chunk` the output after out_header_, in the chunked transfer coding (RFC 9112 §7.1) unless
+// the client uses HTTP/1.0. Empty data produces no chunk, because a zero-length chunk would end the
+// body.
+void Session::set_chunk_output(Chunk chunk) {
+  const std::size_t size = chunk.bytes.size() + chunk.parts.size();
+  out_body_ = std::move(chunk.bytes);
+  out_body_ += chunk.parts.prefix;
+  if (size <= coalesce_bytes_max) {
+    for (const net::SharedOutput& part : chunk.parts.shared) {
+      out_body_ += *part;
+    }
+  } else {
+    out_parts_.shared = std::move(chunk.parts.shared);
+  }
+  std::string& tail = out_parts_.shared.empty() ? out_body_ : out_parts_.suffix;
+  tail += chunk.parts.suffix;
+  if (!header_.http10 && size > 0) {
+    out_header_ += fmt::format("{:x}\r\n", size);
+    tail += "\r\n";
+  }
+  if (!header_.http10 && chunk.last) {
+    tail += "0\r\n\r\n";
+  }
+}
+
+// Writes out_header_, out_body_ and out_parts_. Tries a non-blocking write first, since the kernel
+// almost always accepts the whole response, and writes any remainder asynchronously.
+void Session::write() {
+  set_phase(Phase::writing);
   if (out_body_.size() <= coalesce_bytes_max) {
     out_header_ += out_body_;
     out_body_.clear();
   }
-  out_ = {boost::asio::buffer(out_header_), boost::asio::buffer(out_body_)};
-  reserve_bytes(out_body_.size());
-  phase_ = Phase::writing;
-  write();
-}
-
-// Tries a non-blocking write first, since the kernel almost always accepts the whole response, and
-// writes any remainder asynchronously.
-void Session::write() {
+  const auto add = [this](const std::string& bytes) {
+    if (!bytes.empty()) {
+      out_.push_back(boost::asio::buffer(bytes));
+    }
+  };
+  add(out_header_);
+  add(out_body_);
+  for (const net::SharedOutput& part : out_parts_.shared) {
+    add(*part);
+  }
+  add(out_parts_.suffix);
   boost::system::error_code ec;
   const std::size_t size =
-      out_[1].size() == 0 ? socket_.write_some(out_[0], ec) : socket_.write_some(out_, ec);
+      out_.size() == 1 ? socket_.write_some(out_[0], ec) : socket_.write_some(unwritten(), ec);
   if (ec && ec != boost::asio::error::would_block) {
     return close();
   }
   consume_output(size);
-  if (out_[0].size() + out_[1].size() == 0) {
+  if (unwritten().empty()) {
     return on_written();
   }
-  set_timeout(state_->options.write_timeout);
-  last_progress_ = SteadyClock::now();
-  set_unsent_bytes(out_[0].size() + out_[1].size());
-  write_async();
-  if (state_->load->unsent_bytes > state_->options.unsent_bytes_max) {
-    state_->evict_slowest_reader();
+  transfer_start_ = SteadyClock::now();
+  deadline_ = transfer_start_ + state_->options.write_timeout;
+  output_memory_ = account_->charge(net::Resource::memory, 0);
+  if (!out_parts_.shared.empty()) {
+    shared_output_ = account_->charge_shared(out_parts_.shared_size());
   }
+  write_async();
+}
+
+std::span<const boost::asio::const_buffer> Session::unwritten() const {
+  return std::span(out_).subspan(out_next_);
 }
 
 void Session::write_async() {
+  charge_output();
   socket_.async_write_some(
-      out_, [self = shared_from_this()](boost::system::error_code write_error, std::size_t size) {
+      unwritten(),
+      [self = shared_from_this()](boost::system::error_code write_error, std::size_t size) {
         self->on_write(write_error, size);
       });
 }
@@ -639,33 +804,47 @@ void Session::on_write(boost::system::error_code ec, std::size_t size) {
   if (ec) {
     return close();
   }
-  last_progress_ = SteadyClock::now();
   consume_output(size);
-  set_unsent_bytes(out_[0].size() + out_[1].size());
-  unsent_bytes_ > 0 ? write_async() : on_written();
+  unwritten().empty() ? on_written() : write_async();
 }
 
 // Advances past `size` written bytes. Once more than half of the body is written, copies the
 // remainder to a smaller buffer, so that a slow reader does not pin the whole body.
 void Session::consume_output(std::size_t size) {
-  const std::size_t from_header = std::min(size, out_[0].size());
-  out_[0] += from_header;
-  out_[1] += size - from_header;
-  if (out_[1].size() > 0 && out_[1].size() < out_body_.size() / 2) {
-    out_body_ = std::string(static_cast<const char*>(out_[1].data()), out_[1].size());
-    out_[1] = boost::asio::buffer(out_body_);
+  while (out_next_ < out_.size() && size >= out_[out_next_].size()) {
+    size -= out_[out_next_++].size();
+  }
+  if (out_next_ == out_.size()) {
+    return;
+  }
+  boost::asio::const_buffer& next = out_[out_next_];
+  next += size;
+  const bool is_body = out_parts_.shared.empty() && out_next_ + 1 == out_.size();
+  if (is_body && next.size() < out_body_.size() / 2) {
+    std::string(static_cast<const char*>(next.data()), next.size()).swap(out_body_);
+    next = boost::asio::buffer(out_body_);
   }
 }
 
-void Session::set_unsent_bytes(std::size_t size) {
-  state_->load->unsent_bytes += size - unsent_bytes_;
-  unsent_bytes_ = size;
+// Includes the kernel's send buffer, which is full while a write is blocked.
+void Session::charge_output() {
+  output_memory_.resize(out_body_.capacity() + out_parts_.suffix.capacity() +
+                        out_parts_.shared.capacity() * sizeof(net::SharedOutput) +
+                        out_.capacity() * sizeof(boost::asio::const_buffer) +
+                        kernel_unsent_bytes_max);
 }
 
 void Session::on_written() {
-  // Free the buffer, so that an idle connection does not retain the memory of its last response.
+  // Free the buffers, so that an idle connection does not retain the memory of its last response.
   std::string().swap(out_body_);
-  release();
+  out_.clear();
+  out_next_ = 0;
+  if (!out_parts_.shared.empty()) {
+    std::ignore = std::exchange(out_parts_, {});
+    out_.shrink_to_fit();
+  }
+  output_memory_.reset();
+  shared_output_.reset();
   const SteadyClock::time_point now = SteadyClock::now();
   if (!is_streaming_) {
     const auto elapsed = now - std::exchange(request_start_, std::nullopt).value_or(now);
@@ -677,27 +856,39 @@ void Session::on_written() {
   if (close_after_response_ || state_->stopping) {
     return linger();
   }
-  phase_ = Phase::idle;
-  last_progress_ = now;
+  set_phase(Phase::idle);
+  account_->set_idle(true);
   deadline_ = now + state_->options.idle_timeout;
-  const bool has_other_requests = state_->load->in_flight_requests > 0;
-  if (has_other_requests && buffer_.size() == 0) {
-    return schedule_read();
-  }
-  serve();
+  socket_.shrink_buffers();
+  // A pipelined request waits for the next loop iteration, so that other connections get a turn.
+  state_->handling_sessions > 0 || buffer_.size() > 0 ? schedule_read() : read();
 }
 
 void Session::request_next_chunk() {
   is_streaming_ = true;
-  phase_ = Phase::awaiting_chunk;
+  set_phase(Phase::awaiting_chunk);
+  account_->set_idle(false);
   deadline_ = SteadyClock::time_point::max();
   ++request_id_;
   if (state_->stopping) {
     return write_chunk(request_id_, {.bytes = {}, .last = true});
   }
   watch_for_disconnect();
+  if (account_->is_throttled()) {
+    return retry_later(&Session::request_next_chunk);
+  }
+  if (is_in_next_chunk_) {
+    // A handler that always has a chunk ready must not occupy the loop or overflow the stack.
+    return boost::asio::post(state_->loop, [self = shared_from_this()] {
+      if (self->phase_ == Phase::awaiting_chunk) {
+        self->request_next_chunk();
+      }
+    });
+  }
   const auto handle = std::make_shared<ChunkHandle>(weak_from_this(), request_id_);
+  is_in_next_chunk_ = true;
   next_chunk_([handle](Chunk chunk) { handle->write(std::move(chunk)); });
+  is_in_next_chunk_ = false;
 }
 
 void Session::write_chunk(std::uint64_t request_id, Chunk chunk) {
@@ -707,10 +898,7 @@ void Session::write_chunk(std::uint64_t request_id, Chunk chunk) {
   // Do not reset next_chunk_ here: it may be the caller of this function.
   sent_last_chunk_ = chunk.last;
   out_header_.clear();
-  out_body_ = header_.http10 ? std::move(chunk.bytes) : encode_chunk(chunk);
-  out_ = {boost::asio::buffer(out_header_), boost::asio::buffer(out_body_)};
-  reserve_bytes(out_body_.size());
-  phase_ = Phase::writing;
+  set_chunk_output(std::move(chunk));
   write();
 }
 
@@ -719,7 +907,8 @@ void Session::write_chunk(std::uint64_t request_id, Chunk chunk) {
 void Session::linger() {
   boost::system::error_code ignored;
   socket_.shutdown(Socket::TcpSocket::shutdown_send, ignored);
-  phase_ = Phase::lingering;
+  set_phase(Phase::lingering);
+  account_->set_idle(true);
   set_timeout(linger_time);
   request_deadline_ = SteadyClock::now() + state_->options.request_timeout;
   buffer_.clear();
@@ -728,8 +917,15 @@ void Session::linger() {
 }
 
 void Session::check_deadline(SteadyClock::time_point now) {
+  if ((phase_ == Phase::body || phase_ == Phase::writing) &&
+      now - transfer_start_ > slow_transfer_time) {
+    account_->set_idle(true);
+  }
   if (now < deadline_) {
     return;
+  }
+  if (phase_ == Phase::throttled) {
+    return reject_request(busy_response(net::Resource::memory));
   }
   const bool request_started =
       phase_ == Phase::body || (phase_ == Phase::header && buffer_.size() > 0);
@@ -752,44 +948,28 @@ void Session::close_when_idle() {
   }
 }
 
-bool Session::has_no_request() const {
-  return phase_ != Phase::handling && phase_ != Phase::writing;
-}
-
-SteadyClock::time_point Session::idle_since() const {
-  const bool is_idle =
-      phase_ == Phase::idle || (phase_ == Phase::header && buffer_.size() == 0 && !is_reserved_);
-  return is_idle ? last_progress_ : SteadyClock::time_point::max();
-}
-
-SteadyClock::time_point Session::stalled_since() const {
-  return unsent_bytes_ > 0 ? last_progress_ : SteadyClock::time_point::max();
-}
-
 void Session::close() {
   if (phase_ == Phase::closed) {
     return;
   }
-  phase_ = Phase::closed;
-  release();
+  set_phase(Phase::closed);
   boost::system::error_code ignored;
   socket_.close(ignored);
   slot_.reset();
   state_->remove_session(shared_from_this());
 }
 
-void Session::reserve_bytes(std::size_t size) {
-  reserved_bytes_ += size;
-  state_->load->in_flight_bytes += size;
+void Session::set_phase(Phase phase) {
+  state_->handling_sessions -= phase_ == Phase::handling ? 1U : 0U;
+  state_->handling_sessions += phase == Phase::handling ? 1U : 0U;
+  phase_ = phase;
 }
 
-void Session::release() {
-  state_->load->in_flight_bytes -= reserved_bytes_;
-  reserved_bytes_ = 0;
-  set_unsent_bytes(0);
-  if (counted_in_flight_) {
-    counted_in_flight_ = false;
-    --state_->load->in_flight_requests;
+void Session::charge_buffers() {
+  const std::size_t bytes =
+      sizeof(Session) + connection_overhead_bytes + buffer_.capacity() + out_header_.capacity();
+  if (bytes != buffer_memory_.amount()) {
+    buffer_memory_.resize(bytes);
   }
 }
 

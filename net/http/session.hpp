@@ -14,7 +14,9 @@
 #include <memory>
 #include <new>
 #include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 namespace graftd::http {
 
@@ -82,22 +84,52 @@ class OperationMemory {
   bool in_use_ = false;
 };
 
+class Session;
+
+// One request from the end of its header until it is answered, shared by all copies of its
+// Admission and Responder. It holds the request's charges, which therefore count until the handler
+// has finished, even if the connection closes first. Sends a 500 if it is destroyed unanswered.
+class Exchange {
+ public:
+  Exchange(std::weak_ptr<Session> session, std::uint64_t request_id)
+      : session_(std::move(session)), request_id_(request_id) {}
+
+  ~Exchange();
+  Exchange(const Exchange&) = delete;
+  Exchange& operator=(const Exchange&) = delete;
+
+  // Releases the charges and passes `response` to the session, if that still exists.
+  void respond(Response response);
+
+ private:
+  friend class Admission;
+  friend class Session;
+
+  std::weak_ptr<Session> session_;
+  std::uint64_t request_id_;
+  bool is_answered_ = false;
+  net::Charge memory_;  // The parsed header and the body.
+  net::Charge request_;
+  net::Charge request_bytes_;
+};
+
 // One HTTP/1.x connection of a Server. It handles one request at a time, in order of arrival.
 // Server::State owns it until it closes or switches protocols. Used only on the server's thread.
 class Session : public std::enable_shared_from_this<Session> {
  public:
   // Creates the session for an accepted `socket`, whose client has the address `remote`
-  // ("ip:port"). `is_reserved` means that the connection occupies one of
-  // ServerOptions::connections_reserved and may serve only a single priority request.
-  Session(std::shared_ptr<Server::State> state,
-          Socket socket,
-          std::string remote,
-          bool is_reserved);
+  // ("ip:port").
+  Session(std::shared_ptr<Server::State> state, Socket socket, std::string remote);
 
-  // Performs the TLS handshake, if TLS is configured, and starts reading the first request.
+  // Opens the connection's account, performs the TLS handshake if TLS is configured, and starts
+  // reading the first request.
   void start();
-  // Sends `response` for the request `request_id`. Ignores a late or duplicate response.
-  void respond(std::uint64_t request_id, Response response);
+  // Continues with the request of `exchange`, which the Authenticator has accepted. Ignores a late
+  // or duplicate call.
+  void admit(std::shared_ptr<Exchange> exchange, std::shared_ptr<void> auth_context);
+  // Sends `response` for the request `request_id`. Ignores a late or duplicate response. A streamed
+  // or deferred response keeps `request_memory`, since its handler still holds the request.
+  void respond(std::uint64_t request_id, Response response, net::Charge request_memory);
   // Sends `chunk` as the next part of the streamed response to the request `request_id`. Ignores
   // the chunk if that response is not waiting for one, for example because it has ended.
   void write_chunk(std::uint64_t request_id, Chunk chunk);
@@ -108,16 +140,6 @@ class Session : public std::enable_shared_from_this<Session> {
   // next chunk, and answers a long poll (Response::deferred) with 503. Any other request in flight
   // may finish.
   void close_when_idle();
-  // Returns true unless a request is being handled or its response is being written. A request that
-  // has only partly arrived does not count. The server uses this to choose a connection to evict
-  // when all of ServerOptions::connections_reserved are taken.
-  bool has_no_request() const;
-  // Returns the time since which the connection has been idle, or time_point::max() if it is not
-  // idle.
-  SteadyClock::time_point idle_since() const;
-  // Returns when the write of a blocked response last made progress, or time_point::max() if no
-  // response is waiting for the client to read.
-  SteadyClock::time_point stalled_since() const;
   // Closes the socket immediately and removes the session from the server. Idempotent.
   void close();
 
@@ -125,6 +147,8 @@ class Session : public std::enable_shared_from_this<Session> {
   enum class Phase : std::uint8_t {
     idle,            // Between requests.
     header,          // Reading a request header.
+    authenticating,  // Waiting for the Authenticator.
+    throttled,       // Waiting for memory before reading the body.
     body,            // Reading a request body.
     handling,        // Waiting for the handler's response.
     writing,         // Writing a response or a chunk.
@@ -133,15 +157,24 @@ class Session : public std::enable_shared_from_this<Session> {
     closed,
   };
 
+  void reject_connection();
   void on_handshake(const tls::HandshakeResult& handshake);
   void serve();
   bool process_header();
   bool skip_blank_line();
-  void on_header(RequestHeader&& header);
-  bool is_busy() const;
+  void on_header(RequestHeader&& header, std::size_t header_bytes);
+  void start_body();
+
+  bool is_anonymous() const { return account_->trust() == net::Trust::anonymous; }
+
+  bool requires_credentials() const;
   bool is_priority() const;
-  bool exceeds_byte_limit(std::size_t bytes) const;
-  void reject_busy();
+  // Calls `resume` after ClientAccount::throttle_interval, unless the phase has changed by then.
+  void retry_later(void (Session::*resume)());
+  bool charge_body(std::size_t growth);
+  Response busy_response(net::Resource scarce);
+  void reject_request(Response response);
+  void drop_request();
   void report_rejection(std::string subject, std::string reason) const;
   // Restarts the body idle timeout, capped at the deadline of the whole request.
   void extend_body_deadline();
@@ -164,6 +197,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void on_sample(boost::system::error_code ec);
   boost::asio::mutable_buffer read_target();
   void on_read(boost::system::error_code ec, std::size_t size);
+  void discard_input(std::size_t size);
 
   // Sends an error response and then closes the connection.
   void reject(Response response);
@@ -171,11 +205,13 @@ class Session : public std::enable_shared_from_this<Session> {
   // Keeps reading and discarding input, in order to notice when the client disconnects.
   void watch_for_disconnect();
   void send(Response response);
+  void set_chunk_output(Chunk chunk);
   void write();
+  std::span<const boost::asio::const_buffer> unwritten() const;
   void write_async();
   void on_write(boost::system::error_code ec, std::size_t size);
   void consume_output(std::size_t size);
-  void set_unsent_bytes(std::size_t size);
+  void charge_output();
   void on_written();
   void request_next_chunk();
   void linger();
@@ -185,10 +221,13 @@ class Session : public std::enable_shared_from_this<Session> {
   static constexpr Duration linger_time = std::chrono::seconds(1);
   static constexpr std::size_t linger_step_bytes = 64 << 10;
 
-  // Adds `size` to the server's in-flight bytes until release() is called.
-  void reserve_bytes(std::size_t size);
-  // Removes this session's request and bytes from the server's Load.
-  void release();
+  // A connection that takes longer than this to send a body or to read a response counts as idle,
+  // so it is evicted before the connections that keep up.
+  static constexpr Duration slow_transfer_time = std::chrono::seconds(2);
+
+  void set_phase(Phase phase);
+  // Updates the charge for the session and its buffers.
+  void charge_buffers();
   void set_timeout(Duration timeout);
 
   std::shared_ptr<Server::State> state_;
@@ -197,15 +236,14 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string remote_;
   std::shared_ptr<net::ClientAccount> account_;
   std::shared_ptr<const net::PeerIdentity> peer_identity_;
-  const bool is_reserved_;
 
   Phase phase_ = Phase::header;
   SteadyClock::time_point deadline_;                      // Of the current phase.
   SteadyClock::time_point request_deadline_;              // For receiving the whole request.
   std::optional<SteadyClock::time_point> request_start_;  // Start of the current request.
-  // When the session was created or last made progress writing a response.
-  SteadyClock::time_point last_progress_ = SteadyClock::now();
-  bool serving_ = false;  // serve() is on the stack and must not be reentered.
+  SteadyClock::time_point transfer_start_;                // Of the current body or blocked write.
+  // The budget had no room for the connection, so it may make only a single priority request.
+  bool is_over_limit_ = false;
   bool reading_ = false;  // A read is pending; there is at most one.
   bool close_after_response_ = false;
   bool is_head_request_ = false;  // If true, the response body is omitted.
@@ -221,19 +259,26 @@ class Session : public std::enable_shared_from_this<Session> {
 
   std::string out_header_;
   std::string out_body_;
-  std::array<boost::asio::const_buffer, 2> out_;  // The unwritten parts of the two strings above.
-  std::size_t route_ = 0;                         // Response::route of the current response.
+  net::OutputParts out_parts_;  // Sent after out_body_. Its prefix is unused.
+  // The non-empty pieces of the output above. Those from out_next_ on have not been written.
+  std::vector<boost::asio::const_buffer> out_;
+  std::size_t out_next_ = 0;
+  std::size_t route_ = 0;  // Response::route of the current response.
   unsigned status_ = 0;
   std::function<void(ChunkWriter)> next_chunk_;  // Set if the current response is streamed.
   std::function<void(const Responder&)> deferred_;
   bool discards_input_ = false;  // Input is read only to detect a disconnect.
   bool is_streaming_ = false;    // The first part of a streamed response has been written.
   bool sent_last_chunk_ = false;
-  std::size_t linger_bytes_ = 0;  // Bytes of input discarded so far.
+  bool is_in_next_chunk_ = false;  // next_chunk_ is on the stack.
+  std::size_t linger_bytes_ = 0;   // Bytes of input discarded so far.
 
-  bool counted_in_flight_ = false;
-  std::size_t reserved_bytes_ = 0;  // This session's share of Load::in_flight_bytes.
-  std::size_t unsent_bytes_ = 0;    // This session's share of Load::unsent_bytes.
+  std::shared_ptr<Exchange> exchange_;  // The current request, from its admission to its dispatch.
+  net::Charge buffer_memory_;
+  net::Charge output_memory_;  // Set only while a write is incomplete, like shared_output_.
+  net::Charge shared_output_;
+  net::Charge stream_;  // Set for a streamed or deferred response, like stream_memory_.
+  net::Charge stream_memory_;
 };
 
 }  // namespace graftd::http

@@ -9,6 +9,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include <chrono>
+#include <cstddef>
 
 namespace graftd::http {
 
@@ -19,6 +20,8 @@ using Executor = boost::asio::io_context::executor_type;
 using Socket = tls::Socket<Executor>;
 // A listening TCP socket that runs on an io_context.
 using Acceptor = boost::asio::basic_socket_acceptor<boost::asio::ip::tcp, Executor>;
+// Roughly the most output that the kernel holds for a client that does not read.
+inline constexpr std::size_t kernel_unsent_bytes_max = 128 << 10;
 using SteadyClock = std::chrono::steady_clock;
 // A monotonic timer that runs on an io_context.
 using Timer =

@@ -40,11 +40,11 @@ struct ServerPool::Shard {
   // Creates a server with its own loop, whose thread ServerPool::start() launches.
   Shard(const ServerOptions& options,
         const HandlerFactory& make_handler,
-        std::shared_ptr<Load> load)
+        std::shared_ptr<RejectionLog> rejections)
       : own_loop(std::in_place, 1),
         work_guard(asio::make_work_guard(*own_loop)),
         loop(*own_loop),
-        server(loop, options, make_handler(loop), std::move(load)) {}
+        server(loop, options, make_handler(loop), std::move(rejections)) {}
 
   ~Shard() {
     if (own_loop) {
@@ -67,13 +67,24 @@ ServerPool::ServerPool(asio::io_context& loop,
   if (threads == 0) {
     shards_.push_back(std::make_unique<Shard>(loop, options, make_handler));
   }
-  const auto load = std::make_shared<Load>();
+  ServerOptions shared_options = options;
+  if (!shared_options.budget) {
+    shared_options.budget = std::make_shared<net::ClientBudget>();
+  }
+  const auto rejections = std::make_shared<RejectionLog>();
   while (shards_.size() < threads) {
-    shards_.push_back(std::make_unique<Shard>(options, make_handler, load));
+    shards_.push_back(std::make_unique<Shard>(shared_options, make_handler, rejections));
   }
 }
 
 ServerPool::~ServerPool() = default;
+
+void ServerPool::set_authenticator(
+    const std::function<Authenticator(asio::io_context& server_loop)>& make_authenticator) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    shard->server.set_authenticator(make_authenticator(shard->loop));
+  }
+}
 
 void ServerPool::on_http2(
     const std::function<UpgradeHandler(asio::io_context& server_loop)>& make_handler) {

@@ -20,7 +20,7 @@ namespace graftd::http {
 struct ServerStats {
   std::size_t connections = 0;  // Currently open.
   std::size_t in_flight_requests = 0;
-  std::size_t in_flight_bytes = 0;  // Request and response bodies currently held.
+  std::size_t in_flight_bytes = 0;  // The bodies of the requests in flight.
   // Total number of connections and requests rejected for lack of capacity.
   std::uint64_t rejections = 0;
   // Response latencies since the start, indexed by LatencyMetrics::index_of().
@@ -48,6 +48,11 @@ class ServerPool {
   ~ServerPool();
   ServerPool(const ServerPool&) = delete;
   ServerPool& operator=(const ServerPool&) = delete;
+
+  // Calls `make_authenticator` once per server, with that server's loop, to create the function
+  // that authenticates its requests. Call it before start().
+  void set_authenticator(
+      const std::function<Authenticator(boost::asio::io_context& server_loop)>& make_authenticator);
 
   // Enables HTTP/2. Calls `make_handler` once per server, with that server's loop, to create the
   // function that takes over its HTTP/2 connections. Call it before start().

@@ -65,7 +65,15 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
         opening_request(request),
         upgrade(to_beast(request)),
         stream(std::move(socket)),
-        buffer(state->options.websocket.message_bytes_max) {}
+        buffer(state->options.websocket.message_bytes_max),
+        memory(request.account->charge(net::Resource::memory, fixed_bytes())) {}
+
+  // Returns the most memory that the connection holds apart from its queued messages: the frame
+  // buffer, one incoming message, and two copies of the opening request.
+  std::size_t fixed_bytes() const {
+    return sizeof(Session) + frame_bytes_max + state->options.websocket.message_bytes_max +
+           2 * state->options.header_bytes_max;
+  }
 
   void accept(std::function<void(std::unique_ptr<WebSocket>)> handler);
   void read();
@@ -83,6 +91,7 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
   UpgradeRequest upgrade;
   websocket::stream<Socket, false> stream;
   beast::flat_buffer buffer;
+  net::Charge memory;  // fixed_bytes() plus `buffered`.
 
   std::deque<Outgoing> outgoing;  // The front message is being written.
   std::size_t buffered = 0;
@@ -147,6 +156,7 @@ bool WebSocket::Session::send(std::string text, std::function<void(bool)> done) 
     return false;
   }
   buffered += text.size();
+  memory.resize(fixed_bytes() + buffered);
   outgoing.push_back({.text = std::move(text), .done = std::move(done)});
   if (outgoing.size() == 1) {
     write();
@@ -167,6 +177,7 @@ void WebSocket::Session::on_write(beast::error_code ec) {
   const Outgoing written = std::move(outgoing.front());
   outgoing.pop_front();
   buffered -= written.text.size();
+  memory.resize(fixed_bytes() + buffered);
   if (!outgoing.empty()) {
     write();
   }
@@ -202,6 +213,7 @@ void WebSocket::Session::terminate() {
         message.done(false);
       }
     }
+    self->memory.reset();
     if (const auto handler = std::exchange(self->on_close, nullptr)) {
       handler();
     }
@@ -217,6 +229,10 @@ void accept_websocket(const std::shared_ptr<Server::State>& state,
   const auto session =
       std::make_shared<WebSocket::Session>(state, std::move(slot), std::move(socket), request);
   state->websocket_sessions.insert(session);
+  request.account->on_evicted(
+      [&loop = state->loop, weak = std::weak_ptr(session)](net::Resource /*scarce*/) {
+        boost::asio::post(loop, [weak] { abort_websocket(weak); });
+      });
   session->accept(std::move(handler));
 }
 

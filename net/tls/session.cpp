@@ -24,6 +24,37 @@ using boost::system::error_code;
 constexpr std::size_t io_bytes_min = 2 << 10;
 constexpr std::size_t io_bytes_max = 64 << 10;
 
+// The input buffer grows beyond this size only for application data, and returns to it when idle.
+constexpr std::size_t io_bytes_small = 8 << 10;
+
+// Limits on what a client may send before it is authenticated. A ClientHello with post-quantum key
+// shares has 2 KiB, and a chain of three RSA-4096 certificates has 6 KiB.
+constexpr std::size_t client_hello_bytes_max = 16 << 10;
+constexpr long client_chain_bytes_max = 24 << 10;
+constexpr std::size_t client_handshake_bytes_max = 32 << 10;
+
+// What OpenSSL 3 holds for a server connection during the handshake, and afterward without its
+// record buffers. test/net/tls/session_test.cpp compares these with the heap.
+constexpr std::size_t openssl_handshake_bytes = 64 << 10;
+constexpr std::size_t openssl_established_bytes = 16 << 10;
+constexpr std::size_t openssl_record_bytes = 17 << 10;
+// A parsed certificate is several times as large as its encoding.
+constexpr std::size_t bytes_per_handshake_byte = 4;
+
+// The header of a TLS record (5 bytes) and that of the handshake message in it (4 bytes).
+constexpr std::size_t hello_prefix_bytes = 9;
+
+// Returns true if the ClientHello that begins with `prefix` is within the limit. OpenSSL allocates
+// the announced size, up to 128 KiB, before the message has arrived.
+bool has_acceptable_size(std::string_view prefix) {
+  const auto byte = [prefix](std::size_t at) -> std::size_t {
+    return static_cast<unsigned char>(prefix[at]);
+  };
+  const std::size_t record_bytes = (byte(3) << 8) | byte(4);
+  const std::size_t message_bytes = (byte(6) << 16) | (byte(7) << 8) | byte(8);
+  return record_bytes >= 4 && message_bytes <= client_hello_bytes_max;
+}
+
 // Buffers between OpenSSL and the socket, so that one system call transfers many TLS records.
 struct BioBuffers {
   std::string in;
@@ -146,13 +177,18 @@ struct Session::Impl {
     SSL_set_verify(ssl,
                    SSL_VERIFY_PEER | (role == Role::server ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
                    is_peer_role(role) ? verify_member : nullptr);
+    if (!is_client(role)) {
+      SSL_set_max_cert_list(ssl, client_chain_bytes_max);
+    }
     if (is_peer_role(role)) {
       return SSL_set_min_proto_version(ssl, TLS1_3_VERSION) == 1;
     }
+    SSL_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
     return role != Role::client || openssl::expect_host(ssl, host);
   }
 
   HandshakeResult complete_handshake() {
+    is_established = true;
     HandshakeResult result{.status = HandshakeResult::Status::established};
     if (X509* certificate = SSL_get0_peer_certificate(ssl)) {
       const CertificateInfo info = openssl::certificate_info(*certificate);
@@ -212,6 +248,8 @@ struct Session::Impl {
   // Plaintext bytes that have been encrypted but that write() has not reported as sent yet.
   std::size_t encrypted_bytes = 0;
   bool has_received = false;
+  bool is_established = false;
+  std::size_t handshake_bytes = 0;  // Received before the handshake completed.
   std::time_t peer_not_after = std::numeric_limits<std::time_t>::max();
   error_code failure{};  // Once set, every later read() returns it.
   std::string late_rejection{};
@@ -225,7 +263,8 @@ Session::~Session() { SSL_free(impl_->ssl); }
 std::span<char> Session::input_buffer() {
   BioBuffers& io = impl_->io;
   if (io.in_end == io.in.size()) {
-    io.in.resize(std::clamp(4 * io.in.size(), io_bytes_min, io_bytes_max));
+    const std::size_t size_max = impl_->is_established ? io_bytes_max : io_bytes_small;
+    io.in.resize(std::clamp(4 * io.in.size(), io_bytes_min, size_max));
   }
   if (io.in_begin == io.in_end) {
     io.in_begin = io.in_end = 0;
@@ -233,10 +272,25 @@ std::span<char> Session::input_buffer() {
   return std::span(io.in).subspan(io.in_end);
 }
 
-void Session::commit_input(std::size_t bytes) { impl_->io.in_end += bytes; }
+void Session::commit_input(std::size_t bytes) {
+  impl_->io.in_end += bytes;
+  impl_->handshake_bytes += impl_->is_established ? 0 : bytes;
+}
 
 std::optional<HandshakeResult> Session::handshake() {
   Impl& impl = *impl_;
+  if (!is_client(impl.role)) {
+    const bool is_first_step = impl.ssl == nullptr;
+    if (is_first_step && impl.io.in_end < hello_prefix_bytes) {
+      return std::nullopt;
+    }
+    const bool is_large_hello =
+        is_first_step && impl.io.in[0] == SSL3_RT_HANDSHAKE && !has_acceptable_size(impl.io.in);
+    if (is_large_hello || impl.handshake_bytes > client_handshake_bytes_max) {
+      return HandshakeResult{.status = HandshakeResult::Status::rejected,
+                             .reason = "the TLS handshake failed: its messages are too large"};
+    }
+  }
   if (impl.ssl == nullptr && !impl.initialize()) {
     return HandshakeResult{.reason = "cannot start TLS: " + openssl::pop_error_reason()};
   }
@@ -337,6 +391,28 @@ void Session::send_close_notify(int socket) {
     SSL_shutdown(impl_->ssl);
     ERR_clear_error();
     flush(socket);
+  }
+}
+
+std::size_t Session::memory_bytes() const {
+  const Impl& impl = *impl_;
+  const std::size_t own = sizeof(Impl) + impl.io.in.capacity() + impl.io.out.capacity();
+  if (impl.ssl == nullptr) {
+    return own;
+  }
+  if (!impl.is_established) {
+    return own + openssl_handshake_bytes + impl.handshake_bytes;
+  }
+  // OpenSSL keeps its read buffer while a record is incomplete or partly consumed.
+  return own + openssl_established_bytes + bytes_per_handshake_byte * impl.handshake_bytes +
+         (SSL_has_pending(impl.ssl) == 1 ? openssl_record_bytes : 0);
+}
+
+void Session::shrink_input_buffer() {
+  BioBuffers& io = impl_->io;
+  if (io.in.size() > io_bytes_small && io.in_begin == io.in_end) {
+    std::string(io_bytes_small, '\0').swap(io.in);
+    io.in_begin = io.in_end = 0;
   }
 }
 

@@ -106,6 +106,11 @@ class Session {
   // nothing after a failure or during an incomplete write.
   void send_close_notify(int socket);
 
+  // Returns an estimate of the heap memory that the session holds, including OpenSSL's.
+  std::size_t memory_bytes() const;
+  // Frees a large input buffer if it is empty. Requires: no read into input_buffer() is pending.
+  void shrink_input_buffer();
+
   // Returns why the remote end rejected this end's certificate after the handshake, or an empty
   // string if it did not. In TLS 1.3, a client learns of the rejection only through a failed
   // read(); the server has then read nothing that the client wrote.

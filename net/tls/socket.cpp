@@ -10,6 +10,9 @@
 
 #include <algorithm>
 #include <atomic>
+#include <deque>
+#include <map>
+#include <mutex>
 #include <optional>
 #include <tuple>
 
@@ -31,8 +34,9 @@ bool may_be_tls(std::string_view prefix, bool allows_plaintext) {
 // Runs the TLS handshakes of one event loop on a separate thread. A handshake needs about a
 // millisecond of CPU time, which a loop cannot spare a thousand times a second.
 //
-// The priorities alternate, because unauthenticated clients can cause handshakes of either. The
-// queue needs no limit of its own: a connection has at most one task at a time, and the number of
+// Peer and client handshakes alternate, because unauthenticated clients can cause either. Among
+// clients, the addresses take turns, so a flood from one address does not delay the others. The
+// queues need no limit of their own: a connection has at most one task at a time, and the number of
 // connections is limited. As an Asio service, the worker stops before the loop destroys anything
 // that its tasks refer to.
 class HandshakeService : public asio::execution_context::service {
@@ -41,16 +45,69 @@ class HandshakeService : public asio::execution_context::service {
 
   explicit HandshakeService(asio::execution_context& loop) : service(loop) {}
 
-  // Drops `task` if the loop is shutting down.
-  void submit(net::Worker::Priority priority, net::Worker::Task task) {
+  // Queues a step of a peer handshake. Drops `task` if the loop is shutting down.
+  void submit_peer(net::Worker::Task task) {
     if (worker_) {
-      std::ignore = worker_->submit(std::move(task), priority);
+      std::ignore = worker_->submit(std::move(task), net::Worker::Priority::high);
     }
   }
 
- private:
-  void shutdown() override { worker_.reset(); }
+  // Queues a step of a handshake with a client at `address`. A handshake that `has_started` holds
+  // much more memory than a waiting one, so it does not queue behind all of those. Drops `task` if the loop is shutting
+  // down.
+  void submit_client(const std::string& address, bool has_started, net::Worker::Task task) {
+    if (!worker_) {
+      return;
+    }
+    {
+      const std::lock_guard lock(mutex_);
+      const auto [queue, is_new] = queues_.try_emplace(address);
+      if (is_new) {
+        turns_.push_back(queue);
+      }
+      (has_started ? queue->second.started : queue->second.waiting).push_back(std::move(task));
+    }
+    std::ignore = worker_->submit([this] { take_client_task()(); });
+  }
 
+ private:
+  struct AddressQueue {
+    std::deque<net::Worker::Task> started;
+    std::deque<net::Worker::Task> waiting;
+    bool last_was_started = false;
+  };
+
+  using Queues = std::map<std::string, AddressQueue>;
+
+  // The two kinds of task alternate, so that clients that send their handshake in tiny pieces
+  // cannot keep new ones waiting. Requires: a client task is queued.
+  net::Worker::Task take_client_task() {
+    const std::lock_guard lock(mutex_);
+    const Queues::iterator turn = turns_.front();
+    turns_.pop_front();
+    AddressQueue& queue = turn->second;
+    queue.last_was_started =
+        queue.waiting.empty() || (!queue.started.empty() && !queue.last_was_started);
+    std::deque<net::Worker::Task>& tasks = queue.last_was_started ? queue.started : queue.waiting;
+    net::Worker::Task task = std::move(tasks.front());
+    tasks.pop_front();
+    if (queue.started.empty() && queue.waiting.empty()) {
+      queues_.erase(turn);
+    } else {
+      turns_.push_back(turn);
+    }
+    return task;
+  }
+
+  void shutdown() override {
+    worker_.reset();
+    turns_.clear();
+    queues_.clear();
+  }
+
+  std::mutex mutex_;  // Guards queues_ and turns_.
+  Queues queues_;     // By client address. No entry is empty.
+  std::deque<Queues::iterator> turns_;
   std::optional<net::Worker> worker_{net::Worker::Options{
       .thread_name = "graftd-tls", .scheduling = net::Worker::Scheduling::alternating}};
 };
@@ -100,18 +157,22 @@ struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<Hands
   // that whatever `on_done` has captured is destroyed there.
   void run_step() {
     auto& context = asio::query(loop.get_executor(), asio::execution::context);
-    asio::use_service<HandshakeService>(context).submit(
-        is_high_priority ? net::Worker::Priority::high : net::Worker::Priority::normal,
-        [self = this->shared_from_this()]() mutable {
-          if (!self->canceled) {
-            self->result = self->session->handshake();
-          }
-          const Executor executor = self->loop.get_executor();
-          asio::post(executor, [operation = std::move(self)] { operation->send(); });
-        });
+    HandshakeService& service = asio::use_service<HandshakeService>(context);
+    net::Worker::Task step = [self = this->shared_from_this()]() mutable {
+      if (!self->canceled) {
+        self->result = self->session->handshake();
+      }
+      const Executor executor = self->loop.get_executor();
+      asio::post(executor, [operation = std::move(self)] { operation->send(); });
+    };
+    if (is_peer) {
+      return service.submit_peer(std::move(step));
+    }
+    service.submit_client(owner.client_address_, std::exchange(has_started, true), std::move(step));
   }
 
   void send() {
+    owner.update_charge(*session);
     const error_code error = canceled ? error_code(asio::error::operation_aborted)
                                       : session->flush(owner.socket_.native_handle());
     if (error == asio::error::would_block) {
@@ -131,6 +192,7 @@ struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<Hands
     } else {
       error_code ignored;
       owner.socket_.shutdown(TcpSocket::shutdown_send, ignored);
+      owner.memory_.reset();
     }
     on_done(handshake);
   }
@@ -139,7 +201,8 @@ struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<Hands
   asio::executor_work_guard<Executor> loop;
   std::unique_ptr<Session> session;
   HandshakeHandler on_done;
-  bool is_high_priority = false;
+  bool is_peer = false;
+  bool has_started = false;  // A step has been queued.
   bool allows_plaintext = false;
   std::atomic<bool> canceled = false;
   std::array<char, 3> prefix{};
@@ -157,7 +220,7 @@ void Socket<Executor>::async_handshake(
   operation->allows_plaintext = certificates->allows_plaintext();
   operation->session = std::make_unique<Session>(std::move(certificates), role, std::move(host));
   operation->on_done = std::move(on_done);
-  operation->is_high_priority = is_peer_role(role);
+  operation->is_peer = is_peer_role(role);
   handshake_operation_ = operation;
   tls_.reset();
   is_client(role) ? operation->run_step() : operation->peek();
@@ -174,6 +237,7 @@ void Socket<Executor>::read_tls(std::span<char> buffer,
   }
   tls_->flush(socket_.native_handle());  // Sends any reply that TLS itself has generated.
   const std::span<char> space = tls_->input_buffer();
+  update_charge(*tls_);
   socket_.async_read_some(asio::buffer(space.data(), space.size()),
                           [this, buffer, pending = std::move(completion)](
                               const error_code& error, std::size_t size) mutable {
@@ -209,7 +273,16 @@ IoResult Socket<Executor>::try_write_tls(const BufferArray& buffers) {
   std::ranges::transform(buffers, views.begin(), [](const asio::const_buffer& buffer) {
     return std::string_view(static_cast<const char*>(buffer.data()), buffer.size());
   });
-  return tls_->write(socket_.native_handle(), views);
+  const IoResult written = tls_->write(socket_.native_handle(), views);
+  update_charge(*tls_);
+  return written;
+}
+
+template <class Executor>
+void Socket<Executor>::update_charge(const Session& session) {
+  if (const std::size_t bytes = memory_ ? session.memory_bytes() : 0; bytes != memory_.amount()) {
+    memory_.resize(bytes);
+  }
 }
 
 template <class Executor>

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/client_budget.hpp"
 #include "net/tls/session.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -46,6 +47,21 @@ class Socket {
   template <class Option>
   void set_option(const Option& option, boost::system::error_code& error) {
     socket_.set_option(option, error);
+  }
+
+  // Charges the TLS state and the ciphertext buffers to `account` for the lifetime of this socket,
+  // and makes the handshake take turns with those of other client addresses. Call it before
+  // async_handshake().
+  void charge_to(net::ClientAccount& account) {
+    memory_ = account.charge(net::Resource::memory, 0);
+    client_address_ = account.address();
+  }
+
+  // Frees the memory that a large read has left behind. Requires: no read is pending.
+  void shrink_buffers() {
+    if (tls_) [[unlikely]] {
+      tls_->shrink_input_buffer();
+    }
   }
 
   // Performs the TLS handshake in `role` and passes the outcome to `on_done`. `host` is the server
@@ -131,7 +147,7 @@ class Socket {
     return std::make_unique<HandlerCompletion>(std::move(handler));
   }
 
-  static constexpr std::size_t buffers_max = 4;
+  static constexpr std::size_t buffers_max = 16;
   using BufferArray = std::array<boost::asio::const_buffer, buffers_max>;
 
   // Returns the first `buffers_max` non-empty buffers of the sequence, padded with empty ones.
@@ -155,10 +171,13 @@ class Socket {
   void write_tls(const BufferArray& buffers, std::unique_ptr<Completion> completion);
   IoResult try_write_tls(const BufferArray& buffers);
   void post_completion(std::unique_ptr<Completion> completion, const IoResult& result);
+  void update_charge(const Session& session);
 
   TcpSocket socket_;
   std::unique_ptr<Session> tls_;
   std::weak_ptr<HandshakeOperation> handshake_operation_;
+  net::Charge memory_;  // Empty unless charge_to() was called.
+  std::string client_address_;
 };
 
 extern template class Socket<boost::asio::any_io_executor>;

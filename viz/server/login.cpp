@@ -74,6 +74,14 @@ std::optional<http::Response> Server::Impl::authorize(const http::Request& reque
   if (!authenticator) {
     return std::nullopt;
   }
+  if (request.account->trust() == net::Trust::anonymous) {
+    const Identity identity = authenticator->authenticate(request);
+    if (identity.permission != Permission::none) {
+      request.account->identify(
+          identity.name,
+          identity.permission == Permission::command ? net::Trust::admin : net::Trust::user);
+    }
+  }
   const Route& route = find_route(request.path);
   std::optional<http::Response> rejection =
       authenticator->authorize(request, route.path, route.permission);

@@ -27,8 +27,26 @@ constexpr Duration slow_tick_interval = std::chrono::milliseconds(250);
 constexpr const char* websocket_path = "/ws";
 constexpr std::size_t api_body_bytes_max = 64 << 10;
 
+std::shared_ptr<net::ClientBudget> make_client_budget(const Options& options) {
+  net::ClientBudgetOptions budget;
+  // Leave connections for event senders even when the limit on web UI clients is reached.
+  budget.limits.connections = options.ui_clients_max + 1024;
+  budget.limits.request_bytes = 4 * ingest::body_bytes_max;
+  budget.requires_credentials = [has_tokens = !options.token_file.empty()] { return has_tokens; };
+  budget.logger = [log = options.logger](const std::string& detail) {
+    log(LogNotice::warning("client limit reached", {{"detail", detail}}));
+  };
+  if (http::fit_to_fd_limit(budget, options.open_files_max)) {
+    options.logger(
+        LogNotice::warning("open file limit restricts client connections",
+                           {{"detail", http::fd_limit_warning(budget, options.open_files_max)}}));
+  }
+  return std::make_shared<net::ClientBudget>(std::move(budget));
+}
+
 http::ServerOptions make_http_options(const Options& options) {
   http::ServerOptions result;
+  result.budget = make_client_budget(options);
   result.body_bytes_max = api_body_bytes_max;
   result.body_limit_for_path = [](const std::string& path) -> std::optional<std::size_t> {
     if (path == "/log" || path == "/ingest" || path == "/api/explain") {
@@ -38,8 +56,6 @@ http::ServerOptions make_http_options(const Options& options) {
   };
   result.origin_check = {.hosts = options.hosts, .ui_path_prefix = "/api/"};
   result.request_timeout = std::chrono::seconds(60);
-  // Leave connections for event senders even when the limit on web UI clients is reached.
-  result.connections_max = options.ui_clients_max + 1024;
   result.is_priority = [](const std::string& path) {
     return path == "/livez" || path == "/metrics" || path == "/api/status";
   };
@@ -47,11 +63,6 @@ http::ServerOptions make_http_options(const Options& options) {
     log(LogNotice::warning("HTTP server problem", {{"detail", detail}}));
   };
   result.certificates = options.certificates;
-  if (http::fit_to_fd_limit(result, options.open_files_max)) {
-    options.logger(
-        LogNotice::warning("open file limit restricts client connections",
-                           {{"detail", http::fd_limit_warning(result, options.open_files_max)}}));
-  }
   result.websocket.message_bytes_max = 4096;
   result.websocket.buffered_bytes_max = 4 * Subscriber::message_bytes_max;
   return result;
@@ -81,10 +92,6 @@ void Server::Impl::start() {
     authenticator.emplace(options.token_file, options.port, options.logger, clock.now_us());
   }
   http::ServerOptions http_options = make_http_options(options);
-  http_options.authenticate = [weak](const http::Request& request) {
-    const auto self = weak.lock();
-    return self ? self->authorize(request) : http::busy_error("vizor is shutting down");
-  };
   http_options.on_rejected = [weak](const http::RejectedClient& rejection) {
     if (const auto self = weak.lock(); self && self->authenticator) {
       self->authenticator->audit_denied(rejection.remote,
@@ -96,6 +103,13 @@ void Server::Impl::start() {
         if (const auto self = weak.lock()) {
           self->handle_request(std::move(request), respond);
         }
+      });
+  http_server->set_authenticator(
+      [weak](const http::Request& request, const http::Admission& admission) {
+        const auto self = weak.lock();
+        std::optional<http::Response> rejection =
+            self ? self->authorize(request) : http::busy_error("vizor is shutting down");
+        rejection ? admission.reject(*std::move(rejection)) : admission.accept();
       });
   http_server->on_websocket(websocket_path, [weak](std::unique_ptr<http::WebSocket> socket) {
     if (const auto self = weak.lock()) {

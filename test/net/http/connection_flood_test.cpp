@@ -27,8 +27,8 @@ std::size_t bytes_in_use() {
   return info.uordblks + info.hblkhd;
 }
 
-ServerOptions options_with_health() {
-  ServerOptions options;
+ServerOptions options_with_health(net::Resource resource, std::size_t limit) {
+  ServerOptions options = options_with_limit(resource, limit);
   options.is_priority = [](const std::string& path) { return path == "/livez" || path == "/join"; };
   return options;
 }
@@ -53,17 +53,19 @@ std::vector<RawClient> connect_clients(ServerThread& server,
 
 }  // namespace
 
-TEST_CASE("health checks are served while stalled uploads use the whole memory budget") {
-  ServerOptions options = options_with_health();
-  options.in_flight_bytes_max = 60 * 65536;
+TEST_CASE("small requests are served while stalled uploads use the whole memory budget") {
+  constexpr std::size_t limit = 4 << 20;
+  const ServerOptions options = options_with_health(net::Resource::memory, limit);
   ServerThread server(options);
   const auto uploads = connect_clients(
-      server, 60, "POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\nb");
-  REQUIRE(server.eventually([&] { return server.server().in_flight_bytes() == 60 * 65536; }));
-  CHECK(status_of(send_and_receive(server, ordinary_get)) == 429);
+      server, 100, "POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\nb");
+  REQUIRE(server.eventually([&] {
+    const net::ClientBudgetStats stats = options.budget->stats();
+    return stats.evictions.memory + stats.refusals.memory > 0;
+  }));
+  CHECK(status_of(send_and_receive(server, ordinary_get)) == 200);
   CHECK(status_of(send_and_receive(server, health_check)) == 200);
-  CHECK(status_of(send_and_receive(
-            server, "POST /join HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\nbody")) == 200);
+  CHECK(server.eventually([&] { return options.budget->stats().used.memory <= limit; }));
 }
 
 TEST_CASE("a stalled upload times out long before the request timeout") {
@@ -89,9 +91,8 @@ TEST_CASE("a chunked upload that keeps arriving may take longer than the body id
   CHECK(client.receive(12) == "HTTP/1.1 200");
 }
 
-TEST_CASE("a priority request with a chunked body may use the reserved bytes") {
-  ServerOptions options;
-  options.in_flight_bytes_max = 2;
+TEST_CASE("a priority request is served beyond the limit on request bytes") {
+  ServerOptions options = options_with_limit(net::Resource::request_bytes, 2);
   options.is_priority = [](std::string_view path) { return path == "/join"; };
   ServerThread server(options);
   const std::string rest =
@@ -100,32 +101,35 @@ TEST_CASE("a priority request with a chunked body may use the reserved bytes") {
   CHECK(status_of(send_and_receive(server, "POST /join" + rest)) == 200);
 }
 
-TEST_CASE("health checks use reserved connections when the connection limit is reached") {
-  ServerOptions options = options_with_health();
-  options.connections_max = 3;
-  options.connections_reserved = 2;
-  ServerThread server(options);
-  const auto clients = connect_clients(server, 3, "");
-  REQUIRE(server.eventually([&] { return server.server().connections() == 3; }));
+TEST_CASE("health checks are served when busy connections have reached the connection limit") {
+  std::vector<Responder> parked;
+  ServerThread server(options_with_health(net::Resource::connections, 3),
+                      [&](const Request& request, const Responder& respond) {
+                        request.path == "/park" ? parked.push_back(respond) : respond({});
+                      });
+  const auto clients = connect_clients(server, 3, "GET /park HTTP/1.1\r\nHost: a\r\n\r\n");
+  REQUIRE(server.eventually([&] { return parked.size() == 3; }));
   const std::string rejected = send_and_receive(server, ordinary_get);
   CHECK(status_of(rejected) == 429);
-  CHECK(contains(rejected, "3 connections are open"));
+  CHECK(contains(rejected, "too many connections"));
   const std::string healthy = send_and_receive(server, health_check);
   CHECK(status_of(healthy) == 200);
   CHECK(contains(healthy, "\r\nConnection: close\r\n"));
 }
 
 TEST_CASE("at the connection limit, an idle connection is evicted for a new client") {
+  net::ClientBudgetOptions budget;
+  budget.limits.connections = 3;
+  budget.idle_eviction_after = std::chrono::milliseconds(20);
   ServerOptions options;
-  options.connections_max = 3;
-  options.idle_eviction_after = std::chrono::milliseconds(20);
+  options.budget = std::make_shared<net::ClientBudget>(budget);
   ServerThread server(options);
   std::vector<RawClient> clients;
   for (int i = 0; i < 9; ++i) {
     clients.emplace_back(server.port());
     clients.back().send(ordinary_get);
     CHECK(status_of(clients.back().read_response()) == 200);
-    std::this_thread::sleep_for(options.idle_eviction_after);
+    std::this_thread::sleep_for(budget.idle_eviction_after);
   }
   CHECK(server.server().connections() == 3);
   clients.back().send(ordinary_get);
@@ -135,8 +139,7 @@ TEST_CASE("at the connection limit, an idle connection is evicted for a new clie
 
 TEST_CASE("the memory of responses that clients do not read is bounded") {
   constexpr std::size_t response_bytes = 8 << 20;  // More than the kernel's socket buffers hold.
-  ServerOptions options;
-  options.unsent_bytes_max = 3 * response_bytes;
+  const ServerOptions options = options_with_limit(net::Resource::memory, 4 * response_bytes);
   ServerThread server(options, [](const Request&, const Responder& respond) {
     respond({.body = std::string(response_bytes, 'x')});
   });
@@ -145,8 +148,11 @@ TEST_CASE("the memory of responses that clients do not read is bounded") {
     clients.emplace_back(server.port(), 4096);
     clients.back().send(ordinary_get);
   }
-  REQUIRE(server.eventually([&] { return server.server().rejections() >= 8; }));
-  CHECK(server.server().in_flight_bytes() <= 4 * response_bytes);
+  REQUIRE(server.eventually([&] { return options.budget->stats().evictions.memory >= 8; }));
+  CHECK(
+      server.eventually([&] { return options.budget->stats().used.memory <= 4 * response_bytes; }));
+  clients.clear();
+  REQUIRE(server.eventually([&] { return options.budget->stats().used.memory == 0; }));
   CHECK(body_of(send_and_receive(server, ordinary_get)).size() == response_bytes);
 }
 
@@ -165,19 +171,6 @@ TEST_CASE("an idle connection does not retain the memory of its last response") 
   CHECK(bytes_in_use() < before + 8 * response_bytes);
 }
 
-TEST_CASE("a reserved connection without a complete request is evicted for a health check") {
-  ServerOptions options = options_with_health();
-  options.connections_max = 1;
-  options.connections_reserved = 2;
-  ServerThread server(options);
-  for (const char* sent : {"", "GET /livez HT", "POST /join HTTP/1.1\r\nContent-Length: 9\r\n"}) {
-    CAPTURE(sent);
-    const auto clients = connect_clients(server, 10, sent);
-    CHECK(status_of(send_and_receive(server, health_check)) == 200);
-    CHECK(server.server().connections() <= 3);
-  }
-}
-
 TEST_CASE("rejections are logged immediately, and then once a minute with a count") {
   std::vector<std::string> logged;
   const auto logger = [&](const std::string& message) { logged.push_back(message); };
@@ -194,13 +187,14 @@ TEST_CASE("rejections are logged immediately, and then once a minute with a coun
 
 TEST_CASE("the connection limit leaves file descriptors for peers and storage") {
   const auto connections_for = [](std::size_t fd_limit) {
-    ServerOptions options;
+    net::ClientBudgetOptions options;
     const bool reduced = fit_to_fd_limit(options, fd_limit);
-    CHECK(reduced == (options.connections_max < ServerOptions().connections_max));
-    return options.connections_max + options.connections_reserved;
+    CHECK(reduced == (options.limits.connections < net::ClientBudgetOptions().limits.connections));
+    CHECK(options.anonymous_limits.connections > 0);
+    return options.limits.connections + options.anonymous_limits.connections;
   };
-  CHECK(connections_for(65536) == 16384 + 64);
-  CHECK(connections_for(16384 + 64 + 256) == 16384 + 64);
+  CHECK(connections_for(65536) == 16384 + 1024);
+  CHECK(connections_for(16384 + 1024 + 256) == 16384 + 1024);
   CHECK(connections_for(16384) == 16384 - 256);
   CHECK(connections_for(1024) == 1024 - 256);
   CHECK(connections_for(300) == 150);

@@ -34,6 +34,14 @@ http::Response echo(const http::Request& request) {
   return response;
 }
 
+http::ServerOptions options_with_limit(net::Resource resource, std::size_t amount) {
+  net::ClientBudgetOptions budget;
+  budget.limits[resource] = amount;
+  http::ServerOptions options;
+  options.budget = std::make_shared<net::ClientBudget>(std::move(budget));
+  return options;
+}
+
 ServerThread::ServerThread(http::ServerOptions options, http::Handler handler) {
   server_.emplace(thread_.loop(),
                   std::move(options),

@@ -17,6 +17,10 @@ namespace graftd::test {
 // Returns a 200 response whose body is "METHOD path?query body".
 http::Response echo(const http::Request& request);
 
+// Returns server options whose budget has the limit `amount` for `resource`, and otherwise the
+// defaults.
+http::ServerOptions options_with_limit(net::Resource resource, std::size_t amount);
+
 // An HTTP server on a free loopback port, with its event loop on a separate thread.
 class ServerThread {
  public:

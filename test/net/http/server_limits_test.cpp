@@ -124,8 +124,11 @@ TEST_CASE("the default limit of a body is 8 MiB") {
 }
 
 TEST_CASE("a connection beyond the limit gets 429 with Retry-After") {
+  net::ClientBudgetOptions budget;
+  budget.limits.connections = 3;
+  budget.idle_eviction_after = std::chrono::minutes(1);
   ServerOptions options;
-  options.connections_max = 3;
+  options.budget = std::make_shared<net::ClientBudget>(budget);
   ServerThread server(options);
   std::vector<RawClient> clients;
   for (int i = 0; i < 3; ++i) {
@@ -134,20 +137,21 @@ TEST_CASE("a connection beyond the limit gets 429 with Retry-After") {
     CHECK(status_of(clients.back().read_response()) == 200);
   }
   RawClient rejected(server.port());
+  rejected.send(plain_get);
   const std::string response = rejected.read_response();
   CHECK(status_of(response) == 429);
   CHECK(contains(response, "\r\nRetry-After: 1\r\n"));
   CHECK(contains(response, R"("code":"busy")"));
   CHECK(contains(response, R"("retryable":true)"));
   CHECK(rejected.at_eof());
+  rejected.close();
   clients.pop_back();
   REQUIRE(server.eventually([&] { return server.server().connections() == 2; }));
   CHECK(status_for(server, plain_get) == 200);
 }
 
 TEST_CASE("a request beyond the in-flight limit gets 429 and keeps its connection") {
-  ServerOptions options;
-  options.in_flight_requests_max = 2;
+  const ServerOptions options = options_with_limit(net::Resource::requests, 2);
   PendingResponders pending;
   ServerThread server(options, pending.handler());
   RawClient first(server.port());
@@ -172,28 +176,22 @@ TEST_CASE("a request beyond the in-flight limit gets 429 and keeps its connectio
   server.run_on_loop([&] { pending.drop_all(); });
 }
 
-TEST_CASE("in-flight bodies stay within the byte limit, whatever Content-Length they declare") {
-  ServerOptions options;
-  options.in_flight_bytes_max = 300'000;
-  PendingResponders pending;
-  ServerThread server(options, pending.handler());
-  // A large Content-Length by itself reserves only the first 64 KiB.
+TEST_CASE("an upload is charged for the bytes that have arrived, not for its Content-Length") {
+  const ServerOptions options = options_with_limit(net::Resource::memory, 2 << 20);
+  const auto memory = [&] { return options.budget->stats().used.memory; };
+  ServerThread server(options);
   RawClient oversized(server.port());
   oversized.send("POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\nb");
-  REQUIRE(server.eventually([&] { return server.server().in_flight_bytes() == 65536; }));
-  RawClient fits(server.port());
-  fits.send(make_post("/x", 200'000));
-  REQUIRE(server.eventually([&] { return pending.size() == 1; }));
-  CHECK(status_for(server, make_post("/x", 100'000)) == 429);
-  server.run_on_loop([&] { pending.respond_to(0, "ok"); });
-  CHECK(body_of(fits.read_response()) == "ok");
+  REQUIRE(server.eventually([&] { return memory() > 65536; }));
+  CHECK(memory() < 2 * 65536);
+  CHECK(status_for(server, make_post("/x", 200'000)) == 200);
+  CHECK(status_for(server, make_post("/x", 4 << 20)) == 429);
   oversized.close();
-  CHECK(server.eventually([&] { return server.server().in_flight_bytes() == 0; }));
+  CHECK(server.eventually([&] { return memory() == 0; }));
 }
 
 TEST_CASE("the in-flight byte limit is exact") {
-  ServerOptions options;
-  options.in_flight_bytes_max = 50'000;
+  const ServerOptions options = options_with_limit(net::Resource::request_bytes, 50'000);
   ServerThread server(options);
   CHECK(status_for(server, make_post("/x", 49'999)) == 200);
   CHECK(status_for(server, make_post("/x", 50'000)) == 200);
@@ -201,8 +199,7 @@ TEST_CASE("the in-flight byte limit is exact") {
 }
 
 TEST_CASE("chunked bodies count toward the in-flight byte limit") {
-  ServerOptions options;
-  options.in_flight_bytes_max = 50'000;
+  const ServerOptions options = options_with_limit(net::Resource::request_bytes, 50'000);
   ServerThread server(options);
   const std::string prefix = "POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n";
   CHECK(status_for(server, prefix + "c350\r\n" + std::string(50'000, 'b') + "\r\n0\r\n\r\n") ==
@@ -211,10 +208,12 @@ TEST_CASE("chunked bodies count toward the in-flight byte limit") {
         429);
 }
 
-TEST_CASE("a busy server does not parse the chunked body of a rejected request as a request") {
-  ServerOptions options;
-  options.in_flight_requests_max = 0;
-  ServerThread server(options);
+TEST_CASE("the chunked body of a rejected request is not parsed as a request") {
+  ServerThread server;
+  server.run_on_loop([&] {
+    server.server().set_authenticator(
+        [](const Request&, const Admission& admission) { admission.reject(busy_error("busy")); });
+  });
   RawClient client(server.port());
   client.send("POST /x HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n" + plain_get);
   CHECK(status_of(client.read_response()) == 429);
@@ -270,6 +269,8 @@ TEST_CASE("an idle connection is closed without a response") {
 TEST_CASE("a client that does not read its response is disconnected and the memory is freed") {
   ServerOptions options;
   options.write_timeout = milliseconds(100);
+  options.budget = std::make_shared<net::ClientBudget>();
+  const auto memory = [&] { return options.budget->stats().used.memory; };
   ServerThread server(options, [](Request, Responder respond) {
     Response response;
     response.body.assign(32 << 20, 'r');
@@ -277,9 +278,9 @@ TEST_CASE("a client that does not read its response is disconnected and the memo
   });
   RawClient client(server.port(), 4096);
   client.send(plain_get);
-  REQUIRE(server.eventually([&] { return server.server().in_flight_bytes() > 0; }));
+  REQUIRE(server.eventually([&] { return memory() > (16 << 20); }));
   CHECK(server.eventually([&] { return server.server().connections() == 0; }));
-  CHECK(server.server().in_flight_bytes() == 0);
+  CHECK(server.eventually([&] { return memory() == 0; }));
 }
 
 TEST_CASE("when file descriptors run out, the server backs off and then accepts again") {

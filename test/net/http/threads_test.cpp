@@ -143,9 +143,12 @@ TEST_CASE("a busy thread leaves new connections to the other threads") {
 }
 
 TEST_CASE("the limits apply to all threads together") {
+  net::ClientBudgetOptions budget;
+  budget.limits.connections = 3;
+  budget.limits.requests = 2;
+  budget.idle_eviction_after = std::chrono::minutes(1);
   ServerOptions options;
-  options.connections_max = 3;
-  options.in_flight_requests_max = 2;
+  options.budget = std::make_shared<net::ClientBudget>(budget);
   ParkedRequests parked;
   PoolFixture fixture(3, options, parked.factory());
 

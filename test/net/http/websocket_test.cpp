@@ -317,10 +317,9 @@ TEST_CASE("stopping the server sends a close frame on each WebSocket") {
 }
 
 TEST_CASE("a WebSocket counts toward the connection limit") {
-  ServerOptions options;
-  options.connections_max = 1;
-  EchoServer echo(options);
+  EchoServer echo(options_with_limit(net::Resource::connections, 1));
   RawClient client = echo.connect();
   RawClient rejected(echo.server.port());
+  rejected.send("GET /x HTTP/1.1\r\nHost: a\r\n\r\n");
   CHECK(status_of(rejected.read_response()) == 429);
 }

@@ -5,8 +5,11 @@
 #include <doctest/doctest.h>
 
 #include <array>
+#include <malloc.h>
+#include <memory>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <vector>
 
 // Tests TLS sessions over a socket pair: certificate verification and data transfer.
 
@@ -167,6 +170,42 @@ TEST_CASE_FIXTURE(TlsFixture, "an injected TLS record causes a protocol error") 
   CHECK(connection.server.read().empty());
   std::array<char, 1> buffer{};
   CHECK(connection.server.session.read(buffer).error.value() == EPROTO);
+}
+
+TEST_CASE_FIXTURE(TlsFixture, "memory_bytes covers the heap that a server session holds") {
+  constexpr std::size_t count = 20;
+  const auto client_certs = admin.open();
+  const auto server_certs = node0.open();
+  const ConnectedPair warm_up(admin, node0);
+  for (const int rounds : {1, 3}) {  // In the middle of the handshake, and after it.
+    CAPTURE(rounds);
+    std::vector<std::unique_ptr<TestEndpoint>> servers;
+    std::size_t estimated = 0;
+    const std::size_t before = ::mallinfo2().uordblks;
+    while (servers.size() < count) {
+      std::array<int, 2> fds{};
+      REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, fds.data()) == 0);
+      TestEndpoint client{{client_certs, Role::client, "127.0.0.1"}, fds[0]};
+      servers.emplace_back(new TestEndpoint{{server_certs, Role::server}, fds[1]});
+      for (int round = 0; round < rounds; ++round) {
+        client.step();
+        servers.back()->step();
+      }
+      REQUIRE(servers.back()->handshake_result.has_value() == (rounds == 3));
+      estimated += servers.back()->session.memory_bytes();
+    }
+    CHECK(::mallinfo2().uordblks <= before + estimated);
+  }
+}
+
+TEST_CASE_FIXTURE(TlsFixture, "a server rejects a ClientHello that announces more than 16 KiB") {
+  Session server(node0.open(), Role::server);
+  const std::string prefix("\x16\x03\x01\x40\x00\x01\x01\xff\xff", 9);
+  prefix.copy(server.input_buffer().data(), prefix.size());
+  server.commit_input(prefix.size());
+  const std::optional<HandshakeResult> result = server.handshake();
+  REQUIRE(result.has_value());
+  CHECK(result->status == HandshakeResult::Status::rejected);
 }
 
 }  // namespace
