@@ -5,6 +5,7 @@ import gzip
 import http.server
 import json
 import os
+import pathlib
 import shutil
 import socket
 import tempfile
@@ -30,7 +31,8 @@ def open_connections(port, count, payload):
     with contextlib.ExitStack() as connections, futures.ThreadPoolExecutor(8) as pool:
         def connect(_):
             connection = connections.enter_context(socket.create_connection(("127.0.0.1", port), 30))
-            connection.sendall(payload)
+            with contextlib.suppress(ConnectionError):  # The server may have evicted the connection.
+                connection.sendall(payload)
         list(pool.map(connect, range(count)))
         yield
 
@@ -59,29 +61,31 @@ class ConnectionFloods(unittest.TestCase):
                            lambda: leader.put("a", "1").status == 200)
             self.assertLessEqual(leader.stderr().count("rejected an HTTP client"), 1)
 
-    @staticmethod
-    def is_full(port, path):
-        """Returns true if the server responds with 429 within 3 s; it first has to read the uploads."""
-        deadline = time.monotonic() + 3
-        while request(port, "POST", path, "{}").status != 429:
-            if time.monotonic() > deadline:
-                return False
-        return True
-
     def test_health_checks_succeed_while_uploads_stall(self):
-        with Cluster(1) as cluster, Vizor(cluster.directory) as vizor:
+        with Cluster(1, ["-client-memory", "128MiB"]) as cluster, Vizor(cluster.directory) as vizor:
             node = cluster.start().nodes[0]
-            for port, path, count, content_length in ((node.http_port, "/key", 33, 8 << 20),
-                                                      (vizor.port, "/log", 5, 64 << 20)):
+            for port, path, count, content_length, log in (
+                    (node.http_port, "/key", 16, 8 << 20, node.stderr),
+                    (vizor.port, "/log", 8, 64 << 20, pathlib.Path(vizor.stderr_path).read_text)):
                 # The server closes a stalled connection after a few seconds. On a slow machine the first
                 # ones are closed before the last one is open, so retry.
                 for _ in range(5):
                     with open_connections(port, count, partial_upload(path, content_length)):
-                        full = self.is_full(port, path)
+                        full = self.reaches_limit(log)
                         self.assertEqual(request(port, "GET", "/livez").status, 200)
                     if full:
                         break
                 self.assertTrue(full, "the memory limit for request bodies was never reached")
+
+    @staticmethod
+    def reaches_limit(log):
+        """Returns true if the server logs a shortage within 3 s; it first has to read the uploads."""
+        deadline = time.monotonic() + 3
+        while "client limit reached" not in log():
+            if time.monotonic() > deadline:
+                return False
+            time.sleep(0.01)
+        return True
 
 
 class GzipBombs(unittest.TestCase):
