@@ -32,6 +32,9 @@ std::string Leases::encode(const Lease& lease) {
   out.signed_varint(lease.ttl.count());
   out.varint(lease.grant_index.value);
   out.signed_varint(lease.deadline.count());
+  if (lease.owner != OwnerId{}) {
+    out.fixed64(lease.owner.value);
+  }
   return bytes;
 }
 
@@ -64,9 +67,18 @@ const Lease* Leases::find(LeaseId id) const {
   return found == leases_.end() ? nullptr : &found->second;
 }
 
-void Leases::grant(LeaseId id, Duration ttl, Index grant_index) {
+bool Leases::has_room_for(OwnerId owner, std::size_t limit) const {
+  const auto found = count_by_owner_.find(owner);
+  const std::size_t held = found == count_by_owner_.end() ? 0 : found->second;
+  return owner == OwnerId{} || leases_.size() + held < limit;
+}
+
+void Leases::grant(LeaseId id, Duration ttl, Index grant_index, OwnerId owner) {
   ensure(id != LeaseId{} && find(id) == nullptr, "a new lease has an unused ID");
-  update(id, [&] { leases_.emplace(id, Lease{.ttl = ttl, .grant_index = grant_index}); });
+  update(id, [&] {
+    leases_.emplace(id, Lease{.ttl = ttl, .grant_index = grant_index, .owner = owner});
+  });
+  ++count_by_owner_[owner];
 }
 
 void Leases::apply(const LeaseCheckpoint& checkpoint) {
@@ -83,6 +95,9 @@ void Leases::revoke(LeaseId id) {
   const auto found = leases_.find(id);
   ensure(found != leases_.end() && found->second.keys.empty(),
          "a revoked lease exists and has no keys left");
+  if (--count_by_owner_[found->second.owner] == 0) {
+    count_by_owner_.erase(found->second.owner);
+  }
   update(id, [&] { leases_.erase(found); });
 }
 
@@ -109,7 +124,8 @@ bool Leases::load(LeaseId id, std::string_view bytes) {
   ByteReader in(bytes);
   const Lease lease{.ttl = read_lease_duration(in),
                     .grant_index = {in.varint()},
-                    .deadline = read_lease_duration(in)};
+                    .deadline = read_lease_duration(in),
+                    .owner = in.finished() ? OwnerId{} : read_owner(in)};
   if (!in.finished() || lease.ttl == Duration{} || encode_record(id)) {
     return false;
   }
@@ -117,6 +133,7 @@ bool Leases::load(LeaseId id, std::string_view bytes) {
     clock_ = lease.ttl;
   } else {
     leases_.emplace(id, lease);
+    ++count_by_owner_[lease.owner];
   }
   digest_ += digest_of(id, bytes).value;
   return true;

@@ -24,6 +24,7 @@ struct Lease {
   // checkpoint, so a new leader must assume that the lease has just been renewed.
   Duration deadline{};
   std::set<std::string, std::less<>> keys{};  // The keys attached to the lease.
+  OwnerId owner{};                            // The user who granted the lease.
   bool operator==(const Lease&) const = default;
 };
 
@@ -39,6 +40,15 @@ Duration read_lease_duration(ByteReader& in);
 // thread-safe.
 class Leases {
  public:
+  // The number of leases that users other than administrators share. It affects the replicated
+  // state, so all members must use the same value.
+  static constexpr std::size_t count_max = 1'000'000;
+
+  // Returns true if `owner` may grant another lease. A user may hold as many leases as remain free
+  // below `limit`, so one user gets half of them, and some are always left for the next. The owner
+  // 0 has no limit.
+  bool has_room_for(OwnerId owner, std::size_t limit = count_max) const;
+
   // Returns all leases, by ID.
   const std::map<LeaseId, Lease>& all() const { return leases_; }
 
@@ -51,7 +61,7 @@ class Leases {
 
   // Creates a lease without keys. `grant_index` is the log entry that grants it, or 0 for a lease
   // from a backup. Requires: `id` is not 0 and is not in use.
-  void grant(LeaseId id, Duration ttl, Index grant_index = {});
+  void grant(LeaseId id, Duration ttl, Index grant_index = {}, OwnerId owner = {});
   // Applies the leader's record of the lease countdown: advances clock() and stores each listed
   // lease's deadline. Skips leases that do not exist or were granted after the log index
   // checkpoint.as_of.
@@ -104,7 +114,8 @@ class Leases {
   // save rewrites or deletes its record.
   void rebase_on(const Leases& saved);
 
-  // Returns the snapshot record of `lease`: its TTL, grant index and deadline, but not its keys.
+  // Returns the snapshot record of `lease`: its TTL, grant index, deadline and owner, but not its
+  // keys.
   static std::string encode(const Lease& lease);
   // Returns the amount that the snapshot record `bytes` of lease `id` contributes to digest().
   static Digest digest_of(LeaseId id, std::string_view bytes);
@@ -117,6 +128,7 @@ class Leases {
 
   Duration clock_{};
   std::map<LeaseId, Lease> leases_;
+  std::map<OwnerId, std::size_t> count_by_owner_;  // Has no entries of 0.
   std::set<LeaseId> changed_;  // The records to return from the next drain_changes().
   std::uint64_t digest_ = 0;
 };

@@ -121,11 +121,15 @@ std::optional<Digest> Sessions::digest_of_record(std::string_view name, std::str
 
 // ---- Session records ----
 
-// The record holds the session's writes, followed by the result of each write.
+// The record holds the session's writes, followed by the result of each write. If the session has
+// an owner, the record begins with a 0, which is not a log index, and the owner.
 std::string Sessions::encode_session(const Session& session) {
-  char bytes[4 * varint_bytes_max +
+  char bytes[1 + sizeof(OwnerId) + 4 * varint_bytes_max +
              sequence_window * (5 * varint_bytes_max + sizeof(std::uint64_t) + 1)];
   char* out = bytes;
+  if (session.owner != OwnerId{}) {
+    out = put_fixed64(put_varint(out, 0), session.owner.value);
+  }
   out = put_varint(out, session.last_used_index.value);
   out = put_fixed64(out, static_cast<std::uint64_t>(session.last_used_us));
   out = put_varint(out, session.highest_sequence);
@@ -163,6 +167,10 @@ void Sessions::read_cached_results(ByteReader& in, std::vector<AppliedWrite>& wr
 Sessions::Session Sessions::read_session(ByteReader& in) {
   Session session;
   session.last_used_index = {in.varint()};
+  if (session.last_used_index == Index{}) {
+    session.owner = read_owner(in);
+    session.last_used_index = {in.varint()};
+  }
   session.last_used_us = static_cast<std::int64_t>(in.fixed64());
   const std::uint64_t highest_sequence = in.varint();
   const std::uint64_t count = in.list_size(10);
@@ -197,6 +205,7 @@ bool Sessions::load_session(std::string client, std::string_view bytes) {
   if (!in.finished() || !by_last_use_.emplace(session.last_used_index, client).second) {
     return false;
   }
+  by_owner_[session.owner].insert(session.last_used_index);
   session.saved = true;
   drained_index_ = std::max(drained_index_, session.last_used_index);
   const std::uint64_t digest = digest_of_session(client, session).value;

@@ -45,7 +45,8 @@ Sessions::Rejected sequence_reused_error(const SessionKey& key) {
 
 Sessions::CheckResult Sessions::register_write(Index index,
                                                const SessionWrite& command,
-                                               const HashKey& hash_key) {
+                                               const HashKey& hash_key,
+                                               OwnerId owner) {
   time_us_ = std::max(time_us_, command.stamp.time_us);
   expire_idle(command.stamp);
   const std::string& client = command.key.client;
@@ -55,17 +56,20 @@ Sessions::CheckResult Sessions::register_write(Index index,
       return expired_error(command.key);
     }
     while (!sessions_.empty() && sessions_.size() >= command.stamp.sessions_max) {
-      expire_oldest(command.stamp);
+      expire(choose_eviction(), command.stamp);
     }
     found = sessions_.try_emplace(client).first;
+    found->second.owner = owner;
   } else {
     digest_ -= digest_of_session(client, found->second).value;
     by_last_use_.erase(found->second.last_used_index);
+    by_owner_[found->second.owner].erase(found->second.last_used_index);
   }
   Session& session = found->second;
   session.last_used_index = index;
   session.last_used_us = time_us_;
   ensure(by_last_use_.emplace(index, client).second, "each log entry is registered only once");
+  by_owner_[session.owner].insert(index);
   CheckResult result =
       register_in_session(session, index, command, digest_of_write(command, hash_key));
   digest_ += digest_of_session(client, session).value;
@@ -127,20 +131,33 @@ void Sessions::Session::trim_to_window() {
 void Sessions::expire_idle(const SessionStamp& stamp) {
   while (!by_last_use_.empty() &&
          time_us_ - sessions_.at(by_last_use_.begin()->second).last_used_us > stamp.ttl_us) {
-    expire_oldest(stamp);
+    expire(by_last_use_.begin()->first, stamp);
   }
 }
 
-void Sessions::expire_oldest(const SessionStamp& stamp) {
-  const auto oldest = by_last_use_.begin();
-  const auto session = sessions_.find(oldest->second);
+// Among owners with equally many sessions, the least recently used session gives way.
+Index Sessions::choose_eviction() const {
+  const auto largest = std::ranges::max_element(by_owner_, [](const auto& a, const auto& b) {
+    return a.second.size() != b.second.size() ? a.second.size() < b.second.size()
+                                              : *a.second.begin() > *b.second.begin();
+  });
+  return *largest->second.begin();
+}
+
+void Sessions::expire(Index last_used, const SessionStamp& stamp) {
+  const auto session = sessions_.find(by_last_use_.at(last_used));
+  const auto owned = by_owner_.find(session->second.owner);
+  owned->second.erase(last_used);
+  if (owned->second.empty()) {
+    by_owner_.erase(owned);
+  }
   digest_ -= digest_of_session(session->first, session->second).value;
   expired_.add(digest_of(session->first), time_us_, stamp.ttl_us);
   if (session->second.saved) {
     expired_since_drain_.push_back(session->first);
   }
   sessions_.erase(session);
-  by_last_use_.erase(oldest);
+  by_last_use_.erase(last_used);
 }
 
 Digest Sessions::digest_of_applied(const AppliedWrite& write) {
@@ -158,7 +175,7 @@ Digest Sessions::digest_of_applied(const AppliedWrite& write) {
 Digest Sessions::digest_of_session(std::string_view client, const Session& session) {
   return digest_of(
       client,
-      {session.last_used_index.value * multipliers[0] +
+      {session.owner.value + session.last_used_index.value * multipliers[0] +
        to_unsigned(session.last_used_us) * multipliers[1] +
        session.highest_sequence * multipliers[2] + session.writes_digest * multipliers[3]});
 }

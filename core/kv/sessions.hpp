@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -72,11 +73,11 @@ class SessionClock {
 // window of the sequence_window highest sequence numbers, so a client may have that many writes in
 // flight, in any order. A lower number is rejected, because it is unknown whether it was used.
 //
-// A session expires when it is idle for longer than its TTL, or is evicted as the least recently
-// used when the table is full. Its client name is rejected from then on, so that a late retry
-// cannot begin a new session and be applied twice. The names are kept in a Bloom filter
-// (ExpiredSessionFilter), so a new name is occasionally rejected too, and that client must choose
-// another.
+// A session expires when it is idle for longer than its TTL, or is evicted when the table is full:
+// the owner with the most sessions loses its least recently used one. Its client name is rejected
+// from then on, so that a late retry cannot begin a new session and be applied twice. The names are
+// kept in a Bloom filter (ExpiredSessionFilter), so a new name is occasionally rejected too, and
+// that client must choose another.
 //
 // A retried transaction gets the original response. The results of its reads are not stored here;
 // StateMachine::replay_txn() reads them again from the history.
@@ -109,10 +110,12 @@ class Sessions {
 
   // Checks whether the write in the log entry at `index` is new, a retry or invalid, and records a
   // new write in its client's session. Also expires idle sessions. Call it exactly once for each
-  // SessionWrite, in log order, and always with the same `hash_key`.
+  // SessionWrite, in log order, and always with the same `hash_key`. A session that the write
+  // begins belongs to `owner`.
   CheckResult register_write(Index index,
                              const SessionWrite& command,
-                             const HashKey& hash_key = {});
+                             const HashKey& hash_key = {},
+                             OwnerId owner = {});
   // Stores the result of the write for which register_write() has just returned NewWrite, so that a
   // retry gets the same response.
   void cache_result(const SessionKey& key, const CachedResult& result);
@@ -170,6 +173,7 @@ class Sessions {
   };
 
   struct Session {
+    OwnerId owner;
     Index last_used_index;  // The last log entry that used the session.
     std::int64_t last_used_us = 0;
     std::uint64_t highest_sequence = 0;
@@ -179,8 +183,9 @@ class Sessions {
 
     // Ignores `saved`, which is not replicated state.
     bool operator==(const Session& other) const {
-      return last_used_index == other.last_used_index && last_used_us == other.last_used_us &&
-             highest_sequence == other.highest_sequence && writes == other.writes;
+      return owner == other.owner && last_used_index == other.last_used_index &&
+             last_used_us == other.last_used_us && highest_sequence == other.highest_sequence &&
+             writes == other.writes;
     }
 
     // Returns the write with this sequence number, or the position at which to insert it.
@@ -190,7 +195,10 @@ class Sessions {
   };
 
   void expire_idle(const SessionStamp& stamp);
-  void expire_oldest(const SessionStamp& stamp);
+  // Returns the last_used_index of the session that gives way to a new one.
+  Index choose_eviction() const;
+  // Removes the session whose last_used_index is `last_used`.
+  void expire(Index last_used, const SessionStamp& stamp);
   CheckResult register_in_session(Session& session,
                                   Index index,
                                   const SessionWrite& command,
@@ -209,6 +217,8 @@ class Sessions {
 
   std::map<std::string, Session> sessions_;
   std::map<Index, std::string> by_last_use_;  // Client names by Session::last_used_index.
+  // The last_used_index of each owner's sessions. Has no empty sets.
+  std::map<OwnerId, std::set<Index>> by_owner_;
   ExpiredSessionFilter expired_;
   std::int64_t time_us_ = 0;
   std::uint64_t digest_ = 0;

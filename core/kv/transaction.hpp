@@ -205,6 +205,7 @@ enum class TxnError : std::uint8_t {
   key_not_found,    // The key of an UpdateOp does not exist.
   future_revision,  // A revision is newer than the current one.
   compacted,        // A revision has been compacted.
+  too_many_leases,  // The caller holds its share of Leases::count_max.
   forbidden,        // A lease has keys that the caller may not write.
 };
 

@@ -123,6 +123,9 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
       (grant->id == lease_granted_in_txn || leases_.find(grant->id) != nullptr)) {
     return TxnError::lease_exists;
   }
+  if (grant != nullptr && !leases_.has_room_for(guard.owner)) {
+    return TxnError::too_many_leases;
+  }
   std::uint64_t deleted = 0;
   for (const Operation* operation : operations) {
     const TxnError error = std::visit(
@@ -197,7 +200,8 @@ StateMachine::ApplyResult StateMachine::apply_txn(Index index,
   TxnContext ctx{.index = index,
                  .revision = revision_.next(),
                  .next_branch = path.branches.begin(),
-                 .new_lease_id = proposed_id != LeaseId{} ? proposed_id : LeaseId{index.value}};
+                 .new_lease_id = proposed_id != LeaseId{} ? proposed_id : LeaseId{index.value},
+                 .owner = guard.owner};
   TxnResult result = execute(txn, ctx);
   history_.end_revision();
   return {.revision = revision_,
@@ -241,7 +245,7 @@ OperationResult StateMachine::execute(const Operation& operation, TxnContext& ct
           },
           [&](const GrantLeaseOp& op) -> OperationResult {
             ctx.granted_lease = op.id == LeaseId{} ? unused_lease_id(ctx.new_lease_id) : op.id;
-            leases_.grant(ctx.granted_lease, op.ttl, ctx.index);
+            leases_.grant(ctx.granted_lease, op.ttl, ctx.index, ctx.owner);
             return GrantLeaseResult{ctx.granted_lease, op.ttl};
           },
           [&](const RevokeLeaseOp& op) -> OperationResult {

@@ -55,8 +55,9 @@ AppliedState::Result AppliedState::apply_session_write(const Entry& entry,
   const std::optional<kv::Command> command = kv::decode_command(entry.payload);
   ensure(command.has_value(), "a committed entry is decodable");
   const auto& session_write = std::get<kv::SessionWrite>(*command);
+  const kv::OwnerId owner = kv::guard_of(entry.payload).value_or(kv::AuthGuard{}).owner;
   const kv::Sessions::CheckResult check =
-      sessions_.register_write(entry.index, session_write, hash_key);
+      sessions_.register_write(entry.index, session_write, hash_key, owner);
   if (const auto* duplicate = std::get_if<kv::Sessions::Duplicate>(&check)) {
     if (const kv::Txn* txn = kv::find_txn(*command)) {
       return {replay(*txn, *duplicate)};

@@ -38,6 +38,10 @@ kv::Error command_error(kv::TxnError error, const Revisions& revisions) {
       return future_revision_error({}, revisions);
     case kv::TxnError::compacted:
       return compacted_error({}, revisions);
+    case kv::TxnError::too_many_leases:
+      return {kv::ErrorCode::conflict,
+              "this user holds its share of the cluster's leases; nothing was written: revoke "
+              "unused leases, or attach several keys to one lease"};
     case kv::TxnError::forbidden:
       return {kv::ErrorCode::forbidden,
               "the lease has keys that this user has no permission for; use a lease of your own"};
