@@ -63,8 +63,8 @@ int select_alpn_protocol(SSL* /*ssl*/,
 }
 
 // Session resumption is disabled, so that each connection is verified against the current CAs and
-// time. Larger curves are excluded, because they would let an unauthenticated client make a
-// handshake several times more expensive.
+// time. The key exchange prefers the cheap curves. P-384 and P-521 are listed because TLS 1.2
+// accepts a certificate only if its curve is in this list.
 openssl::Owned<SSL_CTX> make_strict_context() {
   openssl::initialize();
   openssl::Owned<SSL_CTX> context(SSL_CTX_new(TLS_method()));
@@ -75,7 +75,7 @@ openssl::Owned<SSL_CTX> make_strict_context() {
           SSL_CTX_set_ciphersuites(
               native,
               "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256") == 1 &&
-          SSL_CTX_set1_groups_list(native, "X25519:P-256") == 1,
+          SSL_CTX_set1_groups_list(native, "X25519:P-256:P-384:P-521") == 1,
       "cannot initialize TLS");
   SSL_CTX_set_security_level(native, 2);
   SSL_CTX_set_options(native,
