@@ -454,6 +454,15 @@ Findings check_certificates(const Options& options) {
                                 tls::format_day(certificate.not_after))}
           : Finding{Severity::warning,
                     fmt::format("tls.crt {}; renew it with `graftd cert renew`", warning)}};
+  const files::path key = files::path(options.certs_directory) / "tls.key";
+  if (std::error_code ec;
+      (files::status(key, ec).permissions() & files::perms::others_read) != files::perms::none &&
+      !ec) {
+    findings.push_back({Severity::warning,
+                        fmt::format("tls.key is readable by all users, and gives full access to "
+                                    "the cluster; run `chmod o-r {}`",
+                                    key.string())});
+  }
   const std::string& host = options.http_advertised.host;
   const std::string wildcard = "*" + host.substr(std::min(host.find('.'), host.size()));
   if (std::ranges::none_of(certificate.subject.hosts,

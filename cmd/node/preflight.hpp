@@ -31,8 +31,9 @@ Findings check_addresses(const Options& options);
 // Checks that the client and peer ports can be bound. Returns one finding for each.
 Findings check_ports(const Options& options);
 // Checks that the -certs directory holds a certificate for this node that is not about to expire
-// and covers its client address. Returns no findings without -certs. Also installs the certificate
-// as the process's credentials, which later checks use to contact other nodes.
+// and covers its client address, and that other users cannot read its key. Returns no findings
+// without -certs. Also installs the certificate as the process's credentials, which later checks
+// use to contact other nodes.
 Findings check_certificates(const Options& options);
 // Checks the data directory: its permissions, that no other process has locked it, that a node
 // could start on its contents, and the free disk space.
