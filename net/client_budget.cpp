@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <poll.h>
 #include <tuple>
 #include <vector>
 
@@ -291,6 +292,14 @@ bool ClientAccount::is_throttled() {
     paused_until_ = now + throttle_pause;
   }
   return now < paused_until_;
+}
+
+// If the socket has just been closed and its descriptor reused, either result is harmless.
+bool ClientAccount::is_abandoned() const {
+  pollfd socket{.fd = socket_fd_, .events = POLLRDHUP, .revents = 0};
+  const bool has_hung_up = ::poll(&socket, 1, 0) > 0;
+  const std::lock_guard lock(budget_->mutex_);
+  return has_hung_up || is_closed_;
 }
 
 void ClientAccount::close() {

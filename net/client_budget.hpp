@@ -248,6 +248,18 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // the account is no longer a candidate for eviction. Idempotent.
   void close();
 
+  // Sets the socket that is_abandoned() examines. The account does not own it.
+  void set_socket(int fd) { socket_fd_ = fd; }
+
+  // Returns true if the connection has closed or the client has closed its side, even if the server
+  // is not reading and has not noticed yet. Makes a system call. Thread-safe.
+  bool is_abandoned() const;
+
+  // Returns the number of wrong passwords that were sent on the connection.
+  std::size_t failed_logins() const { return failed_logins_; }
+
+  void count_failed_login() { ++failed_logins_; }
+
   // Returns the error message for a failed try_charge(): which limit was reached and what to do.
   std::string describe_refusal(Resource resource) const;
 
@@ -273,6 +285,8 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   const std::string address_;
   std::atomic<Trust> trust_;
   std::atomic<bool> is_evicted_ = false;
+  std::atomic<int> socket_fd_ = -1;
+  std::size_t failed_logins_ = 0;
   // The two lowest bits of each counter name the sum that contains it. A charge that is released on
   // another thread therefore finds the right sum even while the account moves.
   std::array<std::atomic<std::int64_t>, counter_count> held_{};

@@ -86,7 +86,7 @@ int run_login(Context& context) {
     save_login_token(file, token);
   }
   return report_read(context, *response, [](const boost::json::value& body) {
-    return fmt::format("logged in as {} until {}\n",
+    return fmt::format("logged in as {} until {}; using the login extends it\n",
                        cli::field_text(body, "user"),
                        cli::field_text(body, "expires_at"));
   });

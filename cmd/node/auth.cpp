@@ -16,14 +16,17 @@ void AuthStateUpdater::on_tick(const kv::StatusResponse& status) {
     refresh();
     service_.mark_caught_up();
   }
+  service_.on_tick();
   warn_if_insecure(status.caught_up);
 }
 
 void AuthStateUpdater::audit_rejected_peer(const std::string& remote_address,
                                            const std::string& reason) {
-  service_.audit(
-      {.remote_address = remote_address, .action = "a peer connection", .denial_reason = reason},
-      instant_now());
+  service_.audit({.kind = auth::AuditKind::rejected_peer,
+                  .remote_address = remote_address,
+                  .action = "a peer connection",
+                  .denial_reason = reason},
+                 instant_now());
 }
 
 void AuthStateUpdater::warn_if_insecure(bool caught_up) const {
@@ -41,21 +44,24 @@ void AuthStateUpdater::warn_if_insecure(bool caught_up) const {
 }
 
 event::LogLine log_audit_record(const auth::AuditRecord& record) {
-  event::LogLine line{
-      .level = record.allowed ? "info" : "warn",
-      .module = "audit",
-      .message = record.allowed ? "audit: request allowed" : "audit: request denied",
-      .fields = {{"who", record.user},
-                 {"from", record.remote_address},
-                 {"what", record.action},
-                 {"allowed", record.allowed ? "true" : "false"},
-                 {"why", record.denial_reason}}};
-  logging::log_at(record.allowed ? logging::Level::info : logging::Level::warn,
+  const bool is_allowed = record.is_allowed();
+  const std::string count = record.count > 1 ? std::to_string(record.count) : "";
+  event::LogLine line{.level = is_allowed ? "info" : "warn",
+                      .module = "audit",
+                      .message = is_allowed ? "audit: request allowed" : "audit: request denied",
+                      .fields = {{"who", record.user},
+                                 {"from", record.remote_address},
+                                 {"what", record.action},
+                                 {"allowed", is_allowed ? "true" : "false"},
+                                 {"why", record.denial_reason},
+                                 {"count", std::to_string(record.count)}}};
+  logging::log_at(is_allowed ? logging::Level::info : logging::Level::warn,
                   logging::Message{line.message,
                                    {{"who", record.user},
                                     {"from", record.remote_address},
                                     {"what", record.action},
-                                    {"why", record.denial_reason}}});
+                                    {"why", record.denial_reason},
+                                    {"count", count}}});
   return line;
 }
 

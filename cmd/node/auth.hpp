@@ -16,14 +16,17 @@ class AuthStateUpdater {
   AuthStateUpdater(auth::AuthService& service, const replica::Replica& replica)
       : service_(service), replica_(replica) {}
 
+  // Writes the audit records that are still being aggregated.
+  ~AuthStateUpdater() { service_.flush_audit_log(); }
+
   // Copies the replica's applied auth state to the auth service. Call it before client responses
   // are sent, so that an auth change is in effect by the time it is acknowledged.
   void refresh();
 
   // Once the replica has caught up with the cluster, passes its users, roles and tokens to the auth
-  // service and marks the service as caught up. Also logs a warning if authentication is enabled
-  // but TLS is not required, or the reverse. Call it about once a second with the replica's current
-  // status.
+  // service and marks the service as caught up. Runs AuthService::on_tick(), and logs a warning if
+  // authentication is enabled but TLS is not required, or the reverse. Call it about once a second
+  // with the replica's current status.
   void on_tick(const kv::StatusResponse& status);
 
   // Writes an audit record for a peer connection from `remote_address` whose handshake was rejected

@@ -102,7 +102,8 @@ http::ServerOptions with_access_control(http::ServerOptions http,
       auth_service.identify(account, certificate);
     };
     http.on_rejected = [&auth_service](const http::RejectedClient& client) {
-      auth_service.audit({.remote_address = client.remote,
+      auth_service.audit({.kind = auth::AuditKind::rejected_client,
+                          .remote_address = client.remote,
                           .action = client.subject,
                           .denial_reason = client.reason},
                          to_instant(std::chrono::steady_clock::now()));
@@ -271,6 +272,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     return;
   }
   auto& call = std::get<api::Call>(parsed);
+  call.route.is_anonymous = auth_context != nullptr && !auth_context->is_trusted();
   const Instant now = callbacks_.now();
   node_info_.uptime = now - started_at_;
   node_info_.time = wall_now();
@@ -402,6 +404,12 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
       router.authenticate(request, admission);
     };
   });
+  auth_service_.set_tick_callback([this] {
+    for (const auto& worker : workers_) {
+      worker->responses.post(
+          [&authorizer = worker->router->authorizer()] { authorizer.on_tick(); });
+    }
+  });
   server_pool_.on_http2(
       [this](asio::io_context& worker_loop) { return make_grpc_handler(worker_loop); });
   server_pool_.listen(options.http_listen.host, options.http_listen.port);
@@ -430,7 +438,7 @@ void ClientServer::end_leader_bound_streams() {
   }
 }
 
-ClientServer::~ClientServer() { auth_service_.stop_hash_worker(); }
+ClientServer::~ClientServer() { auth_service_.hash_queue().stop(); }
 
 // Creates the router for the thread that runs `worker_loop` and returns its request handler.
 http::Handler ClientServer::add_worker(asio::io_context& loop,

@@ -194,7 +194,8 @@ std::string warning_line(const kv::StatusResponse& status) {
 }
 
 // Renders /readyz. Load balancers use the status code, and the body explains it to operators.
-http::Response render_readiness(const kv::StatusResponse& status) {
+// Anonymous clients get only the verdict.
+http::Response render_readiness(const kv::StatusResponse& status, bool is_anonymous) {
   const std::array<std::pair<bool, std::string>, 3> checks = {{
       {has_leader_contact(status), leader_line(status)},
       {status.is_voter, member_line(status)},
@@ -205,6 +206,10 @@ http::Response render_readiness(const kv::StatusResponse& status) {
   for (const auto& [passed, line] : checks) {
     body += fmt::format("{}{}\n", passed ? "ok: " : "not ready: ", line);
     ready = ready && passed;
+  }
+  if (is_anonymous) {
+    return ready ? text_response(200, "ok\n")
+                 : text_response(503, "not ready: send credentials to see the reason\n");
   }
   return text_response(ready ? 200 : 503, body + warning_line(status));
 }
@@ -356,7 +361,7 @@ http::Response render_status(const RouteContext& route,
                              const kv::StatusResponse& status,
                              const NodeInfo& node) {
   if (route.kind == RouteKind::readyz) {
-    return render_readiness(status);
+    return render_readiness(status, route.is_anonymous);
   }
   if (route.kind == RouteKind::leader) {
     return render_leader(status);

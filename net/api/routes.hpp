@@ -120,6 +120,8 @@ struct RouteContext {
   // The key of GET /key/KEY, which the response repeats, or the user name, role name or token ID of
   // an auth route. Otherwise empty.
   std::string key;
+  // True if the node requires credentials and the client has shown none that are valid.
+  bool is_anonymous = false;
 };
 
 struct AuthCall;

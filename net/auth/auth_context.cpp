@@ -1,6 +1,7 @@
 #include "net/auth/auth_context.hpp"
 
 #include "core/ascii.hpp"
+#include "core/entry.hpp"
 #include "core/overloaded.hpp"
 
 #include <fmt/core.h>
@@ -12,6 +13,8 @@ namespace graftd::auth {
 namespace {
 
 constexpr std::string_view bearer_prefix = "bearer ";  // RFC 6750 §2.1
+// Anything longer is not a token, and is neither hashed nor looked up through the leader.
+constexpr std::size_t token_bytes_max = 128;
 
 // Returns true if `permissions` are sufficient for a route that needs `required`.
 bool satisfies(const Permissions& permissions, RequiredPermission required) {
@@ -74,6 +77,18 @@ std::string describe_admin_action(const kv::Request& request) {
       request);
 }
 
+bool has_session(const kv::Request& request) {
+  return std::visit(
+      [](const auto& alternative) {
+        if constexpr (requires { alternative.session; }) {
+          return alternative.session.has_value();
+        } else {
+          return false;
+        }
+      },
+      request);
+}
+
 replica::ClientResponse make_response(kv::Response body) { return {.body = std::move(body)}; }
 
 }  // namespace
@@ -90,7 +105,8 @@ AuthContext::AuthContext(Authorizer& authorizer,
   if (to_lower(std::string(token.substr(0, bearer_prefix.size()))) == bearer_prefix) {
     token.remove_prefix(bearer_prefix.size());
   }
-  if (const std::size_t dot = token.find('.'); dot != std::string_view::npos) {
+  if (const std::size_t dot = token.find('.');
+      dot != std::string_view::npos && token.size() <= token_bytes_max) {
     token_id_ = token.substr(0, dot);
     token_secret_ = token.substr(dot + 1);
   }
@@ -102,15 +118,36 @@ void AuthContext::authenticate(AuthCallback done) {
   if (required_ == RequiredPermission::none || is_member_request()) {
     return finish_authentication(done);
   }
-  const bool is_unknown_token = authorizer_.current_state().state.auth_enabled &&
-                                !token_id_.empty() && find_token() == nullptr;
-  if (!needs_fresh_auth_state() && !is_unknown_token) {
-    return verify_token(done);
+  // A token that is missing or expired here may have been issued or extended on another member.
+  const AccessToken* token = find_token();
+  const bool is_doubtful_token =
+      token == nullptr ? !token_id_.empty() : token->is_expired(authorizer_.callbacks().wall_now());
+  if (!needs_fresh_auth_state() &&
+      !(is_doubtful_token && authorizer_.current_state().state.auth_enabled)) {
+    return finish_authentication(done);
   }
   authorizer_.try_refresh_state(
-      [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
-        failure ? done(failure) : self->verify_token(done);
+      requester(), [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
+        failure ? done(failure) : self->finish_authentication(done);
       });
+}
+
+void AuthContext::check_optional_credentials(std::function<void(bool is_user)> done) {
+  if (is_trusted_ || !has_token()) {
+    return done(is_trusted_);
+  }
+  std::make_shared<AuthContext>(
+      authorizer_, credentials_, RequiredPermission::authenticated, action_)
+      ->authenticate([done = std::move(done)](const AuthResult& error) { done(!error); });
+}
+
+Requester AuthContext::requester() const {
+  const net::ClientAccount* client = credentials_.account.get();
+  return {
+      .user = user_,
+      .address = client != nullptr ? client->address() : without_port(credentials_.remote_address),
+      .connection = credentials_.remote_address,
+      .penalty = client != nullptr ? client->failed_logins() : 0};
 }
 
 // The auth state of a node that has just started may predate the enabling of authentication or the
@@ -133,24 +170,13 @@ bool AuthContext::claim_refresh_before_denial(const kv::Error& denial) {
   return denial.code == kv::ErrorCode::forbidden && !std::exchange(has_refreshed_, true);
 }
 
-void AuthContext::verify_token(const AuthCallback& done) {
-  const AccessToken* token = find_token();
-  if (token == nullptr ||
-      authorizer_.check_cached_secret(token_secret_, token->secret_hash).has_value()) {
-    return finish_authentication(done);
-  }
-  authorizer_.verify_secret(std::string(token_secret_),
-                            token->secret_hash,
-                            [self = shared_from_this(), done](const AuthResult& failure) {
-                              failure ? done(failure) : self->finish_authentication(done);
-                            });
-}
-
 void AuthContext::finish_authentication(const AuthCallback& done) {
   const AccessToken* token = find_token();
-  if (token != nullptr &&
-      authorizer_.check_cached_secret(token_secret_, token->secret_hash).value_or(false)) {
+  const WallInstant now = token != nullptr ? authorizer_.callbacks().wall_now() : WallInstant{};
+  if (token != nullptr && !token->is_expired(now) &&
+      authorizer_.verify_secret(token_secret_, *token)) {
     user_ = token->user;
+    authorizer_.record_token_use(token_id_, *token, now);
     if (const ActiveAuthState& active = authorizer_.current_state(); active.state.auth_enabled) {
       identify_account(active.trust_of(user_));
     }
@@ -164,14 +190,14 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
   if (AuthResult error = authorize_route()) {
     if (claim_refresh_before_denial(*error)) {
       return authorizer_.try_refresh_state(
-          [self = shared_from_this(), done](const AuthResult& /*failure*/) {
+          requester(), [self = shared_from_this(), done](const AuthResult& /*failure*/) {
             self->finish_authentication(done);
           });
     }
     return done(audit_denial(*std::move(error)));
   }
   if (is_administrative(required_) && !authorizer_.can_skip_auth()) {
-    audit_allowed(action_);
+    audit(AuditKind::allowed_request, action_);
   }
   done(std::nullopt);
 }
@@ -188,10 +214,19 @@ void AuthContext::on_logged_in() { identify_account(authorizer_.current_state().
 const AccessToken* AuthContext::find_token() {
   const auto& tokens = authorizer_.current_state().state.tokens;
   const auto found = tokens.find(token_id_);
-  const bool is_valid =
-      found != tokens.end() &&
-      (!found->second.expires_at || authorizer_.callbacks().wall_now() < *found->second.expires_at);
-  return is_valid ? &found->second : nullptr;
+  return found != tokens.end() ? &found->second : nullptr;
+}
+
+bool AuthContext::is_token_in_force() {
+  const AccessToken* token = find_token();
+  return token != nullptr && token->user == user_ &&
+         (token->from_login || !token->is_expired(authorizer_.callbacks().wall_now()));
+}
+
+void AuthContext::record_token_use(WallInstant now) {
+  if (const AccessToken* token = user_.empty() ? nullptr : find_token()) {
+    authorizer_.record_token_use(token_id_, *token, now);
+  }
 }
 
 // Nodes discover each other and join a cluster before they have any auth state.
@@ -214,7 +249,7 @@ AuthResult AuthContext::authorize_route() {
     }
     return std::nullopt;
   }
-  if (has_token() && (user_.empty() || find_token() == nullptr)) {
+  if (has_token() && (user_.empty() || !is_token_in_force())) {
     return invalid_token_error();
   }
   return user_.empty() ? unauthenticated_error() : authorize_user(authorizer_.current_state());
@@ -284,6 +319,7 @@ void AuthContext::submit(PendingRequest&& pending) {
   if (AuthResult error = authorize_keys(access)) {
     if (involves_leader(pending.request) && claim_refresh_before_denial(*error)) {
       return authorizer_.try_refresh_state(
+          requester(),
           [self = shared_from_this(), pending = std::move(pending)](
               const AuthResult& /*failure*/) mutable { self->submit(std::move(pending)); });
     }
@@ -304,8 +340,11 @@ void AuthContext::submit(PendingRequest&& pending) {
   forward(std::move(pending), std::move(access));
 }
 
-kv::AuthGuard AuthContext::make_guard(const KeyAccess& access, Revision auth_revision) {
-  kv::AuthGuard guard{.auth_revision = auth_revision};
+kv::AuthGuard AuthContext::make_guard(const PendingRequest& pending, const KeyAccess& access) {
+  kv::AuthGuard guard{.auth_revision = pending.auth_revision};
+  if ((access.grants_lease || has_session(pending.request)) && key_restrictions() != nullptr) {
+    guard.owner = {digest_of(user_).value | 1U};
+  }
   if (const Permissions* permissions = access.leases.empty() ? nullptr : key_restrictions()) {
     guard.lease_key_ranges.emplace();
     for (const KeyGrant& grant : permissions->grants) {
@@ -321,7 +360,7 @@ kv::AuthGuard AuthContext::make_guard(const KeyAccess& access, Revision auth_rev
 void AuthContext::forward(PendingRequest&& pending, KeyAccess access) {
   RequestOrigin origin = pending.origin;
   if (!is_member_request()) {
-    origin.guard = make_guard(access, pending.auth_revision);
+    origin.guard = make_guard(pending, access);
   }
   kv::Request request = pending.request;
   const Instant deadline = pending.deadline;
@@ -367,7 +406,7 @@ void AuthContext::resubmit(PendingRequest&& pending) {
   };
   auto identify = [self = shared_from_this(), next = std::move(next)](const AuthResult& failure) {
     const bool is_unidentified = self->has_token() && self->user_.empty();
-    is_unidentified && !failure ? self->verify_token(next) : next(failure);
+    is_unidentified && !failure ? self->finish_authentication(next) : next(failure);
   };
   has_newer_state ? identify(std::nullopt)
                   : authorizer_.refresh_state(deadline, std::move(identify));
@@ -388,23 +427,30 @@ void AuthContext::reauthorize() {
 }
 
 kv::Error AuthContext::audit_denial(kv::Error error) {
-  // Logs the reason without the advice for the client. This relies on every denial message having
-  // the form "REASON; ADVICE", with no "; " inside the advice. A message without "; " is logged
-  // whole.
-  const std::string reason = error.message.substr(0, error.message.rfind("; "));
-  authorizer_.service().audit({.user = user_,
-                               .remote_address = credentials_.remote_address,
-                               .action = action_,
-                               .denial_reason = reason},
-                              authorizer_.callbacks().now());
+  const bool is_invalid_token = error.code == kv::ErrorCode::unauthenticated && has_token();
+  audit(is_invalid_token ? AuditKind::invalid_token : AuditKind::denied_request,
+        action_,
+        error.message);
+  return error;
+}
+
+kv::Error AuthContext::audit_failed_login(kv::Error error) {
+  audit(AuditKind::failed_login, action_, error.message);
   return error;
 }
 
 void AuthContext::audit_allowed(std::string action) {
-  authorizer_.service().audit({.user = user_,
+  audit(AuditKind::allowed_action, std::move(action));
+}
+
+// Logs the reason without the advice for the client. This relies on every denial message having the
+// form "REASON; ADVICE", with no "; " inside the advice. A message without "; " is logged whole.
+void AuthContext::audit(AuditKind kind, std::string action, const std::string& denial) {
+  authorizer_.service().audit({.kind = kind,
+                               .user = user_,
                                .remote_address = credentials_.remote_address,
                                .action = std::move(action),
-                               .allowed = true},
+                               .denial_reason = denial.substr(0, denial.rfind("; "))},
                               authorizer_.callbacks().now());
 }
 

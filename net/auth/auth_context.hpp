@@ -25,14 +25,20 @@
 //   * A restarted member that has not caught up yet reads the auth state through the leader
 //     first, if authentication is enabled or TLS is required. Status requests are exempt.
 //
-// Passwords and token secrets are stored only as scrypt hashes. Hashing is slow, so it runs on a
-// worker thread with a bounded queue, and verified token secrets are cached. Denials and
-// administrative actions are written to the audit log.
+// Passwords are stored only as scrypt hashes, and token secrets as SHA-256 hashes. scrypt is slow,
+// so it runs on a worker thread that clients share fairly. Denials and administrative actions are
+// written to the audit log.
+//
+// A login token that is in use is extended in the background. Its expiry is checked only when a
+// request is authenticated, so open streams outlive it. Expired login tokens stay in the auth state
+// while streams use them, so a stream whose token is missing has been revoked.
 //
 // Main types and files:
 //   AuthContext           One per HTTP request or etcd RPC: identifies the client, checks access.
 //   Authorizer            One per server thread: caches, and the path to the replica.
 //   AuthService           One per node: the current auth state, hash worker and audit log.
+//   AuditLog              Limits the rate and size of audit records.
+//   HashQueue             The worker thread for password hashes, with a FairQueue in front.
 //   AuthState             The replicated users, roles and tokens, and their encoding.
 //   RequiredPermission    The permission that an HTTP route or etcd method requires.
 //   key_access.hpp        The keys and leases that a request uses, and whether grants cover them.
@@ -88,8 +94,12 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // `done` receives nullopt on success, `unauthenticated` or `forbidden` on denial, or another
   // error, such as `busy` or `no_quorum`, if the check could not be made. Denials and allowed
   // administrative requests are written to the audit log. `done` runs before this call returns
-  // unless a token must be hashed or the leader must be queried.
+  // unless the leader must be queried.
   void authenticate(AuthCallback done);
+
+  // For a route that needs no credentials: passes true to `done` if the client would be allowed on
+  // a route that requires a user. Unlike is_trusted(), it may query the leader about a new token.
+  void check_optional_credentials(std::function<void(bool is_user)> done);
 
   // Sets the callback that ends a long-lived request, such as a watch, when the client loses
   // required_permission(), for example because its token is revoked. The callback runs at most
@@ -104,11 +114,19 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // `error.message` has the form "REASON; ADVICE", only REASON is logged. The message is split at
   // its last "; ", and is logged whole if it has none.
   kv::Error audit_denial(kv::Error error);
+  // Like audit_denial(), but for a login, so that other denials cannot hide the record.
+  kv::Error audit_failed_login(kv::Error error);
   // Writes `action` to the audit log as an allowed action of this client.
   void audit_allowed(std::string action);
 
   // Returns the Authorizer of the thread that serves this request.
   Authorizer& authorizer() { return authorizer_; }
+
+  // Returns the account of the client's connection, or null if the node makes the request itself.
+  const std::shared_ptr<net::ClientAccount>& account() const { return credentials_.account; }
+
+  // Returns the client's user, address and connection, by which queues are shared.
+  Requester requester() const;
 
   // Returns the permission that the request's HTTP route or etcd method requires.
   RequiredPermission required_permission() const { return required_; }
@@ -163,14 +181,19 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // again, instead of reporting `denial`. Only a `forbidden` error qualifies. Returning true uses
   // up this context's only such refresh, so all later calls return false.
   bool claim_refresh_before_denial(const kv::Error& denial);
-  // Hashes the token's secret unless the result is cached, then calls finish_authentication().
-  void verify_token(const AuthCallback& done);
   // Sets the user from the verified token or the certificate, and authorizes the route.
   void finish_authentication(const AuthCallback& done);
   // Attributes the client's connection to user(), unless `trust` is anonymous.
   void identify_account(net::Trust trust);
-  // Returns null if the token ID is unknown or has expired. Does not check the secret.
+  // Returns null if the token ID is unknown. Checks neither the secret nor the expiry.
   const AccessToken* find_token();
+  // Returns true if the token that identified the client has not been revoked since. An expired
+  // login token still counts, but a token to which an administrator gave a lifetime does not.
+  bool is_token_in_force();
+  // Passes the token that identified the client, if any, to Authorizer::record_token_use().
+  void record_token_use(WallInstant now);
+  // Writes a record about this client to the audit log. `denial` is as for audit_denial().
+  void audit(AuditKind kind, std::string action, const std::string& denial = {});
   // Returns true for a member certificate, without a token, on a join or observe route.
   bool is_member_request() const;
   // Returns the permissions that limit which keys the user may access. Null means full access:
@@ -190,7 +213,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   void resubmit(PendingRequest&& pending);
   // Builds the guard that the replica checks. If the request uses leases, the guard lists the key
   // ranges that the user may access, because only the replica knows the keys of a lease.
-  kv::AuthGuard make_guard(const KeyAccess& access, Revision auth_revision);
+  kv::AuthGuard make_guard(const PendingRequest& pending, const KeyAccess& access);
   // Attaches the guard and passes the authorized request to the replica.
   void forward(PendingRequest&& pending, KeyAccess access);
   // Delivers the replica's response, or retries the request if its guard was stale.

@@ -157,6 +157,12 @@ std::optional<kv::Error> revoke_token(AuthState& state, const std::string& id) {
   return state.tokens.erase(id) == 0 ? std::optional(not_found_error("token", id)) : std::nullopt;
 }
 
+void prune_tokens(AuthState& state, WallInstant now) {
+  std::erase_if(state.tokens, [now](const auto& entry) {
+    return entry.second.is_expired(entry.second.from_login ? now - expired_login_retention : now);
+  });
+}
+
 std::optional<kv::Error> check_lockout(const AuthState& before,
                                        const AuthState& after,
                                        const std::string& acting_user) {

@@ -13,8 +13,9 @@
 
 namespace graftd::auth {
 
-// Maximum number of login tokens per user. A further login revokes the user's oldest one.
-constexpr std::size_t login_tokens_max = 64;
+// Maximum number of login tokens per user, including expired ones. A further one revokes the token
+// that expires first. log_in() shares tokens long before this many are valid.
+constexpr std::size_t login_tokens_max = 128;
 
 // Replaces the roles of user `name`, creating the user if necessary. Returns nullopt on success,
 // `not_found` if a role does not exist, or `bad_request` if the name is invalid. Discard `state`
@@ -38,13 +39,18 @@ std::optional<kv::Error> remove_user(AuthState& state, const std::string& name);
 // a built-in role, or `not_found`.
 std::optional<kv::Error> remove_role(AuthState& state, const std::string& name);
 
-// Stores `token` under `id`. A login token evicts the user's oldest one if the user already has
-// login_tokens_max of them. Returns nullopt on success, or `not_found` if the user does not exist.
+// Stores `token` under `id`. A login token evicts the user's least recently used one if the user
+// already has login_tokens_max of them. Returns nullopt on success, or `not_found` if the user does
+// not exist.
 std::optional<kv::Error> add_token(AuthState& state,
                                    const std::string& id,
                                    const AccessToken& token);
 // Removes the token with the ID `id`. Returns nullopt on success, or `not_found`.
 std::optional<kv::Error> revoke_token(AuthState& state, const std::string& id);
+
+// Removes the tokens that have expired at `now`, but login tokens only after
+// expired_login_retention.
+void prune_tokens(AuthState& state, WallInstant now);
 
 // Returns `conflict` if the change from `before` to `after` would lock out all administrators,
 // otherwise nullopt. There are two such cases. Either `after` has authentication enabled but no

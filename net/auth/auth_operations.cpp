@@ -5,12 +5,15 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::auth {
 namespace {
 
 constexpr std::size_t token_id_digits = 12;
+// The Requester::user of clients that are known to be administrators. It is not a valid user name.
+constexpr std::string_view administrators_turn = "an administrator";
 
 const Callbacks& callbacks_of(const AuthOperation& op) {
   return op.context->authorizer().callbacks();
@@ -38,15 +41,6 @@ AuthResult validate_change(AuthContext& auth_context,
   return check_lockout(before, after, auth_context.user());
 }
 
-kv::Request make_compare_and_swap(Revision expected_revision, const std::string& encoded) {
-  kv::Txn txn;
-  txn.comparisons.push_back({.range = kv::single_key_range(kv::auth_state_key),
-                             .target = kv::CompareTarget::mod_revision,
-                             .number = expected_revision.value});
-  txn.then_ops.emplace_back(kv::PutOp{std::string(kv::auth_state_key), encoded});
-  return kv::TxnRequest{std::move(txn)};
-}
-
 // Replaces `before` with `after` by compare-and-swap and audits the change. Calls `on_conflict` if
 // another update was committed since `before` was read.
 void write_auth_state(const AuthOperation& op,
@@ -54,7 +48,6 @@ void write_auth_state(const AuthOperation& op,
                       const AuthState& after,
                       const std::function<void()>& done,
                       const std::function<void()>& on_conflict) {
-  const std::string bytes = encode_auth_state(after);
   const std::string changes = describe_changes(before.state, after);
   const auto on_response = [=](const replica::ClientResponse& response) {
     const auto* txn = std::get_if<kv::TxnResponse>(&response.body);
@@ -68,21 +61,16 @@ void write_auth_state(const AuthOperation& op,
       return on_conflict();
     }
     op.context->audit_allowed(changes);
-    op.context->authorizer().service().update_state(txn->revision, bytes);
     done();
   };
-  callbacks_of(op).submit(
-      make_compare_and_swap(before.revision, bytes), op.deadline, {}, on_response);
+  op.context->authorizer().write_state(before.revision, after, op.deadline, on_response);
 }
 
-void hash_secret_async(const AuthOperation& op,
-                       std::string secret,
-                       std::function<void(const std::string&)> done) {
-  const auto hash = std::make_shared<std::string>();
-  op.context->authorizer().run_hash_job(
-      AuthService::HashPriority::token,
-      [hash, secret = std::move(secret)] { *hash = net::hash_password(secret); },
-      on_success(op, [hash, done = std::move(done)] { done(*hash); }));
+// Returns `op` with its deadline postponed by the time since `queued_at`. A client that has waited
+// its turn for a hash must not then fail for lack of time.
+AuthOperation after_waiting(AuthOperation op, Instant queued_at) {
+  op.deadline += callbacks_of(op).now() - queued_at;
+  return op;
 }
 
 // Returns an empty string if the user does not exist or has no password.
@@ -93,6 +81,26 @@ std::string password_hash_of(const AuthState& state, const std::string& user) {
 
 kv::Error invalid_login_error() {
   return {kv::ErrorCode::unauthenticated, "invalid user name or password"};
+}
+
+// Returns this node's shared login token for `user`, if more than half of its TTL remains.
+std::optional<IssuedToken> find_shared_token(Authorizer& authorizer, const std::string& user) {
+  const std::string bearer_token = authorizer.service().shared_login_token(user);
+  const auto& tokens = authorizer.current_state().state.tokens;
+  const auto found = tokens.find(bearer_token.substr(0, bearer_token.find('.')));
+  if (found == tokens.end() ||
+      found->second.is_expired(authorizer.callbacks().wall_now() + login_token_ttl / 2)) {
+    return std::nullopt;
+  }
+  return IssuedToken{found->first, bearer_token, found->second};
+}
+
+bool has_too_many_logins(const AuthState& state, const std::string& user, WallInstant now) {
+  const auto is_valid_login = [&](const auto& entry) {
+    return entry.second.from_login && entry.second.user == user && !entry.second.is_expired(now);
+  };
+  return std::cmp_greater_equal(std::ranges::count_if(state.tokens, is_valid_login),
+                                separate_logins_max);
 }
 
 // Issues or reuses a token for a client whose password matched `hash`. Fails if the password has
@@ -106,25 +114,61 @@ void issue_login_token(const AuthOperation& op,
   };
   Authorizer& authorizer = op.context->authorizer();
   if (const AuthResult error = check_password_unchanged(authorizer.current_state().state)) {
-    return op.fail(*error);
+    return op.fail(op.context->audit_failed_login(*error));
   }
   op.context->on_logged_in();
   const WallInstant now = callbacks_of(op).wall_now();
-  const auto cached = authorizer.login_token_cache().find(login.user);
-  if (login.reuse_token && cached != authorizer.login_token_cache().end() &&
-      cached->second.stored.expires_at > now + login_token_ttl / 2) {
-    op.context->audit_allowed("logged in with token " + cached->second.id);
-    return done(IssuedToken(cached->second));
+  const bool is_shared =
+      login.reuse_token || has_too_many_logins(authorizer.current_state().state, login.user, now);
+  if (const auto shared = is_shared ? find_shared_token(authorizer, login.user) : std::nullopt) {
+    op.context->audit_allowed("logged in with token " + shared->id);
+    return done(*shared);
   }
-  issue_token(
-      op,
-      {.user = login.user, .expires_at = now + login_token_ttl, .from_login = true},
-      check_password_unchanged,
-      [&authorizer, reuse = login.reuse_token, done = std::move(done)](const IssuedToken& token) {
-        if (reuse) {
-          authorizer.login_token_cache().insert_or_assign(token.stored.user, token);
+  if (!authorizer.service().try_count_new_login(login.user, callbacks_of(op).now())) {
+    return op.fail(op.context->audit_failed_login(
+        {kv::ErrorCode::busy, "this user logs in too often; reuse a token, or wait a second"}));
+  }
+  issue_token(op,
+              {.user = login.user, .expires_at = now + login_token_ttl, .from_login = true},
+              check_password_unchanged,
+              [&authorizer, is_shared, done = std::move(done)](const IssuedToken& token) {
+                if (is_shared) {
+                  authorizer.service().set_shared_login_token(token.stored.user,
+                                                              token.bearer_token);
+                }
+                done(token);
+              });
+}
+
+// Checks the password on the hash thread, and calls issue_login_token() if it is correct.
+void check_password(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done) {
+  Authorizer& authorizer = op.context->authorizer();
+  const std::string hash = password_hash_of(authorizer.current_state().state, login.user);
+  // Unknown names share one turn in the queue, and are not audited: such a name may be a password
+  // that was typed into the wrong field.
+  op.context->set_user(hash.empty() ? "" : login.user);
+  // A client that has already proved to be an administrator does not queue behind guessers of the
+  // same name.
+  Requester requester = op.context->requester();
+  const std::shared_ptr<net::ClientAccount>& account = op.context->account();
+  if (op.context->is_trusted() && account != nullptr && account->trust() == net::Trust::admin) {
+    requester.user = administrators_turn;
+  }
+  const auto matches = std::make_shared<bool>(false);
+  authorizer.run_hash_job(
+      requester,
+      account,
+      [matches, hash, password = login.password] {
+        *matches = net::verify_password(password, hash);
+      },
+      [=, queued_at = callbacks_of(op).now()](const AuthResult& failure) {
+        if (!failure && *matches) {
+          return issue_login_token(after_waiting(op, queued_at), login, hash, done);
         }
-        done(token);
+        if (!failure && account != nullptr) {
+          account->count_failed_login();
+        }
+        op.fail(op.context->audit_failed_login(failure.value_or(invalid_login_error())));
       });
 }
 
@@ -152,9 +196,7 @@ void update_auth_state(const AuthOperation& op,
     if (error) {
       return op.fail(*error);
     }
-    std::erase_if(after.tokens, [now = callbacks_of(op).wall_now()](const auto& entry) {
-      return entry.second.expires_at && *entry.second.expires_at < now;
-    });
+    prune_tokens(after, callbacks_of(op).wall_now());
     write_auth_state(op, before, after, done, [=] {
       if (callbacks_of(op).now() >= op.deadline) {
         return op.fail(
@@ -172,7 +214,15 @@ void hash_new_password(const AuthOperation& op,
     return op.fail(
         kv::Error{kv::ErrorCode::bad_request, "a password must be 8 to 1024 bytes long"});
   }
-  hash_secret_async(op, std::move(password), std::move(done));
+  // Only administrators set passwords. They get their own turn, apart from guessers of their names.
+  Requester requester = op.context->requester();
+  requester.user = administrators_turn;
+  const auto hash = std::make_shared<std::string>();
+  op.context->authorizer().run_hash_job(
+      requester,
+      op.context->account(),
+      [hash, password = std::move(password)] { *hash = net::hash_password(password); },
+      on_success(op, [hash, done = std::move(done)] { done(*hash); }));
 }
 
 void issue_token(const AuthOperation& op,
@@ -181,42 +231,29 @@ void issue_token(const AuthOperation& op,
                  const TokenCallback& done) {
   const std::string id = net::random_secret().substr(0, token_id_digits);
   const std::string secret = net::random_secret();
-  hash_secret_async(op, secret, [=](const std::string& hash) {
-    IssuedToken issued{.id = id, .bearer_token = fmt::format("{}.{}", id, secret), .stored = token};
-    issued.stored.secret_hash = hash;
-    const auto edit = [prepare, issued](AuthState& state) {
-      const AuthResult error = prepare(state);
-      return error ? error : add_token(state, issued.id, issued.stored);
-    };
-    update_auth_state(op, edit, [done, issued] { done(issued); });
-  });
+  IssuedToken issued{.id = id, .bearer_token = fmt::format("{}.{}", id, secret), .stored = token};
+  issued.stored.secret_hash = net::sha256(secret);
+  const auto edit = [prepare, issued](AuthState& state) {
+    const AuthResult error = prepare(state);
+    return error ? error : add_token(state, issued.id, issued.stored);
+  };
+  update_auth_state(op, edit, [done, issued] { done(issued); });
 }
 
 void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done) {
   if (login.password.size() > password_bytes_max) {
-    return op.fail(op.context->audit_denial(invalid_login_error()));
+    return op.fail(op.context->audit_failed_login(invalid_login_error()));
   }
-  op.context->authorizer().try_refresh_state(on_success(op, [=] {
-    Authorizer& authorizer = op.context->authorizer();
-    if (!authorizer.current_state().state.auth_enabled) {
-      return op.fail(
-          kv::Error{kv::ErrorCode::conflict,
-                    "authentication is not enabled because this cluster has no administrator"});
-    }
-    const std::string hash = password_hash_of(authorizer.current_state().state, login.user);
-    // Do not audit an unknown name: it may be a password that was typed into the wrong field.
-    op.context->set_user(hash.empty() ? "" : login.user);
-    const auto matches = std::make_shared<bool>(false);
-    authorizer.run_hash_job(
-        AuthService::HashPriority::password,
-        [matches, hash, password = login.password] {
-          *matches = net::verify_password(password, hash);
-        },
-        on_success(op, [=] {
-          *matches ? issue_login_token(op, login, hash, done)
-                   : op.fail(op.context->audit_denial(invalid_login_error()));
-        }));
-  }));
+  Authorizer& authorizer = op.context->authorizer();
+  authorizer.try_refresh_state(
+      op.context->requester(), on_success(op, [=, &authorizer] {
+        if (!authorizer.current_state().state.auth_enabled) {
+          return op.fail(
+              kv::Error{kv::ErrorCode::conflict,
+                        "authentication is not enabled because this cluster has no administrator"});
+        }
+        check_password(op, login, done);
+      }));
 }
 
 }  // namespace graftd::auth

@@ -15,8 +15,8 @@
 
 namespace graftd::auth {
 
-// How long a token that was issued by log_in() is valid.
-constexpr Duration login_token_ttl = std::chrono::hours(12);
+// Once a user has this many valid login tokens, further logins share one token per node.
+constexpr std::size_t separate_logins_max = 64;
 // Minimum length of a new password.
 constexpr std::size_t password_bytes_min = 8;
 // Maximum length of a password, both when it is set and at login.
@@ -44,7 +44,7 @@ using TokenCallback = std::function<void(const IssuedToken&)>;
 void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAuthState&)> done);
 
 // Applies `edit` to the latest auth state and replicates the result by compare-and-swap, retrying
-// on conflicts until `op.deadline`. Also drops expired tokens and audits the change. Calls `done`
+// on conflicts until `op.deadline`. Also prunes expired tokens and audits the change. Calls `done`
 // once the change is committed, or without writing if `edit` changes nothing.
 //
 // Calls `op.fail` instead if `edit`, the read or the write fails, if the change would lock out the
@@ -61,7 +61,7 @@ void hash_new_password(const AuthOperation& op,
 
 // Generates a random ID and secret for `token`, adds the token to the replicated auth state and
 // passes it to `done`. `prepare` runs first in the same atomic update, for example to create the
-// user; it must not be empty. Calls `op.fail` if hashing or the update fails.
+// user; it must not be empty. Calls `op.fail` if the update fails.
 void issue_token(const AuthOperation& op,
                  const AccessToken& token,
                  const AuthEdit& prepare,
@@ -71,15 +71,16 @@ void issue_token(const AuthOperation& op,
 struct LoginRequest {
   std::string user;
   std::string password;
-  // Whether the login may return the token of an earlier login that also set this flag. A token is
-  // reused while more than half of its TTL remains.
+  // Whether the login should return this node's shared token for the user, even below
+  // separate_logins_max. etcd clients set it, because they log in on every connection and never log
+  // out. A token is shared while more than half of its TTL remains.
   bool reuse_token = false;
 };
 
 // Verifies the password in `login` and passes a token to `done`. A new token expires after
-// login_token_ttl; with `login.reuse_token`, an earlier token may be returned. Calls `op.fail` with
-// `unauthenticated` if the user name or password is wrong, and with `conflict` if authentication is
-// disabled. Other errors, such as `busy`, also go to `op.fail`.
+// login_token_ttl unless it is used. An earlier token may be returned (see LoginRequest). Calls
+// `op.fail` with `unauthenticated` if the user name or password is wrong, and with `conflict` if
+// authentication is disabled. Other errors, such as `busy`, also go to `op.fail`.
 void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done);
 
 }  // namespace graftd::auth

@@ -1,7 +1,6 @@
 #include "net/auth/auth_service.hpp"
 
-#include <fmt/core.h>
-
+#include <algorithm>
 #include <utility>
 
 namespace graftd::auth {
@@ -22,7 +21,7 @@ net::Trust ActiveAuthState::trust_of(const net::PeerIdentity& certificate) const
 }
 
 AuthService::AuthService(TlsMode tls_mode, std::function<void(const AuditRecord&)> audit_sink)
-    : tls_mode_(tls_mode), audit_sink_(std::move(audit_sink)) {}
+    : tls_mode_(tls_mode), audit_log_(std::move(audit_sink)) {}
 
 bool AuthService::identify(net::ClientAccount& account,
                            const net::PeerIdentity& certificate) const {
@@ -46,6 +45,8 @@ void AuthService::update_state(Revision revision, std::string_view encoded) {
     if (revision.value <= revision_) {
       return;
     }
+    std::erase_if(logins_,
+                  [&](const auto& entry) { return !next.state.users.contains(entry.first); });
     is_auth_enabled_ = next.state.auth_enabled;
     current_state_ = std::make_shared<ActiveAuthState>(std::move(next));
     revision_ = revision.value;
@@ -58,32 +59,33 @@ std::shared_ptr<const ActiveAuthState> AuthService::current_state() const {
   return current_state_;
 }
 
-bool AuthService::submit_hash_job(HashPriority priority, std::function<void()> job) {
-  return hash_worker_.submit(std::move(job),
-                             priority == HashPriority::token ? net::Worker::Priority::high
-                                                             : net::Worker::Priority::normal);
+void AuthService::on_tick() {
+  audit_log_.flush();
+  if (is_auth_enabled_) {
+    on_tick_();
+  }
 }
 
-void AuthService::stop_hash_worker() { hash_worker_.stop(); }
+std::string AuthService::shared_login_token(const std::string& user) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = logins_.find(user);
+  return found == logins_.end() ? "" : found->second.shared_token;
+}
 
-void AuthService::audit(const AuditRecord& record, Instant now) {
-  std::size_t previous_denials = 0;
-  {
-    const std::lock_guard lock(mutex_);
-    if (now - audit_window_start_ >= std::chrono::seconds(1)) {
-      audit_window_start_ = now;
-      previous_denials = std::exchange(denials_in_window_, 0);
-    }
-    if (!record.allowed && ++denials_in_window_ > denials_per_second_max) {
-      return;
-    }
+void AuthService::set_shared_login_token(const std::string& user, std::string bearer_token) {
+  const std::lock_guard lock(mutex_);
+  logins_[user].shared_token = std::move(bearer_token);
+}
+
+bool AuthService::try_count_new_login(const std::string& user, Instant now) {
+  const std::lock_guard lock(mutex_);
+  Instant& restored_at = logins_[user].burst_restored_at;
+  const Instant next = std::max(restored_at, now) + new_login_interval;
+  if (next - now > new_login_burst * new_login_interval) {
+    return false;
   }
-  if (previous_denials > denials_per_second_max) {
-    audit_sink_(
-        {.action = fmt::format("{} more requests", previous_denials - denials_per_second_max),
-         .denial_reason = "too many in one second to log individually"});
-  }
-  audit_sink_(record);
+  restored_at = next;
+  return true;
 }
 
 }  // namespace graftd::auth

@@ -1,9 +1,10 @@
 #pragma once
 
+#include "net/auth/audit_log.hpp"
 #include "net/auth/auth_state.hpp"
+#include "net/auth/hash_queue.hpp"
 #include "net/client_budget.hpp"
 #include "net/peer_identity.hpp"
-#include "net/worker.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -14,16 +15,6 @@
 #include <string>
 
 namespace graftd::auth {
-
-// An entry of the audit log: a denied request or an administrative action. It never contains a
-// password or a token secret.
-struct AuditRecord {
-  std::string user;            // Empty if the client was not identified.
-  std::string remote_address;  // "ip:port"
-  std::string action;          // For example "PUT /v1/kv/a".
-  bool allowed = false;
-  std::string denial_reason{};  // Empty if the action was allowed.
-};
 
 // One revision of the cluster's users, roles and tokens, with each user's effective permissions
 // precomputed. A node authorizes requests against the newest one that it knows.
@@ -46,14 +37,13 @@ enum class TlsMode : std::uint8_t { disabled, optional, required };
 
 // The authentication resources that all threads of a node share: the current auth state, the worker
 // thread for slow password hashes, and the audit log. Thread-safe, except for
-// set_change_callback().
+// set_change_callback() and set_tick_callback().
 class AuthService {
  public:
-  // Maximum number of queued hash jobs per priority. A request that needs one more gets `busy`.
-  static constexpr std::size_t queued_hashes_max = 32;
-  // Maximum number of denials written to the audit log per second. Further denials are only
-  // counted, and the count is logged with the first record after that second.
-  static constexpr std::size_t denials_per_second_max = 200;
+  // A node issues new login tokens for one user at most at this rate, after an initial burst. Each
+  // one changes the auth state, which makes all requests in flight repeat their authorization.
+  static constexpr Duration new_login_interval = std::chrono::seconds(1);
+  static constexpr std::int64_t new_login_burst = 64;
 
   // Creates the service with an empty auth state. `audit_sink` receives the audit records on the
   // thread that calls audit(), so it must be thread-safe.
@@ -82,6 +72,13 @@ class AuthService {
   // update_state(). Call this before other threads use the service.
   void set_change_callback(std::function<void()> callback) { on_change_ = std::move(callback); }
 
+  // Sets the callback that on_tick() runs while authentication is enabled. Call this before other
+  // threads use the service.
+  void set_tick_callback(std::function<void()> callback) { on_tick_ = std::move(callback); }
+
+  // Flushes the audit log and runs the tick callback. Call it about once a second.
+  void on_tick();
+
   // Returns the revision of the current auth state, or 0 if none is known. Takes no lock.
   Revision revision() const { return {revision_.load()}; }
 
@@ -98,36 +95,45 @@ class AuthService {
   // the restart.
   bool has_caught_up() const { return has_caught_up_; }
 
-  // The queue for a hash job. `token` jobs (verifying tokens, hashing new secrets) run before
-  // `password` jobs (logins), because any client can attempt logins and must not delay the others.
-  enum class HashPriority : std::uint8_t { token, password };
+  // Returns the queue for password hashes. Stop it before destroying an Authorizer, because the
+  // jobs refer to it.
+  HashQueue& hash_queue() { return hash_queue_; }
 
-  // Queues `job` to run on the hash worker thread. Returns false, and never runs the job, if the
-  // queue for `priority` is full or the worker has been stopped.
-  bool submit_hash_job(HashPriority priority, std::function<void()> job);
-  // Stops the hash worker thread: waits for the running job and never runs the queued ones. Call it
-  // before destroying an Authorizer, because the jobs refer to it.
-  void stop_hash_worker();
+  // Writes `record` to the audit log, or aggregates it (see AuditLog). `now` is the current
+  // monotonic time.
+  void audit(AuditRecord record, Instant now) { audit_log_.write(std::move(record), now); }
 
-  // Writes `record` to the audit log. Denials are rate-limited: beyond denials_per_second_max in
-  // one second, they are only counted, and the count is logged with a later record. `now` is the
-  // current monotonic time.
-  void audit(const AuditRecord& record, Instant now);
+  // Writes the aggregated audit records. Call it before the process exits.
+  void flush_audit_log() { audit_log_.flush(); }
+
+  // Returns the token ("ID.SECRET") that this node hands to several logins of `user`, or an empty
+  // string. The token may have expired or been revoked.
+  std::string shared_login_token(const std::string& user) const;
+  void set_shared_login_token(const std::string& user, std::string bearer_token);
+
+  // Counts a new login token for `user` and returns true, or returns false if that would exceed the
+  // rate that new_login_interval and new_login_burst allow.
+  bool try_count_new_login(const std::string& user, Instant now);
 
  private:
+  struct Logins {
+    std::string shared_token;
+    Instant burst_restored_at{};  // When the full new_login_burst is available again.
+  };
+
   const TlsMode tls_mode_;
-  const std::function<void(const AuditRecord&)> audit_sink_;
+  AuditLog audit_log_;
   std::function<void()> on_change_ = [] {};
+  std::function<void()> on_tick_ = [] {};
   std::atomic<std::uint64_t> revision_ = 0;
   std::atomic<bool> has_caught_up_ = false;
   std::atomic<bool> is_auth_enabled_ = false;
 
   mutable std::mutex mutex_;
   std::shared_ptr<const ActiveAuthState> current_state_ = std::make_shared<ActiveAuthState>();
-  Instant audit_window_start_{};
-  std::size_t denials_in_window_ = 0;  // Includes the dropped denials.
+  std::map<std::string, Logins> logins_;  // By user name.
 
-  net::Worker hash_worker_{{.thread_name = "graftd-secrets", .max_queued = queued_hashes_max}};
+  HashQueue hash_queue_;
 };
 
 }  // namespace graftd::auth

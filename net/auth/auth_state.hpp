@@ -48,14 +48,25 @@ struct User {
   bool operator==(const User&) const = default;
 };
 
+// How long a login token is valid after it was issued or last extended.
+constexpr Duration login_token_ttl = std::chrono::hours(12);
+// A login token that is in use is extended once this gains at least so much time, because each
+// extension is a replicated write.
+constexpr Duration login_extension_min = std::chrono::hours(1);
+// How long an expired login token stays in the auth state. The streams that were opened with a
+// login token continue until the token is removed, and they postpone this removal.
+constexpr Duration expired_login_retention = std::chrono::days(7);
+
 // The stored form of a bearer token "ID.SECRET". The ID is its key in AuthState::tokens, and the
-// secret is stored only as a hash.
+// secret is stored only as a hash. The secret has 128 random bits, so a fast hash is enough.
 struct AccessToken {
   std::string user;                         // The token has this user's permissions.
-  std::string secret_hash{};                // From net::hash_password().
+  std::string secret_hash{};                // From net::sha256().
   std::optional<WallInstant> expires_at{};  // nullopt: valid until revoked.
   bool from_login = false;                  // Issued by a login; a password change revokes it.
   bool operator==(const AccessToken&) const = default;
+
+  bool is_expired(WallInstant now) const { return expires_at && *expires_at <= now; }
 };
 
 // All users, roles and tokens of a cluster. It is replicated as the value of kv::auth_state_key.

@@ -13,6 +13,10 @@ kv::Error too_many_attempts_error() {
   return {kv::ErrorCode::busy, "too many authentication attempts are pending; try again later"};
 }
 
+bool is_worth_extending(const AccessToken& token, WallInstant new_expiry) {
+  return token.from_login && token.is_expired(new_expiry - login_extension_min);
+}
+
 // The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
 // and are not issued again after a restore.
 void assign_random_lease_id(kv::Request& request) {
@@ -35,13 +39,11 @@ const ActiveAuthState& Authorizer::current_state() {
   if (current_state_ == nullptr || current_state_->revision != service_.revision()) {
     current_state_ = service_.current_state();
     const auto& tokens = current_state_->state.tokens;
-    // Keep cached secrets and login tokens only for the tokens that still exist.
+    // Keep cached secrets only for the tokens that still exist.
     std::map<std::string, std::string> old_secrets = std::exchange(verified_secrets_, {});
     for (const auto& [id, token] : tokens) {
       verified_secrets_.insert(old_secrets.extract(token.secret_hash));
     }
-    std::erase_if(login_token_cache_,
-                  [&](const auto& entry) { return !tokens.contains(entry.second.id); });
   }
   return *current_state_;
 }
@@ -85,63 +87,142 @@ void Authorizer::refresh_state(Instant deadline, AuthCallback done) {
       kv::GetRequest{std::string(kv::auth_state_key)}, deadline, {}, std::move(on_response));
 }
 
-void Authorizer::try_refresh_state(AuthCallback done) {
-  if (pending_refreshes_ >= pending_refreshes_max) {
-    return done(too_many_attempts_error());
+// A call cannot join the read that is in flight, because that read may have begun before the
+// caller's token was issued.
+void Authorizer::try_refresh_state(const Requester& requester, AuthCallback done) {
+  const std::optional<AuthCallback> dropped = waiting_refreshes_.push(requester, std::move(done));
+  start_shared_refresh();
+  if (dropped) {
+    (*dropped)(too_many_attempts_error());
   }
-  ++pending_refreshes_;
+}
+
+void Authorizer::start_shared_refresh() {
+  if (is_refreshing_ || waiting_refreshes_.empty()) {
+    return;
+  }
+  is_refreshing_ = true;
   refresh_state(callbacks_.now() + refresh_timeout,
-                [this, done = std::move(done)](const AuthResult& failure) {
-                  --pending_refreshes_;
-                  done(failure);
+                [this, waiters = waiting_refreshes_.pop_all()](const AuthResult& failure) {
+                  for (const AuthCallback& waiter : waiters) {
+                    waiter(failure);
+                  }
+                  is_refreshing_ = false;
+                  start_shared_refresh();
                 });
 }
 
-std::optional<bool> Authorizer::check_cached_secret(std::string_view secret,
-                                                    const std::string& hash) const {
-  const auto found = verified_secrets_.find(hash);
-  return found == verified_secrets_.end()
-             ? std::nullopt
-             : std::optional(net::constant_time_equal(secret, found->second));
+void Authorizer::write_state(Revision expected_revision,
+                             const AuthState& state,
+                             Instant deadline,
+                             ResponseCallback done) {
+  std::string bytes = encode_auth_state(state);
+  kv::Txn txn;
+  txn.comparisons.push_back({.range = kv::single_key_range(kv::auth_state_key),
+                             .target = kv::CompareTarget::mod_revision,
+                             .number = expected_revision.value});
+  txn.then_ops.emplace_back(kv::PutOp{std::string(kv::auth_state_key), bytes});
+  auto on_response = [this, bytes = std::move(bytes), done = std::move(done)](
+                         const replica::ClientResponse& response) {
+    const auto* result = std::get_if<kv::TxnResponse>(&response.body);
+    if (result != nullptr && result->result.succeeded) {
+      service_.update_state(result->revision, bytes);
+    }
+    done(response);
+  };
+  callbacks_.submit(kv::TxnRequest{std::move(txn)}, deadline, {}, std::move(on_response));
 }
 
-// Concurrent verifications of the same token share one hash job.
-void Authorizer::verify_secret(const std::string& secret,
-                               const std::string& hash,
-                               AuthCallback done) {
-  std::vector<AuthCallback>& waiters = pending_verifications_[hash + secret];
-  waiters.push_back(std::move(done));
-  if (waiters.size() > 1) {
-    return;
+bool Authorizer::verify_secret(std::string_view secret, const AccessToken& token) {
+  if (const auto found = verified_secrets_.find(token.secret_hash);
+      found != verified_secrets_.end()) {
+    return net::constant_time_equal(secret, found->second);
   }
-  const auto matches = std::make_shared<bool>(false);
-  run_hash_job(
-      AuthService::HashPriority::token,
-      [matches, secret, hash] { *matches = net::verify_password(secret, hash); },
-      [this, matches, secret, hash](const AuthResult& failure) {
-        if (*matches) {
-          verified_secrets_[hash] = secret;
-        }
-        const auto node = pending_verifications_.extract(hash + secret);
-        for (const AuthCallback& waiter : node.mapped()) {
-          waiter(failure);
-        }
-      });
+  const bool matches = net::constant_time_equal(net::sha256(secret), token.secret_hash);
+  if (matches) {
+    verified_secrets_.emplace(token.secret_hash, secret);
+  }
+  return matches;
 }
 
-// `done` is not passed to the worker, so its captures are used and destroyed only on this thread.
-void Authorizer::run_hash_job(AuthService::HashPriority priority,
+// `done` is not passed to the queue, so its captures are used and destroyed only on this thread.
+void Authorizer::run_hash_job(const Requester& requester,
+                              std::shared_ptr<const net::ClientAccount> account,
                               std::function<void()> job,
                               AuthCallback done) {
   const std::uint64_t job_id = ++last_job_id_;
-  const bool is_queued = service_.submit_hash_job(priority, [this, job_id, job = std::move(job)] {
-    job();
-    callbacks_.post([this, job_id] { hash_job_callbacks_.extract(job_id).mapped()(std::nullopt); });
-  });
-  if (!is_queued) {
-    return done(too_many_attempts_error());
-  }
   hash_job_callbacks_.emplace(job_id, std::move(done));
+  const auto finish = [this, job_id](const AuthResult& failure) {
+    callbacks_.post(
+        [this, job_id, failure] { hash_job_callbacks_.extract(job_id).mapped()(failure); });
+  };
+  const auto run = [finish, job = std::move(job)] {
+    job();
+    finish(std::nullopt);
+  };
+  service_.hash_queue().submit(
+      requester, {std::move(account), run, [finish] { finish(too_many_attempts_error()); }});
+}
+
+// An expired token must stay expired, even on a member whose clock is behind.
+void Authorizer::record_token_use(const std::string& id,
+                                  const AccessToken& token,
+                                  WallInstant now) {
+  const WallInstant new_expiry =
+      token.is_expired(now) ? now - std::chrono::days(1) : now + login_token_ttl;
+  if (is_worth_extending(token, new_expiry)) {
+    WallInstant& pending = pending_extensions_[id];
+    pending = std::max(pending, new_expiry);
+    start_extension();
+  }
+}
+
+void Authorizer::on_tick() {
+  const WallInstant now = callbacks_.wall_now();
+  if (std::chrono::abs(now - streams_scanned_at_) >= stream_scan_interval) {
+    streams_scanned_at_ = now;
+    for (const std::weak_ptr<AuthContext>& stream : streams_) {
+      if (const std::shared_ptr<AuthContext> auth_context = stream.lock()) {
+        auth_context->record_token_use(now);
+      }
+    }
+  }
+  start_extension();
+}
+
+void Authorizer::start_extension() {
+  if (pending_extensions_.empty() || is_extending_ || callbacks_.now() < next_extension_at_) {
+    return;
+  }
+  is_extending_ = true;
+  next_extension_at_ = callbacks_.now() + extension_interval;
+  refresh_state(callbacks_.now() + refresh_timeout, [this](const AuthResult& failure) {
+    is_extending_ = false;
+    if (!failure) {
+      write_extensions();
+    }
+  });
+}
+
+// The outcome of the write is not needed: the next attempt finds out which extensions remain.
+void Authorizer::write_extensions() {
+  const std::shared_ptr<const ActiveAuthState> before = service_.current_state();
+  std::erase_if(pending_extensions_, [&](const auto& entry) {
+    const auto token = before->state.tokens.find(entry.first);
+    return token == before->state.tokens.end() || !is_worth_extending(token->second, entry.second);
+  });
+  if (pending_extensions_.empty()) {
+    return;
+  }
+  AuthState after = before->state;
+  for (const auto& [id, new_expiry] : pending_extensions_) {
+    after.tokens.at(id).expires_at = new_expiry;
+  }
+  is_extending_ = true;
+  write_state(before->revision,
+              after,
+              callbacks_.now() + refresh_timeout,
+              [this](const replica::ClientResponse&) { is_extending_ = false; });
 }
 
 void Authorizer::register_stream(const std::shared_ptr<AuthContext>& auth_context) {

@@ -55,17 +55,21 @@ struct IssuedToken {
 };
 
 // The entry point through which one server thread submits client requests to the replica. It also
-// holds what the AuthContexts of that thread share: a snapshot of the auth state, caches of
-// verified secrets and login tokens, and the open streams.
+// holds what the AuthContexts of that thread share: a snapshot of the auth state, a cache of
+// verified secrets, the login tokens to extend, and the open streams.
 //
 // Not thread-safe: only its own thread may call it, and its `done` callbacks run on that thread.
-// Call AuthService::stop_hash_worker() before destroying it, because hash jobs refer to it.
+// Call HashQueue::stop() before destroying it, because hash jobs refer to it.
 class Authorizer {
  public:
   // How long try_refresh_state() waits for the leader to confirm the auth state.
   static constexpr Duration refresh_timeout = std::chrono::seconds(1);
-  // Maximum number of try_refresh_state() calls in flight. Further calls fail with `busy`.
-  static constexpr std::size_t pending_refreshes_max = 256;
+  // Maximum number of try_refresh_state() calls that wait for the next read.
+  static constexpr std::size_t waiting_refreshes_max = 4096;
+  // The minimum time between two writes that extend login tokens.
+  static constexpr Duration extension_interval = std::chrono::seconds(1);
+  // How often, by the wall clock, open streams count as a use of their login tokens.
+  static constexpr Duration stream_scan_interval = std::chrono::minutes(10);
 
   // Creates the authorizer for one thread. `service` must outlive it.
   Authorizer(AuthService& service, Callbacks callbacks)
@@ -106,37 +110,49 @@ class Authorizer {
   // the replica, `done` never runs before this call returns.
   void post_error(kv::Error error, ResponseCallback done);
 
-  // ---- Refreshing the auth state ----
+  // ---- Reading and writing the auth state ----
 
   // Brings this node's copy of the users, roles and tokens up to date with a linearizable read, and
   // then calls AuthService::mark_caught_up(). `done` receives nullopt on success, or an error such
   // as `no_quorum` if the read fails or does not finish by `deadline`.
   void refresh_state(Instant deadline, AuthCallback done);
   // Brings this node's copy of the users, roles and tokens up to date with a linearizable read.
-  // Unlike refresh_state(), it limits time and concurrency, so unauthenticated clients may trigger
-  // it. `done` receives nullopt on success, an error after at most refresh_timeout, or `busy` at
-  // once if pending_refreshes_max calls are in flight.
-  void try_refresh_state(AuthCallback done);
+  // Unlike refresh_state(), it runs one read at a time, and all calls that arrive during a read
+  // share the next one, so unauthenticated clients may trigger it. `done` receives nullopt on
+  // success, an error after at most twice refresh_timeout, or `busy` if too many calls are waiting
+  // and `requester` has the most.
+  void try_refresh_state(const Requester& requester, AuthCallback done);
+
+  // Replaces the auth state of `expected_revision` with `state` by compare-and-swap. `done`
+  // receives the replica's response: a kv::TxnResponse that has not succeeded if another update
+  // came first. After a success, `state` is in effect on this node before `done` runs.
+  void write_state(Revision expected_revision,
+                   const AuthState& state,
+                   Instant deadline,
+                   ResponseCallback done);
 
   // ---- Secrets ----
 
-  // Returns whether `secret` matches the token hash `hash`, using only the cache of verified
-  // secrets. Returns nullopt if nothing is cached for `hash`; call verify_secret() then.
-  std::optional<bool> check_cached_secret(std::string_view secret, const std::string& hash) const;
-  // Checks the token secret `secret` against `hash` on the hash worker thread, and caches a match.
-  // `done` receives nullopt once the check has run, or `busy` if the hash queue is full. `done`
-  // does not receive the verdict: call check_cached_secret(), which returns true after a match.
-  void verify_secret(const std::string& secret, const std::string& hash, AuthCallback done);
+  // Returns true if `secret` is the secret of `token`.
+  bool verify_secret(std::string_view secret, const AccessToken& token);
 
-  // Runs `job` on the hash worker thread, then calls `done` with nullopt on this thread. If the
-  // queue is full, calls `done` at once with `busy` and does not run `job`.
-  void run_hash_job(AuthService::HashPriority priority,
+  // Runs `job` on the hash thread, then calls `done` with nullopt on this thread. `done` receives
+  // `busy` instead if the job is dropped, because the queue is full or the connection of `account`
+  // has closed. `account` may be null.
+  void run_hash_job(const Requester& requester,
+                    std::shared_ptr<const net::ClientAccount> account,
                     std::function<void()> job,
                     AuthCallback done);
 
-  // Returns this thread's reusable login tokens, by user name. etcd clients log in on every
-  // connection, so log_in() returns a cached token instead of writing a new one each time.
-  std::map<std::string, IssuedToken>& login_token_cache() { return login_token_cache_; }
+  // ---- Extending login tokens ----
+
+  // Records a use of `token`, whose ID is `id`, at `now`. A valid login token is extended in the
+  // background, and an expired one is kept from being pruned. Other tokens do not change.
+  void record_token_use(const std::string& id, const AccessToken& token, WallInstant now);
+
+  // Records the use of tokens by open streams, and writes pending extensions. Call it about once a
+  // second.
+  void on_tick();
 
   // ---- Streams ----
 
@@ -148,18 +164,30 @@ class Authorizer {
   void reauthorize_streams();
 
  private:
+  // Starts one read for all waiting try_refresh_state() calls, unless one is in flight.
+  void start_shared_refresh();
+  // Starts to write pending_extensions_, unless a write is in flight or has started recently.
+  void start_extension();
+  // Applies pending_extensions_ to the current auth state and replicates the result.
+  void write_extensions();
+
   AuthService& service_;
   const Callbacks callbacks_;
   std::shared_ptr<const ActiveAuthState> current_state_;
-  std::size_t pending_refreshes_ = 0;
 
-  // The verified secrets of existing tokens, by their hashes.
+  FairQueue<AuthCallback> waiting_refreshes_{waiting_refreshes_max};
+  bool is_refreshing_ = false;
+
+  // The verified secrets of existing tokens, by their hashes. Saves a hash for each request.
   std::map<std::string, std::string> verified_secrets_;
-  // The callbacks that wait for a verification, by the concatenation of hash and secret.
-  std::map<std::string, std::vector<AuthCallback>> pending_verifications_;
   std::map<std::uint64_t, AuthCallback> hash_job_callbacks_;  // By job ID.
   std::uint64_t last_job_id_ = 0;
-  std::map<std::string, IssuedToken> login_token_cache_;
+
+  // The new expiry of login tokens, by token ID. An entry stays until the auth state reflects it.
+  std::map<std::string, WallInstant> pending_extensions_;
+  bool is_extending_ = false;
+  Instant next_extension_at_{};
+  WallInstant streams_scanned_at_{};
 
   std::vector<std::weak_ptr<AuthContext>> streams_;
   // The size of streams_ after expired entries were last removed.

@@ -26,6 +26,17 @@ void write_members(google::protobuf::RepeatedPtrField<pb::Member>& out,
   }
 }
 
+// Writes what a client needs to find the members before it logs in, as Patroni does.
+void write_endpoints(google::protobuf::RepeatedPtrField<pb::Member>& out,
+                     const kv::MembersResponse& list,
+                     const std::string& scheme) {
+  for (const kv::MemberStatus& status : list.members) {
+    pb::Member& member = *out.Add();
+    member.set_name(status.id.text);
+    member.add_clienturls(scheme + status.member.http_address);
+  }
+}
+
 // Returns the name of the member whose numeric etcd ID is `id`, or nullopt if there is none.
 std::optional<NodeId> find_member(const kv::MembersResponse& list, std::uint64_t id) {
   const auto found = std::ranges::find_if(list.members, [id](const kv::MemberStatus& member) {
@@ -116,16 +127,24 @@ void change_member(ServiceContext& context,
 void handle_member_list(ServiceContext& context,
                         const pb::MemberListRequest& /*request*/,
                         const Responder<pb::MemberListResponse>& respond) {
-  with_members(context,
-               respond,
-               [respond](const auto& self,
-                         const replica::ClientResponse& result,
-                         const kv::MembersResponse& list) {
-                 pb::MemberListResponse response;
-                 self->write_header(*response.mutable_header(), result, Revision{});
-                 write_members(*response.mutable_members(), list, self->options().scheme);
-                 respond(std::move(response));
-               });
+  const auto list_members = [caller = context.shared_from_this(), respond](bool is_user) {
+    with_members(*caller,
+                 respond,
+                 [respond, is_user](const auto& self,
+                                    const replica::ClientResponse& result,
+                                    const kv::MembersResponse& list) {
+                   pb::MemberListResponse response;
+                   pb::ResponseHeader& header = *response.mutable_header();
+                   if (is_user) {
+                     self->write_header(header, result, Revision{});
+                     write_members(*response.mutable_members(), list, self->options().scheme);
+                   } else {
+                     write_endpoints(*response.mutable_members(), list, self->options().scheme);
+                   }
+                   respond(std::move(response));
+                 });
+  };
+  context.auth_context()->check_optional_credentials(list_members);
 }
 
 void handle_member_add(ServiceContext& /*context*/,

@@ -123,9 +123,8 @@ constexpr std::array methods = {
                                "/etcdserverpb.Lease/LeaseLeases",
                                "/lease/leases",
                                "/kv/lease/leases"),
-    unary<handle_member_list>(auth::RequiredPermission::authenticated,
-                              "/etcdserverpb.Cluster/MemberList",
-                              "/cluster/member/list"),
+    unary<handle_member_list>(
+        auth::RequiredPermission::none, "/etcdserverpb.Cluster/MemberList", "/cluster/member/list"),
     unary<handle_member_add>(
         auth::RequiredPermission::admin, "/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add"),
     unary<handle_member_remove>(auth::RequiredPermission::admin,

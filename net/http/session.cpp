@@ -123,6 +123,7 @@ void Session::start() {
   account_->set_idle(true);
   buffer_memory_ = account_->charge(net::Resource::memory, sizeof(Session));
   enable_receive_timestamps(socket_.next_layer());
+  account_->set_socket(socket_.next_layer().native_handle());
   set_timeout(state_->options.header_timeout);
   request_deadline_ = SteadyClock::now() + state_->options.request_timeout;
   if (!state_->options.certificates) {

@@ -2,9 +2,10 @@
 """Runs three Patroni members on graftd and checks that there is never more than one primary.
 
 The primary must survive the loss of graftd's leader, and must be replaced when it is killed itself.
+Patroni connects with TLS and a password, so it has to list the members before it can log in.
 
 Usage: test/compat/patroni_cluster.py
-Needs Debian's patroni, python3-etcd and postgresql, and exits with 77 (skipped) without them. Uses the
+Needs Debian's patroni, python3-etcd, python3-idna and postgresql, and exits with 77 (skipped) without them. Uses the
 graftd binary in $GRAFTD or build/release.
 """
 
@@ -25,6 +26,7 @@ from harness import Cluster, Ports, wait_until  # noqa: E402
 POSTGRES_BIN = os.path.dirname(max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=""))
 USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL does not run as root
 TTL_S = 20
+PASSWORD = "correct horse"
 
 
 class Patroni:
@@ -34,7 +36,9 @@ class Patroni:
         self.name = name
         self.port = Ports.allocate()
         self.directory = tempfile.mkdtemp(prefix="graftd-patroni-")
+        self.ca_file = shutil.copy(cluster.certs("ca.crt"), self.directory)
         if USER:
+            shutil.chown(self.ca_file, USER)
             shutil.chown(self.directory, USER)
         with open(os.path.join(self.directory, "patroni.yml"), "w", encoding="utf-8") as file:
             json.dump(self.settings(cluster), file)
@@ -44,7 +48,9 @@ class Patroni:
 
     def settings(self, cluster):
         rest, sql = f"127.0.0.1:{Ports.allocate()}", f"127.0.0.1:{self.port}"
-        return {"scope": "shop", "name": self.name, "etcd3": {"hosts": cluster.endpoints()},
+        etcd3 = {"hosts": cluster.endpoints(), "protocol": "https", "cacert": self.ca_file,
+                 "username": "patroni", "password": PASSWORD}
+        return {"scope": "shop", "name": self.name, "etcd3": etcd3,
                 "restapi": {"listen": rest, "connect_address": rest}, "watchdog": {"mode": "off"},
                 "bootstrap": {"dcs": {"ttl": TTL_S, "loop_wait": 2, "retry_timeout": 6}},
                 "postgresql": {
@@ -94,11 +100,14 @@ def wait_for_rows(members, count):
 
 def main():
     if not shutil.which("patroni") or not POSTGRES_BIN:
-        print("patroni: SKIPPED, NOTHING WAS TESTED: apt install patroni python3-etcd postgresql")
+        print("patroni: SKIPPED, NOTHING WAS TESTED: apt install patroni python3-etcd python3-idna postgresql")
         return 77
     subprocess.run(["patroni", "--version"], check=True)
-    with Cluster(3) as cluster, contextlib.ExitStack() as stack:
+    with Cluster(3, secure=True) as cluster, contextlib.ExitStack() as stack:
         cluster.start()
+        for arguments in ("user set admin admin", "role set patroni write=/service/", "user set patroni patroni",
+                          "user password patroni"):
+            cluster.client(*arguments.split(), stdin=PASSWORD.encode()).check_returncode()
         members = [stack.enter_context(Patroni(f"pg{number}", cluster)) for number in range(3)]
         first = wait_until("a primary", lambda: primary_of(members), 60, 0.5)
         first.sql("create table orders as select 1")

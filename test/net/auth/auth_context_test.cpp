@@ -7,7 +7,7 @@
 
 #include <doctest/doctest.h>
 
-#include <future>
+#include <set>
 
 // Tests authentication and authorization of requests against a real single-node replica.
 
@@ -28,7 +28,7 @@ Credentials with_token(const std::string& token) { return {.authorization = "Bea
 // Returns an auth state with two users: the administrator "ann", and "till", who may write shop/
 // and read config/. The token "1.secret" belongs to till and expires after one hour.
 AuthState sample_auth_state() {
-  static const std::string hash = net::hash_password("secret");
+  static const std::string hash = net::sha256("secret");
   const Permissions permissions{
       {{kv::prefix_range("shop/"), true, true}, {kv::prefix_range("config/"), true}}};
   return {.auth_enabled = true,
@@ -100,7 +100,34 @@ struct AuthFixture : AuthNode {
             [](const kv::Response&) { FAIL("the auth state update failed"); }};
   }
 
-  const Instant far_deadline = replica::after_start(100h).mono;
+  // Commits a state in which the token "1.secret" comes from a login.
+  void commit_login_token() {
+    AuthState state = sample_auth_state();
+    state.tokens["1"].from_login = true;
+    commit_elsewhere(state);
+  }
+
+  // Opens a stream with the token "1.secret". `is_stream_ended` becomes true when it is revoked.
+  std::shared_ptr<AuthContext> open_stream() {
+    auto stream = authenticate(with_token("1.secret"), RequiredPermission::keys);
+    REQUIRE_FALSE(auth_error);
+    stream->on_access_revoked([this](const kv::Error&) { is_stream_ended = true; });
+    return stream;
+  }
+
+  void advance(Duration duration) {
+    elapsed += duration;
+    authorizer.on_tick();
+    run_pending();
+  }
+
+  void edit_as_admin(const AuthEdit& edit) {
+    update_auth_state(admin_operation(), edit, [] {});
+    run_pending();
+  }
+
+  bool is_stream_ended = false;
+  const Instant far_deadline = replica::after_start(10'000h).mono;
   AuthResult auth_error;
 };
 
@@ -353,34 +380,130 @@ TEST_CASE_FIXTURE(AuthFixture, "concurrent updates of the auth state are all app
   CHECK(authorizer.current_state().state.users.size() == sample_auth_state().users.size() + 3);
 }
 
-TEST_CASE_FIXTURE(AuthFixture, "a full password hash queue does not block token verification") {
-  std::promise<void> started;
-  std::promise<void> release;
-  auth_service.submit_hash_job(AuthService::HashPriority::password, [&] {
-    started.set_value();
-    release.get_future().wait();
-  });
-  started.get_future().wait();
-  std::size_t accepted = 0;
-  while (auth_service.submit_hash_job(AuthService::HashPriority::password, [] {})) {
-    ++accepted;
+TEST_CASE_FIXTURE(AuthFixture, "a login token in use is extended with at most one write per hour") {
+  commit_login_token();
+  for (int i = 0; i < 4 * 24; ++i) {
+    REQUIRE(is_ok(submit(with_token("1.secret"), kv::GetRequest{"shop/a"})));
+    advance(15min);
   }
-  CHECK(accepted == AuthService::queued_hashes_max);
-  CHECK(auth_service.submit_hash_job(AuthService::HashPriority::token, [] {}));
-  release.set_value();
-  auth_service.stop_hash_worker();
+  CHECK(std::ranges::count_if(requests, [](const kv::Request& request) {
+          return std::holds_alternative<kv::TxnRequest>(request);
+        }) <= 2 + 24);
+  advance(login_token_ttl);
+  CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"shop/a"}),
+                  kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(
-    AuthFixture,
-    "a flood of denials is summarized in the audit log and hides no administrative action") {
-  for (std::size_t n = 0; n < AuthService::denials_per_second_max + 7; ++n) {
-    authenticate({}, RequiredPermission::keys);
+TEST_CASE_FIXTURE(AuthFixture, "an open stream extends its login token") {
+  commit_login_token();
+  const auto stream = open_stream();
+  for (int hour = 0; hour < 30; ++hour) {
+    advance(1h);
   }
-  authenticate(with_certificate("ann"), RequiredPermission::admin);
-  CHECK(audit_records.size() == AuthService::denials_per_second_max + 1);
-  CHECK(audit_records.back().allowed);
-  elapsed += 1s;
-  authenticate({}, RequiredPermission::keys);
-  CHECK(audit_records.at(AuthService::denials_per_second_max + 1).action == "7 more requests");
+  CHECK(is_ok(submit(with_token("1.secret"), kv::GetRequest{"shop/a"})));
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "a stream outlives the expiry of its login, but not a revocation") {
+  commit_login_token();
+  const auto stream = open_stream();
+  advance(2 * expired_login_retention);
+  edit_as_admin([](AuthState& state) { return set_user(state, "other", {}); });
+  CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"shop/a"}),
+                  kv::ErrorCode::unauthenticated));
+  CHECK_FALSE(is_stream_ended);
+  CHECK_FALSE(stream->authorize_route());
+  SUBCASE("the token is revoked") {
+    edit_as_admin([](AuthState& state) { return revoke_token(state, "1"); });
+  }
+  SUBCASE("the password is changed") {
+    edit_as_admin([](AuthState& state) { return set_password(state, "till", "other"); });
+  }
+  SUBCASE("the user is removed") {
+    edit_as_admin([](AuthState& state) { return remove_user(state, "till"); });
+  }
+  CHECK(is_stream_ended);
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "an expired login that no stream uses is pruned") {
+  commit_login_token();
+  advance(2 * expired_login_retention);
+  edit_as_admin([](AuthState& state) { return set_user(state, "other", {}); });
+  CHECK(authorizer.current_state().state.tokens.empty());
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "a user at the limit of logins shares a token and evicts none") {
+  AuthState state = sample_auth_state();
+  state.users["till"].password_hash = net::hash_password("password");
+  for (std::size_t n = 0; n < separate_logins_max; ++n) {
+    state.tokens["login" + std::to_string(n)] = {"till", "", replica::after_start(1h).wall, true};
+  }
+  commit_elsewhere(state);
+  std::vector<std::string> tokens;
+  for (std::size_t n = 1; n <= 2; ++n) {
+    log_in({authenticate({}, RequiredPermission::none),
+            far_deadline,
+            [](const kv::Response&) { FAIL("the login failed"); }},
+           {.user = "till", .password = "password"},
+           [&](const IssuedToken& token) { tokens.push_back(token.bearer_token); });
+    run_until([&] { return tokens.size() == n; });
+  }
+  CHECK(tokens[0] == tokens[1]);
+  CHECK(authorizer.current_state().state.tokens.size() == state.tokens.size() + 1);
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "one user cannot change the auth state faster than once a second") {
+  const Instant now = authorizer.callbacks().now();
+  for (std::int64_t n = 0; n < AuthService::new_login_burst; ++n) {
+    REQUIRE(auth_service.try_count_new_login("till", now));
+  }
+  CHECK_FALSE(auth_service.try_count_new_login("till", now));
+  CHECK(auth_service.try_count_new_login("ann", now));
+  CHECK(auth_service.try_count_new_login("till", now + 1s));
+  CHECK_FALSE(auth_service.try_count_new_login("till", now + 1s));
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "unknown tokens share a read and do not lock out a new token") {
+  const std::size_t requests_before = requests.size();
+  Credentials junk = with_token("9.junk");
+  junk.remote_address = "h:1";
+  for (std::size_t n = 0; n < Authorizer::waiting_refreshes_max + 10; ++n) {
+    std::make_shared<AuthContext>(authorizer, junk, RequiredPermission::keys, "a test")
+        ->authenticate([](const AuthResult&) {});
+  }
+  Credentials valid = with_token("1.secret");
+  valid.remote_address = "h:2";
+  authenticate(valid, RequiredPermission::keys);
+  CHECK_FALSE(auth_error);
+  CHECK(requests.size() == requests_before + 2);
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "only valid credentials of a user or member identify a connection") {
+  authenticate(with_certificate("ann"), RequiredPermission::keys);  // Loads the auth state.
+  const auto budget = std::make_shared<net::ClientBudget>(net::ClientBudgetOptions{
+      .requires_credentials = [this] { return auth_service.requires_credentials(); }});
+  const auto trust_after = [&](Credentials credentials) {
+    credentials.account = budget->open_account("10.0.0.1:9", [](net::Resource) {});
+    authenticate(credentials, RequiredPermission::none);
+    credentials.account->close();
+    return credentials.account->trust();
+  };
+  CHECK(trust_after({}) == net::Trust::anonymous);
+  CHECK(trust_after(with_token("1.wrong")) == net::Trust::anonymous);
+  CHECK(trust_after(with_certificate("stranger")) == net::Trust::anonymous);
+  CHECK(trust_after(with_token("1.secret")) == net::Trust::user);
+  CHECK(trust_after(with_certificate("ann")) == net::Trust::admin);
+  CHECK(trust_after(with_certificate("n1", true)) == net::Trust::admin);
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "a user who opens many sessions evicts only its own") {
+  const auto write = [&](const char* user, const std::string& client, std::uint64_t sequence) {
+    return submit(with_certificate(user),
+                  kv::DeleteRequest{"shop/a", kv::SessionKey{client, sequence}});
+  };
+  REQUIRE(is_ok(write("ann", "quiet", 1)));
+  for (std::uint64_t n = 0; n < replica::Options{}.sessions_max + 1; ++n) {
+    write("till", "noisy" + std::to_string(n), 1);
+  }
+  CHECK(is_ok(write("ann", "quiet", 2)));
+  CHECK(has_error(write("till", "noisy0", 2), kv::ErrorCode::conflict));
 }

@@ -40,7 +40,7 @@ class AuthNode {
         [this] { post([this] { authorizer.reauthorize_streams(); }); });
   }
 
-  ~AuthNode() { auth_service.stop_hash_worker(); }
+  ~AuthNode() { auth_service.hash_queue().stop(); }
 
   // Runs queued tasks, including those that they post, until none remain. Returns true if any ran.
   bool run_pending() {
