@@ -14,6 +14,7 @@ namespace {
 
 // Returns etcd's error for an unknown method name such as "/etcdserverpb.KV/Nope".
 grpc::Status unknown_method(std::string_view name) {
+  name = name.substr(0, 256);  // Header compression lets a client repeat a long name for free.
   const std::size_t slash = name.rfind('/');
   const std::string service(name.substr(std::min<std::size_t>(1, name.size()), slash - 1));
   return {grpc::StatusCode::unimplemented,
@@ -36,9 +37,12 @@ grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context) {
                                         metadata.authorization,
                                         metadata.account},
                         .requires_leader = metadata.requires_leader,
-                        .wire_format = WireFormat::protobuf};
-    return grpc::AcceptedCall{Handler::open(*method, context, std::move(options)),
-                              method->is_long_lived()};
+                        .wire_format = WireFormat::protobuf,
+                        .charges = metadata.charges};
+    return grpc::AcceptedCall{.call = Handler::open(*method, context, std::move(options)),
+                              .is_streaming = method->is_long_lived(),
+                              .is_public = method->required == auth::RequiredPermission::none &&
+                                           !context->authorizer().can_skip_auth()};
   };
 }
 

@@ -28,6 +28,7 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
   handler->method_ = &method;
   handler->context_ = context;
   handler->account_ = options.credentials.account;
+  handler->charges_ = std::move(options.charges);
   handler->wire_format_ = options.wire_format;
   handler->start(std::move(options));
   return handler;
@@ -47,6 +48,9 @@ void Handler::start(CallOptions options) {
   if (method_->required == auth::RequiredPermission::keys &&
       context_->authorizer().can_skip_auth() && !ends_with_leader) {
     is_running_ = true;  // Authentication is disabled, so the call needs no auth context.
+    if (account_ != nullptr && account_->trust() == net::Trust::anonymous) {
+      account_->identify("", net::Trust::user);
+    }
     return;
   }
   was_authenticated_ = options.auth_context != nullptr;
@@ -96,7 +100,7 @@ void Handler::on_authenticated() {
         if_alive([this](const kv::Error& error) { deny(error); }));
   }
   is_running_ = true;
-  resume_requests();
+  accept_requests();
   if (is_writable()) {
     on_writable();
   }
@@ -155,14 +159,27 @@ void Handler::deliver(const ProtoMessage* request) {
 }
 
 void Handler::resume_requests() {
-  is_paused_ = false;
-  if (is_delivering_ || !is_running_) {
+  if (!std::exchange(is_paused_, false) || is_delivering_ || !is_running_) {
     return;
   }
+  accept_requests();
+}
+
+void Handler::accept_requests() {
   deliver(nullptr);
   if (on_accepting_ && accepts_messages()) {
     on_accepting_();
   }
+}
+
+std::shared_ptr<const void> Handler::try_charge_request(std::size_t bytes) const {
+  auto charges = std::make_shared<grpc::CallCharges>();
+  if (account_ == nullptr) {
+    return charges;
+  }
+  charges->request = account_->try_charge(net::Resource::requests);
+  charges->request_bytes = account_->try_charge(net::Resource::request_bytes, bytes);
+  return charges->request && charges->request_bytes ? charges : nullptr;
 }
 
 void Handler::on_half_close() {

@@ -35,7 +35,7 @@
 // functions, which methods.cpp wraps in a UnaryHandler; each calls its Responder exactly once,
 // immediately or later. The base class Handler does what is common to all methods:
 //
-// * It authenticates the client, and buffers the requests that arrive in the meantime.
+// * It authenticates the client. The transport parses no request until that has succeeded.
 // * It enforces etcd's "hasleader" metadata.
 // * It aborts a long-lived call when the client's access is revoked or the leader is lost.
 // * It encodes each response and holds it until the transport pulls it.
@@ -72,6 +72,9 @@ struct CallOptions {
   // only supplies the account.
   std::shared_ptr<auth::AuthContext> auth_context{};
   WireFormat wire_format = WireFormat::protobuf;
+  // Optional. What the transport has charged for the call. It is held until the handler and all
+  // callbacks from if_alive() are destroyed, so a canceled call counts until the replica answers.
+  std::shared_ptr<const void> charges{};
 };
 
 // Returns the etcd status for the authentication or authorization `error` of `client`.
@@ -119,6 +122,10 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Not available in constructors.
   net::ClientAccount& account() const { return *account_; }
 
+  // Counts a request of `bytes` toward the client's share until the result is released. Returns
+  // null if the share is used up. For long-lived calls, which the transport does not count.
+  std::shared_ptr<const void> try_charge_request(std::size_t bytes) const;
+
   // Sends a response. Only one response can wait for the transport, so each response after the
   // first requires is_writable(). Does nothing if the call has ended.
   void send_message(const ProtoMessage& response);
@@ -149,7 +156,8 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // handler alive while it runs. `callback` may therefore capture `this`.
   template <class Callback>
   auto if_alive(Callback callback) {
-    return [weak = weak_from_this(), callback = std::move(callback)](auto&&... arguments) {
+    return [weak = weak_from_this(), charges = charges_, callback = std::move(callback)](
+               auto&&... arguments) {
       if (const auto self = weak.lock()) {
         callback(std::forward<decltype(arguments)>(arguments)...);
       }
@@ -176,6 +184,8 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Passes `request` to the method, followed by the buffered requests until the method pauses.
   // `request` may be null.
   void deliver(const ProtoMessage* request);
+  // Delivers the buffered requests, and then asks the transport for more.
+  void accept_requests();
   void send_output(grpc::Output response);
   // Aborts the call with the etcd status for an authentication or authorization error.
   void deny(const kv::Error& error);
@@ -187,6 +197,7 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   const Method* method_ = nullptr;
   std::shared_ptr<ServiceContext> context_;
   std::shared_ptr<net::ClientAccount> account_;
+  std::shared_ptr<const void> charges_;
   // Registered with ServiceContext::bind_to_leader(), which holds only a weak pointer to it.
   std::shared_ptr<std::function<void()>> on_leader_lost_;
 

@@ -348,6 +348,8 @@ unsigned to_http_status(grpc::StatusCode code) {
       return 501;
     case grpc::StatusCode::unavailable:
       return 503;
+    case grpc::StatusCode::deadline_exceeded:
+      return 504;
     case grpc::StatusCode::unknown:
       break;
   }

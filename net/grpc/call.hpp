@@ -23,6 +23,7 @@ enum class StatusCode : std::uint8_t {
   ok = 0,
   unknown = 2,
   invalid_argument = 3,
+  deadline_exceeded = 4,
   not_found = 5,
   permission_denied = 7,
   resource_exhausted = 8,
@@ -69,10 +70,21 @@ class Call {
   // Called when the client of a streaming call has sent its last message.
   virtual void on_half_close() {}
 
-  // Requests the next output. The handler calls `callback` at most once, immediately or later. The
-  // connection pulls again only after it has sent the previous message, so at most one message per
-  // call waits in the connection for a slow client.
+  // Requests the next output. The handler calls `callback` at most once, immediately or later, and
+  // may do so before its first message. The connection pulls again only after it has sent the
+  // previous message, so at most one message per call waits in the connection for a slow client.
   virtual void pull(OutputCallback callback) = 0;
+};
+
+// What one RPC holds of its client's account. The connection fills it in. A handler gives a
+// reference to all work that can outlive it, so that a client gains nothing by canceling calls
+// (CVE-2023-44487), making the server reset them (CVE-2025-8671) or reconnecting.
+struct CallCharges {
+  net::Charge stream;
+  // These are held from the start of a unary call until its handler produces output.
+  net::Charge request;
+  net::Charge request_bytes;
+  net::Charge request_memory;
 };
 
 // The method and request metadata of an RPC, and the identity of its client.
@@ -90,6 +102,7 @@ struct CallMetadata {
   std::shared_ptr<const net::PeerIdentity> peer_identity{};
   // The resources of the client's connection; never null.
   std::shared_ptr<net::ClientAccount> account{};
+  std::shared_ptr<const CallCharges> charges{};  // Never null.
 };
 
 // The handler that a CallFactory has created for an RPC, and how the connection schedules it.
@@ -99,6 +112,9 @@ struct AcceptedCall {
   // starts immediately and does not count toward Limits::active_calls_max. Other calls receive
   // exactly one message.
   bool is_streaming = false;
+  // True if the method needs no credentials although other methods do. Its messages are limited to
+  // Limits::anonymous_message_bytes_max.
+  bool is_public = false;
 };
 
 // Creates the handler for a new RPC, or returns the status with which to reject the RPC, such as

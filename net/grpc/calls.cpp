@@ -1,272 +1,366 @@
 #include "net/grpc/connection_state.hpp"
 
 #include <boost/asio/post.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-// The part of Connection that runs calls: delivering requests, pulling output and flow control.
+// The part of Connection that opens and closes calls, delivers their requests, and grants the flow
+// control credit of their streams.
 
 namespace graftd::grpc {
 
 namespace {
 
-// The grpc-status and grpc-message header fields for a status. The fields point into this object.
-// grpc-message is omitted if it is empty.
-class StatusFields {
- public:
-  explicit StatusFields(const Status& status)
-      : code_(std::to_string(static_cast<int>(status.code))),
-        message_(encode_status_message(status.message)) {}
-
-  StatusFields(const StatusFields&) = delete;
-  StatusFields& operator=(const StatusFields&) = delete;
-
-  std::span<const nghttp2_nv> fields() const {
-    return {fields_.data(), message_.empty() ? 1U : 2U};
-  }
-
- private:
-  const std::string code_;
-  const std::string message_;
-  const std::array<nghttp2_nv, 2> fields_ = {http2_field("grpc-status", code_),
-                                             http2_field("grpc-message", message_)};
-};
+// An estimate of the memory of a handler and its authentication state, without what it buffers.
+constexpr std::size_t handler_bytes = 1024;
+// The number of waiting calls that run, or of closed streams that are destroyed, in one turn on the
+// event loop.
+constexpr std::size_t streams_per_turn = 256;
 
 }  // namespace
 
-void Connection::on_headers(std::int32_t id) {
+// ---- opening and closing ----
+
+void Connection::open_stream(std::int32_t id) {
+  Stream& stream = *streams_.emplace(id, std::make_unique<Stream>(id, now_)).first->second;
+  std::optional<CallMetadata> metadata = std::exchange(header_parser_, {}).finish();
+  if (header_bytes_ > limits_.header_bytes_max) {
+    finish_call(stream,
+                {StatusCode::resource_exhausted,
+                 fmt::format("graftd: the request metadata is larger than {} bytes",
+                             limits_.header_bytes_max)});
+  } else if (!metadata) {
+    stream.final_status.emplace();
+    const std::array fields = {http2_field(":status", "415"), http2_field("content-length", "0")};
+    nghttp2_submit_response(session_, id, fields.data(), fields.size(), nullptr);
+  } else if (std::optional<Status> rejection = accept_call(stream, *std::move(metadata))) {
+    finish_call(stream, *std::move(rejection));
+  } else {
+    pull_output(stream);  // The call may fail before its first message.
+  }
+  update_usage(stream);
+  // Covers the frames with which a client opens a stream and adjusts its window.
+  frame_allowance_ += is_anonymous() ? 0 : 4;
+}
+
+// Creates the handler of `stream`, or returns the status with which to reject the call.
+std::optional<Status> Connection::accept_call(Stream& stream, CallMetadata metadata) {
+  const auto refusal = [this](net::Resource resource) {
+    return Status{StatusCode::resource_exhausted,
+                  "graftd: " + account_->describe_refusal(resource)};
+  };
+  if (is_anonymous() && streams_.size() > limits_.anonymous_calls_max) {
+    return Status{StatusCode::resource_exhausted,
+                  fmt::format("graftd: a connection may have {} calls open before it has presented "
+                              "a certificate or token; log in first",
+                              limits_.anonymous_calls_max)};
+  }
+  if (is_throttled_ && !account_->try_charge(net::Resource::memory, initial_window_bytes)) {
+    return refusal(net::Resource::memory);
+  }
+  stream.charges = std::make_shared<CallCharges>();
+  stream.charges->stream = account_->try_charge(net::Resource::streams);
+  if (!stream.charges->stream) {
+    return refusal(net::Resource::streams);
+  }
+  if (metadata.timeout) {
+    // The largest grpc-timeout would overflow the clock.
+    stream.deadline = now_ + std::min<Duration>(*metadata.timeout, std::chrono::years(10));
+  }
+  stream.metadata_bytes = metadata.authorization.size();
+  metadata.remote = remote_;
+  metadata.peer_identity = peer_identity_;
+  metadata.account = account_;
+  metadata.charges = stream.charges;
+  auto result = call_factory_(metadata);
+  if (auto* rejection = std::get_if<Status>(&result)) {
+    return std::move(*rejection);
+  }
+  stream.handler = std::move(std::get<AcceptedCall>(result));
+  stream.handler.call->on_accepting_messages([this, id = stream.id] { on_accepting_messages(id); });
+  stream.is_authenticating = !stream.handler.call->accepts_messages();
+  authenticating_calls_ += stream.is_authenticating ? 1U : 0U;
+  return std::nullopt;
+}
+
+// Only schedules the delivery, because the handler is on the stack.
+void Connection::on_accepting_messages(std::int32_t id) {
   Stream* const stream = find(id);
   if (stream == nullptr) {
     return;
   }
-  std::optional<CallMetadata> metadata = std::move(stream->header_parser).finish();
-  if (!metadata) {
-    const std::array fields = {http2_field(":status", "415"), http2_field("content-length", "0")};
-    nghttp2_submit_response(session_, id, fields.data(), fields.size(), nullptr);
-    return;
-  }
-  metadata->remote = remote_;
-  metadata->peer_identity = peer_identity_;
-  auto result = call_factory_(*metadata);
-  if (auto* rejection = std::get_if<Status>(&result)) {
-    return finish_call(*stream, std::move(*rejection));
-  }
-  stream->handler = std::move(std::get<AcceptedCall>(result));
-  if (stream->handler.is_streaming) {
-    pull_output(*stream);
-  }
+  stream->input_progress_at = now_;
+  end_authentication(*stream);
+  resumed_calls_.insert(id);
+  schedule_flush();
 }
 
-void Connection::on_data(std::int32_t id, std::string_view bytes) {
-  Stream* const stream = find(id);
-  if (stream == nullptr || stream->handler.call == nullptr || stream->final_status) {
-    return;  // The call is closed, rejected or finished.
-  }
-  partial_message_bytes_ -= stream->decoder.size();
-  stream->decoder.feed(bytes);
-  deliver_messages(*stream);
-  partial_message_bytes_ += stream->decoder.size();
-}
-
-// Passes each complete message of a streaming call to its handler. Queues the first message of a
-// unary call and ignores further ones.
-void Connection::deliver_messages(Stream& stream) {
-  while (!stream.final_status) {
-    auto next = stream.decoder.next(limits_.message_bytes_max);
-    if (auto* error = std::get_if<Status>(&next)) {
-      return finish_call(stream, std::move(*error));
-    }
-    auto* message = std::get_if<std::string>(&next);
-    if (message == nullptr) {
-      return;
-    }
-    if (stream.handler.is_streaming) {
-      stream.handler.call->on_message(*message);
-    } else if (!stream.queued_request && !stream.is_active) {
-      stream.queued_request = std::move(*message);
-      queued_calls_.push_back(stream.id);
-      start_queued_calls();
-    }
-  }
-}
-
-bool Connection::can_start_call() const {
-  return active_calls_ < limits_.active_calls_max &&
-         unsent_bytes_ < limits_.unsent_bytes_high_water;
-}
-
-void Connection::start_queued_calls() {
-  while (!is_closed_ && !queued_calls_.empty() && can_start_call()) {
-    Stream& stream = *streams_.at(queued_calls_.front());
-    queued_calls_.pop_front();
-    if (!stream.final_status) {
-      ++active_calls_;
-      stream.is_active = true;
-      stream.handler.call->on_message(*std::exchange(stream.queued_request, std::nullopt));
-      pull_output(stream);
-    }
-  }
-}
-
-void Connection::on_end_stream(std::int32_t id) {
-  Stream* const stream = find(id);
-  if (stream == nullptr || stream->handler.call == nullptr || stream->final_status) {
-    return;
-  }
-  if (stream->handler.is_streaming) {
-    stream->handler.call->on_half_close();
-  } else if (!stream->queued_request && !stream->is_active) {
-    finish_call(*stream, {StatusCode::invalid_argument, "the request has no message"});
-  }
+void Connection::end_authentication(Stream& stream) {
+  authenticating_calls_ -= std::exchange(stream.is_authenticating, false) ? 1U : 0U;
 }
 
 void Connection::on_stream_close(std::int32_t id) {
-  const auto found = streams_.find(id);
-  if (found == streams_.end()) {
+  auto node = streams_.extract(id);
+  if (node.empty()) {
     return;
   }
-  std::unique_ptr<Stream> stream = std::move(found->second);
-  streams_.erase(found);
-  unsent_bytes_ -= stream->out.size();
-  partial_message_bytes_ -= stream->decoder.size();
-  active_calls_ -= stream->is_active ? 1U : 0U;
-  stream->out.clear();
-  if (stream->queued_request) {
-    // Otherwise a client that starts and cancels calls could grow the queue without bound.
-    std::erase(queued_calls_, id);
+  Stream& stream = *node.mapped();
+  end_authentication(stream);
+  stop_waiting(stream);
+  resumed_calls_.erase(id);
+  active_calls_ -= stream.is_active ? 1U : 0U;
+  reserved_bytes_ -= std::exchange(stream.reserved_bytes, 0);
+  usage_.input -= std::exchange(stream.usage.input, 0);
+  usage_.unary_output -= std::exchange(stream.usage.unary_output, 0);
+  stream_closed_at_ = now_;
+  frame_allowance_ += is_anonymous() ? 0 : 2;  // Covers the client's RST_STREAM.
+  if (!queued_calls_.empty() || !unreserved_calls_.empty()) {
+    schedule_flush();
   }
-  destroy_later(std::move(stream));
+  destroy_later(std::move(node.mapped()));
 }
 
 // Destroys `stream` from the event loop, because its handler may be on the stack right now.
 void Connection::destroy_later(std::unique_ptr<Stream> stream) {
   if (closed_streams_.empty()) {
     boost::asio::post(socket_.get_executor(),
-                      [self = shared_from_this()] { std::exchange(self->closed_streams_, {}); });
+                      [self = shared_from_this()] { self->destroy_closed_streams(); });
   }
   closed_streams_.push_back(std::move(stream));
 }
 
-// The callback may capture `this`: the connection owns the call and therefore outlives it.
-void Connection::pull_output(Stream& stream) {
-  if (stream.pull_pending || stream.final_status) {
+// The batch grows with the backlog, so that streams cannot close faster than they are destroyed.
+void Connection::destroy_closed_streams() {
+  const std::size_t batch = std::max(streams_per_turn, closed_streams_.size() / 32);
+  for (std::size_t count = 0; count < batch && !closed_streams_.empty(); ++count) {
+    const std::unique_ptr<Stream> stream = std::move(closed_streams_.back());
+    closed_streams_.pop_back();
+    usage_.memory -= stream->usage.memory;
+    usage_.shared -= stream->usage.shared;
+  }
+  if (!closed_streams_.empty()) {
+    boost::asio::post(socket_.get_executor(),
+                      [self = shared_from_this()] { self->destroy_closed_streams(); });
+  } else if (closed_streams_.capacity() > streams_per_turn) {
+    closed_streams_.shrink_to_fit();
+  }
+  update_account();
+}
+
+void Connection::update_usage(Stream& stream) {
+  const std::size_t output = stream.output.owned_bytes();
+  const StreamUsage usage{.memory = sizeof(Stream) + handler_bytes + stream.metadata_bytes +
+                                    stream.input.allocated_bytes() + output +
+                                    (stream.final_status ? stream.final_status->message.size() : 0),
+                          .shared = stream.output.shared_bytes(),
+                          .input = stream.input.size(),
+                          .unary_output = stream.handler.is_streaming ? 0 : output};
+  const StreamUsage previous = std::exchange(stream.usage, usage);
+  usage_.memory += usage.memory - previous.memory;
+  usage_.shared += usage.shared - previous.shared;
+  usage_.input += usage.input - previous.input;
+  usage_.unary_output += usage.unary_output - previous.unary_output;
+}
+
+// ---- requests ----
+
+void Connection::on_data(std::int32_t id, std::string_view bytes) {
+  Stream* const stream = find(id);
+  if (stream == nullptr || !stream->needs_input()) {
     return;
   }
-  stream.pull_pending = true;
-  stream.handler.call->pull([this, id = stream.id](Output&& output) {
-    if (Stream* const live = is_closed_ ? nullptr : find(id)) {
-      on_output(*live, std::move(output));
+  const std::size_t buffered = stream->input.size();
+  if (buffered == 0 || buffered / progress_bytes != (buffered + bytes.size()) / progress_bytes) {
+    stream->input_progress_at = now_;
+  }
+  if (buffered > 0) {
+    stream->input.append(bytes);
+    return advance_input(*stream);
+  }
+  // A message that arrives in one piece is not copied.
+  stream->input.append(bytes.substr(deliver_messages(*stream, bytes)));
+  request_input(*stream);
+  update_usage(*stream);
+}
+
+void Connection::on_end_stream(std::int32_t id) {
+  if (Stream* const stream = find(id)) {
+    stream->is_input_ended = true;
+    if (stream->needs_input()) {
+      advance_input(*stream);
     }
-  });
+  }
 }
 
-void Connection::on_output(Stream& stream, Output&& output) {
-  stream.pull_pending = false;
-  if (auto* status = std::get_if<Status>(&output)) {
-    return finish_call(stream, std::move(*status));
+// Delivers what `stream` has buffered, as far as its call accepts it, and asks for more.
+void Connection::advance_input(Stream& stream) {
+  if (const std::size_t used = deliver_messages(stream, stream.input.view()); used > 0) {
+    stream.input.consume(used);
+    stream.input_progress_at = now_;
+    reserved_bytes_ -= std::exchange(stream.reserved_bytes, 0);
   }
-  const auto* parts = std::get_if<net::OutputParts>(&output);
-  stream.out = frame_message(parts != nullptr ? parts->join() : std::get<std::string>(output));
-  stream.out_offset = 0;
-  unsent_bytes_ += stream.out.size();
-  if (unsent_bytes_ > limits_.unsent_bytes_max) {
-    return close_with_reason("does not read its responses");
-  }
-  submit_response(stream);
-  record_sent(stream.out.size());
+  request_input(stream);
+  update_usage(stream);
 }
 
-void Connection::finish_call(Stream& stream, Status status) {
-  if (stream.final_status) {
-    return;
-  }
-  stream.final_status = std::move(status);
-  submit_response(stream);
+std::size_t Connection::message_bytes_max(const Stream& stream) const {
+  return is_anonymous() || stream.handler.is_public ? limits_.anonymous_message_bytes_max
+                                                    : limits_.message_bytes_max;
 }
 
-void Connection::finish_streaming_calls(const std::string& reason) {
-  for (const auto& [id, stream] : streams_) {
-    if (stream->handler.is_streaming) {
-      finish_call(*stream, {StatusCode::unavailable, reason});
+// Passes the complete messages in `input` to the call, and returns the number of bytes that are no
+// longer needed. A unary call receives only its first message.
+std::size_t Connection::deliver_messages(Stream& stream, std::string_view input) {
+  std::string_view rest = input;
+  while (stream.needs_input() && stream.handler.call->accepts_messages()) {
+    auto prefix = parse_prefix(rest, message_bytes_max(stream));
+    if (auto* error = std::get_if<Status>(&prefix)) {
+      finish_call(stream, std::move(*error));
+      break;
     }
+    const std::size_t* size = std::get_if<std::size_t>(&prefix);
+    if (size == nullptr || rest.size() < prefix_bytes + *size) {
+      break;
+    }
+    if (!stream.handler.is_streaming && !try_start_call(stream, *size)) {
+      break;
+    }
+    stream.handler.call->on_message(rest.substr(prefix_bytes, *size));
+    rest.remove_prefix(prefix_bytes + *size);
+  }
+  return stream.needs_input() ? input.size() - rest.size() : input.size();
+}
+
+// Grants the credit for the message that the call waits for, or reports the end of the input. The
+// buffered bytes plus the stream's window never exceed the initial window or the reserved size.
+void Connection::request_input(Stream& stream) {
+  if (!stream.needs_input() || !stream.handler.call->accepts_messages()) {
+    return stop_waiting(stream);
+  }
+  const auto prefix = parse_prefix(stream.input.view(), message_bytes_max(stream));
+  const std::size_t* size = std::get_if<std::size_t>(&prefix);
+  const std::size_t needed = prefix_bytes + (size != nullptr ? *size : 0);
+  const std::size_t buffered = stream.input.size();
+  if (buffered >= needed) {
+    return;  // The call is queued.
+  }
+  if (stream.is_input_ended && buffered == 0 && stream.handler.is_streaming) {
+    stream.is_half_closed = true;
+    return stream.handler.call->on_half_close();
+  }
+  if (stream.is_input_ended) {
+    return finish_call(stream,
+                       {StatusCode::invalid_argument,
+                        buffered == 0 ? "the request has no message"
+                                      : "the request ends in the middle of a message"});
+  }
+  if (needed > initial_window_bytes && !try_reserve(stream, needed)) {
+    return;
+  }
+  const std::size_t target = std::max(needed, initial_window_bytes) - buffered;
+  const auto window = static_cast<std::size_t>(
+      std::max(nghttp2_session_get_stream_local_window_size(session_, stream.id), 0));
+  if (window < needed - buffered || 2 * window < target) {
+    nghttp2_submit_window_update(
+        session_, NGHTTP2_FLAG_NONE, stream.id, static_cast<std::int32_t>(target - window));
   }
 }
 
-// Starts the HTTP/2 response, or resumes a paused one. A status without a preceding message is sent
-// as a Trailers-Only response.
-void Connection::submit_response(Stream& stream) {
-  schedule_flush();
-  if (stream.headers_sent) {
-    if (std::exchange(stream.is_paused, false)) {
-      nghttp2_session_resume_data(session_, stream.id);
+// Allocates and charges the buffer for a message of `bytes`, or makes the call wait for that.
+bool Connection::try_reserve(Stream& stream, std::size_t bytes) {
+  if (stream.reserved_bytes > 0) {
+    return true;
+  }
+  const bool is_next = unreserved_calls_.empty() || *unreserved_calls_.begin() >= stream.id;
+  const bool has_room = reserved_bytes_ == 0 ||
+                        (!is_throttled_ && reserved_bytes_ + bytes <= limits_.reserved_bytes_max);
+  if (!is_next || !has_room || !account_->try_charge(net::Resource::memory, bytes)) {
+    unreserved_calls_.insert(stream.id);
+    if (is_next && (has_room || is_throttled_)) {
+      schedule_retry();
     }
-    return;
+    return false;
   }
-  stream.headers_sent = true;
-  std::array fields = {http2_field(":status", "200"),
-                       http2_field("content-type", "application/grpc"),
-                       nghttp2_nv{},
-                       nghttp2_nv{}};
-  if (stream.final_status && stream.out.empty()) {
-    const StatusFields status(*stream.final_status);
-    std::ranges::copy(status.fields(), fields.begin() + 2);
-    nghttp2_submit_response(
-        session_, stream.id, fields.data(), 2 + status.fields().size(), nullptr);
-    return;
+  unreserved_calls_.erase(stream.id);
+  stream.input.reserve(bytes);
+  stream.input_progress_at = now_;
+  stream.reserved_bytes = bytes;
+  reserved_bytes_ += bytes;
+  update_usage(stream);
+  update_account();
+  return true;
+}
+
+// Marks a unary call as active and charges its request, or makes the call wait for that.
+bool Connection::try_start_call(Stream& stream, std::size_t message_bytes) {
+  if (now_ > stream.deadline) {
+    finish_call(stream, {StatusCode::deadline_exceeded, "context deadline exceeded"});
+    return false;
   }
-  nghttp2_data_provider provider{};
-  provider.source.ptr = &stream;
-  provider.read_callback = [](nghttp2_session*,
-                              std::int32_t,
-                              std::uint8_t* buffer,
-                              std::size_t size,
-                              std::uint32_t* flags,
-                              nghttp2_data_source* data_source,
-                              void* self) {
-    return from_user_data(self).fill_data_frame(
-        *static_cast<Stream*>(data_source->ptr), {buffer, size}, *flags);
+  const bool is_next = queued_calls_.empty() || *queued_calls_.begin() >= stream.id;
+  if (!is_next || active_calls_ >= limits_.active_calls_max ||
+      usage_.unary_output >= limits_.unsent_bytes_high_water) {
+    queued_calls_.insert(stream.id);
+    return false;
+  }
+  net::Charge request;
+  net::Charge request_bytes;
+  if (!is_throttled_ || active_calls_ == 0) {
+    request = account_->try_charge(net::Resource::requests);
+  }
+  if (request) {
+    request_bytes = account_->try_charge(net::Resource::request_bytes, message_bytes);
+  }
+  if (!request_bytes) {
+    queued_calls_.insert(stream.id);
+    schedule_retry();
+    return false;
+  }
+  stream.charges->request = std::move(request);
+  stream.charges->request_bytes = std::move(request_bytes);
+  if (message_bytes > handler_bytes) {
+    // The replica has one copy of the request, and the authorizer keeps another for retries.
+    stream.charges->request_memory = account_->charge(net::Resource::memory, 2 * message_bytes);
+  }
+  queued_calls_.erase(stream.id);
+  stream.is_active = true;
+  ++active_calls_;
+  return true;
+}
+
+void Connection::stop_waiting(const Stream& stream) {
+  queued_calls_.erase(stream.id);
+  unreserved_calls_.erase(stream.id);
+}
+
+void Connection::run_waiting_calls() {
+  const auto is_turn_over = [this, count = std::size_t{0}]() mutable {
+    const bool is_over = ++count > streams_per_turn ||
+                         http::SteadyClock::now() - now_ > std::chrono::milliseconds(2);
+    if (is_over) {
+      schedule_flush();
+    }
+    return is_over;
   };
-  nghttp2_submit_response(session_, stream.id, fields.data(), 2, &provider);
-}
-
-// Copies as much of the pending message as fits into `buffer`, and frees the message when it is
-// fully copied. Returns the number of bytes copied.
-std::size_t Connection::copy_output(Stream& stream, std::span<std::uint8_t> buffer) {
-  const std::size_t size = std::min(buffer.size(), stream.out.size() - stream.out_offset);
-  std::copy_n(stream.out.data() + stream.out_offset, size, buffer.data());
-  stream.out_offset += size;
-  if (stream.out_offset == stream.out.size()) {
-    unsent_bytes_ -= stream.out.size();
-    std::string().swap(stream.out);
-    stream.out_offset = 0;
+  // Each queue runs at least one call per turn.
+  for (auto is_over = is_turn_over; !resumed_calls_.empty();) {
+    advance_input(*streams_.at(resumed_calls_.extract(resumed_calls_.begin()).value()));
+    if (is_over()) {
+      break;
+    }
   }
-  return size;
-}
-
-// Supplies nghttp2 with the payload of the next DATA frame. Pulls the next output as soon as the
-// current message is copied. If that output is available immediately, a message joins the same
-// frame, and a status is submitted as trailers.
-ssize_t Connection::fill_data_frame(Stream& stream,
-                                    std::span<std::uint8_t> buffer,
-                                    std::uint32_t& flags) {
-  std::size_t filled = copy_output(stream, buffer);
-  if (stream.out.empty() && !is_closed_) {
-    pull_output(stream);
+  for (const std::set<std::int32_t>* waiting : {&queued_calls_, &unreserved_calls_}) {
+    for (auto is_over = is_turn_over; !waiting->empty();) {
+      const std::int32_t id = *waiting->begin();
+      advance_input(*streams_.at(id));
+      if (waiting->contains(id) || is_over()) {
+        break;
+      }
+    }
   }
-  if (!stream.out.empty() && filled < buffer.size()) {
-    filled += copy_output(stream, buffer.subspan(filled));
-  }
-  if (stream.final_status && stream.out.empty()) {
-    const StatusFields status(*stream.final_status);
-    flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-    nghttp2_submit_trailer(session_, stream.id, status.fields().data(), status.fields().size());
-  } else if (filled == 0) {
-    stream.is_paused = true;
-    return NGHTTP2_ERR_DEFERRED;
-  }
-  return static_cast<ssize_t>(filled);
 }
 
 }  // namespace graftd::grpc

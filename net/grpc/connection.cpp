@@ -6,54 +6,68 @@
 #include <boost/asio/write.hpp>
 #include <fmt/core.h>
 
-#include <array>
+#include <algorithm>
 #include <utility>
+
+// The part of Connection that reads and writes the socket and updates the client's account.
+// flush() drives the connection: it runs waiting calls, writes frames and then resumes the input.
 
 namespace graftd::grpc {
 
 namespace {
 
+constexpr std::size_t read_batch_bytes = 64 << 10;
 constexpr std::size_t write_batch_bytes = 64 << 10;
-// The connection-level flow control window for incoming data, shared by all calls.
-constexpr std::int32_t window_bytes = 1 << 20;
+constexpr std::size_t write_batches_per_flush = 4;
+// Input waits while nghttp2 has queued this many frames other than DATA.
+constexpr std::size_t queued_frames_max = 4096;
+
+// Input is passed to nghttp2 in slices, until the connection has used up its turn on the event
+// loop.
+struct InputTurn {
+  std::size_t slice_bytes;
+  std::chrono::microseconds duration;
+};
+
+constexpr InputTurn anonymous_turn{512, std::chrono::microseconds(100)};
+constexpr InputTurn authenticated_turn{4 << 10, std::chrono::microseconds(2000)};
 
 }  // namespace
 
-// The const_cast is safe: nghttp2 copies the name and the value and modifies neither.
-nghttp2_nv http2_field(std::string_view name, std::string_view value) {
-  const auto bytes = [](std::string_view text) {
-    return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
-  };
-  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
-}
-
-void Connection::start(const std::string& received) {
-  boost::system::error_code ignored;
-  socket_.set_option(boost::asio::socket_base::keep_alive(true), ignored);
+void Connection::start() {
+  memory_charge_ = account_->charge(net::Resource::memory, sizeof(Connection));
+  shared_charge_ = account_->charge_shared(0);
+  account_->set_idle(is_idle_);
+  account_->on_evicted([weak = weak_from_this(), executor = socket_.get_executor()](net::Resource) {
+    boost::asio::post(executor, [weak] {
+      if (const auto self = weak.lock()) {
+        self->close();
+      }
+    });
+  });
   make_session();
-  const std::array settings = {
-      nghttp2_settings_entry{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS,
-                             static_cast<std::uint32_t>(limits_.calls_max)},
-      nghttp2_settings_entry{NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE,
-                             static_cast<std::uint32_t>(limits_.header_bytes_max)}};
-  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
-  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, window_bytes);
-  feed(received);
-  read();
+  renew_allowances();
+  schedule_timeout_check();
+  schedule_flush();
 }
 
 void Connection::drain() {
-  if (!is_closed_) {
-    nghttp2_submit_shutdown_notice(session_);
-    nghttp2_submit_goaway(session_,
-                          NGHTTP2_FLAG_NONE,
-                          nghttp2_session_get_last_proc_stream_id(session_),
-                          NGHTTP2_NO_ERROR,
-                          nullptr,
-                          0);
-    finish_streaming_calls("this server is shutting down");
-    schedule_flush();
+  if (is_closed_) {
+    return;
   }
+  nghttp2_submit_shutdown_notice(session_);
+  nghttp2_submit_goaway(session_,
+                        NGHTTP2_FLAG_NONE,
+                        nghttp2_session_get_last_proc_stream_id(session_),
+                        NGHTTP2_NO_ERROR,
+                        nullptr,
+                        0);
+  for (const auto& [id, stream] : streams_) {
+    if (stream->handler.is_streaming) {
+      finish_call(*stream, {StatusCode::unavailable, "this server is shutting down"});
+    }
+  }
+  schedule_flush();
 }
 
 void Connection::close() {
@@ -62,130 +76,133 @@ void Connection::close() {
   }
   boost::system::error_code ignored;
   socket_.close(ignored);
+  timeout_timer_.cancel();
+  retry_timer_.cancel();
+  account_->close();
   slot_.reset();
-  queued_calls_.clear();
   for (auto& [id, stream] : std::exchange(streams_, {})) {
     destroy_later(std::move(stream));
   }
 }
 
-void Connection::make_session() {
-  nghttp2_session_callbacks* callbacks = nullptr;
-  nghttp2_session_callbacks_new(&callbacks);
-  nghttp2_session_callbacks_set_on_begin_headers_callback(
-      callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
-        const std::int32_t id = frame->hd.stream_id;
-        from_user_data(self).streams_.emplace(id, std::make_unique<Stream>(id));
-        return 0;
-      });
-  nghttp2_session_callbacks_set_on_header_callback(
-      callbacks,
-      [](nghttp2_session*,
-         const nghttp2_frame* frame,
-         const std::uint8_t* name,
-         std::size_t name_size,
-         const std::uint8_t* value,
-         std::size_t value_size,
-         std::uint8_t,
-         void* self) {
-        Stream* const stream = from_user_data(self).find(frame->hd.stream_id);
-        if (stream == nullptr) {
-          return 0;
-        }
-        stream->header_bytes += name_size + value_size;
-        if (stream->header_bytes > from_user_data(self).limits_.header_bytes_max) {
-          // Resets only this stream.
-          return static_cast<int>(NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE);
-        }
-        stream->header_parser.add({reinterpret_cast<const char*>(name), name_size},
-                                  {reinterpret_cast<const char*>(value), value_size});
-        return 0;
-      });
-  nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
-      callbacks,
-      [](nghttp2_session*,
-         std::uint8_t,
-         std::int32_t id,
-         const std::uint8_t* data,
-         std::size_t size,
-         void* self) {
-        from_user_data(self).on_data(id, {reinterpret_cast<const char*>(data), size});
-        return 0;
-      });
-  nghttp2_session_callbacks_set_on_frame_recv_callback(
-      callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
-        const std::int32_t id = frame->hd.stream_id;
-        if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
-          from_user_data(self).on_headers(id);
-        }
-        if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) {
-          from_user_data(self).on_ping(frame->ping.opaque_data);
-        }
-        const bool may_end_stream =
-            frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
-        if (may_end_stream && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
-          from_user_data(self).on_end_stream(id);
-        }
-        return 0;
-      });
-  nghttp2_session_callbacks_set_on_stream_close_callback(
-      callbacks, [](nghttp2_session*, std::int32_t id, std::uint32_t, void* self) {
-        from_user_data(self).on_stream_close(id);
-        return 0;
-      });
-  open_session(*callbacks);
-  nghttp2_session_callbacks_del(callbacks);
-}
-
-void Connection::open_session(const nghttp2_session_callbacks& callbacks) {
-  // Disable nghttp2's validation of HTTP semantics, because some Go clients send a whole URL as
-  // :authority, which nghttp2 rejects. HeaderParser checks the headers that a call needs.
-  nghttp2_option* options = nullptr;
-  nghttp2_option_new(&options);
-  nghttp2_option_set_no_http_messaging(options, 1);
-  nghttp2_option_set_no_auto_ping_ack(options, 1);
-  nghttp2_session_server_new2(&session_, &callbacks, this, options);
-  nghttp2_option_del(options);
-}
-
-void Connection::read() {
-  socket_.async_read_some(
-      boost::asio::buffer(in_),
-      [self = shared_from_this()](boost::system::error_code ec, std::size_t size) {
-        if (ec) {
-          return self->close();
-        }
-        if (!self->is_closed_) {
-          self->feed({self->in_.data(), size});
-        }
-        if (!self->is_closed_) {
-          self->read();
-        }
-      });
-}
-
-// Passes received bytes to nghttp2. On a fatal protocol error, flushes any pending frames, such as
-// a GOAWAY, and closes the connection.
-void Connection::feed(std::string_view bytes) {
-  const ssize_t consumed = nghttp2_session_mem_recv(
-      session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
-  if (consumed < 0) {
-    flush();
-    return close();
-  }
-  if (partial_message_bytes_ > limits_.partial_message_bytes_max) {
-    return close_with_reason("sent too much data in incomplete messages");
-  }
-  schedule_flush();
-}
-
-void Connection::close_with_reason(const std::string& reason) {
-  if (limits_.logger) {
+void Connection::close_with_reason(std::string_view reason) {
+  // Clients cause these messages, so their rate is limited.
+  thread_local TimePoint next_log_at;
+  if (limits_.logger && now_ >= next_log_at) {
+    next_log_at = now_ + std::chrono::seconds(10);
     limits_.logger(
         fmt::format("closed the gRPC connection from {}: the client {}", remote_, reason));
   }
+  nghttp2_session_terminate_session(session_, NGHTTP2_ENHANCE_YOUR_CALM);
+  write_frames();
   close();
 }
+
+// ---- input ----
+
+// An anonymous connection waits for each authentication. A client that opens many streams with a
+// token is thus identified before the limits for anonymous clients would refuse those streams.
+bool Connection::can_process_input() const {
+  return !is_closed_ && !account_->is_evicted() &&
+         nghttp2_session_get_outbound_queue_size(session_) < queued_frames_max &&
+         (!is_anonymous() || (authenticating_calls_ == 0 && anonymous_byte_allowance_ > 0));
+}
+
+// A throttled connection is read slowly instead of not at all, because it can release its memory
+// only after it has received window updates, cancellations or the rest of its messages.
+void Connection::resume_input() {
+  if (reading_ || writing_ || !can_process_input()) {
+    return;
+  }
+  if (is_throttled_ && !std::exchange(may_read_once_, false)) {
+    return schedule_retry();
+  }
+  if (!unread_.empty()) {
+    std::string(process_input(unread_)).swap(unread_);
+    return schedule_flush();
+  }
+  reading_ = true;
+  socket_.async_read_some(
+      boost::asio::buffer(in_),
+      [self = shared_from_this()](boost::system::error_code ec, std::size_t size) {
+        self->reading_ = false;
+        ec || self->is_closed_ ? self->close() : self->on_read(size);
+      });
+}
+
+// The pending read has a small buffer, so that an idle connection holds little memory. If more
+// input is available, it is read into a large buffer that the connections of a thread share.
+void Connection::on_read(std::size_t size) {
+  std::string_view bytes(in_.data(), size);
+  if (size == in_.size() && !is_anonymous()) {
+    thread_local std::vector<char> batch(read_batch_bytes);
+    std::ranges::copy(bytes, batch.begin());
+    const std::span<char> space = std::span(batch).subspan(size);
+    boost::system::error_code ignored;  // The next read reports the error again.
+    size += socket_.tls() != nullptr
+                ? socket_.tls()->read(space).size
+                : socket_.next_layer().read_some(boost::asio::buffer(space.data(), space.size()),
+                                                 ignored);
+    bytes = {batch.data(), size};
+  } else {
+    socket_.shrink_buffers();
+  }
+  unread_ = process_input(bytes);
+  schedule_flush();
+}
+
+// Passes input to nghttp2 for one turn, and returns the rest.
+std::string_view Connection::process_input(std::string_view bytes) {
+  now_ = http::SteadyClock::now();
+  while (!bytes.empty() && can_process_input()) {
+    const InputTurn& turn = is_anonymous() ? anonymous_turn : authenticated_turn;
+    const std::string_view slice = bytes.substr(0, turn.slice_bytes);
+    bytes.remove_prefix(slice.size());
+    feed(slice);
+    if (!bytes.empty() && http::SteadyClock::now() - now_ > turn.duration) {
+      break;
+    }
+  }
+  return bytes;
+}
+
+// On a fatal protocol error, tries to send any pending frames, such as a GOAWAY, and closes the
+// connection.
+void Connection::feed(std::string_view bytes) {
+  anonymous_byte_allowance_ -= std::min(anonymous_byte_allowance_, bytes.size());
+  bytes_since_frame_ += bytes.size();
+  const ssize_t consumed = nghttp2_session_mem_recv(
+      session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
+  // nghttp2 discards some frames without a callback. A correct client causes that only with DATA
+  // that was in transit when its stream closed, which the window limits.
+  if (bytes_since_frame_ > 2 * (is_anonymous() ? initial_window_bytes : connection_window_bytes)) {
+    violation_ = "sent too many frames that have no effect";
+  }
+  if (!violation_.empty()) {
+    close_with_reason(violation_);
+  } else if (consumed < 0) {
+    write_frames();
+    close();
+  }
+}
+
+// The stream windows limit what each call buffers, and the budget limits the sum. The connection
+// window of an authenticated client therefore reopens as soon as the input has been charged;
+// otherwise calls that wait would use it up and block the calls that run.
+void Connection::grant_connection_credit() {
+  std::size_t target = is_throttled_ ? initial_window_bytes : connection_window_bytes;
+  if (is_anonymous()) {
+    target = initial_window_bytes - std::min(initial_window_bytes, usage_.input);
+  }
+  const auto window =
+      static_cast<std::size_t>(std::max(nghttp2_session_get_local_window_size(session_), 0));
+  if (2 * window < target) {
+    nghttp2_submit_window_update(
+        session_, NGHTTP2_FLAG_NONE, 0, static_cast<std::int32_t>(target - window));
+  }
+}
+
+// ---- output ----
 
 // Posts a single flush for all the output that the current loop iteration produces.
 void Connection::schedule_flush() {
@@ -197,58 +214,113 @@ void Connection::schedule_flush() {
   }
 }
 
+// Flushes after a delay, because the budget does not report when a resource becomes available.
+void Connection::schedule_retry() {
+  if (is_closed_ || std::exchange(retry_scheduled_, true)) {
+    return;
+  }
+  retry_timer_.expires_after(net::ClientAccount::throttle_interval);
+  retry_timer_.async_wait([self = shared_from_this()](boost::system::error_code) {
+    self->retry_scheduled_ = false;
+    self->may_read_once_ = true;
+    self->flush();
+  });
+}
+
 void Connection::flush() {
-  while (!is_closed_ && !writing_) {
-    while (out_.size() < write_batch_bytes) {
-      const std::uint8_t* bytes = nullptr;
-      const ssize_t size = nghttp2_session_mem_send(session_, &bytes);
-      if (size <= 0) {
-        break;
-      }
-      out_.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size));
+  if (is_closed_ || account_->is_evicted()) {
+    return close();
+  }
+  now_ = http::SteadyClock::now();
+  if (!violation_.empty()) {
+    return close_with_reason(violation_);
+  }
+  run_waiting_calls();
+  grant_connection_credit();
+  write_frames();
+  if (!writing_ && nghttp2_session_want_read(session_) == 0 &&
+      nghttp2_session_want_write(session_) == 0) {
+    return close();
+  }
+  update_account();
+  resume_input();
+}
+
+void Connection::write_frames() {
+  thread_local std::string batch;
+  for (std::size_t batches = 0; !is_closed_ && !writing_; ++batches) {
+    if (batches == write_batches_per_flush) {
+      return schedule_flush();
     }
-    if (out_.empty()) {
-      break;
+    batch.clear();
+    ssize_t size = 1;
+    while (size > 0 && batch.size() < write_batch_bytes) {
+      const std::uint8_t* bytes = nullptr;
+      size = nghttp2_session_mem_send(session_, &bytes);
+      if (size > 0) {
+        batch.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(size));
+      }
     }
     boost::system::error_code ec;
-    out_written_ = socket_.write_some(boost::asio::buffer(out_), ec);
-    if (ec && ec != boost::asio::error::would_block) {
+    const std::size_t written =
+        batch.empty() ? 0 : socket_.write_some(boost::asio::buffer(batch), ec);
+    if (size < 0 || (ec && ec != boost::asio::error::would_block)) {
       return close();
     }
-    if (out_written_ < out_.size()) {
+    if (written < batch.size()) {
+      unwritten_.assign(batch, written);
       return write_async();
     }
-    out_.clear();
-  }
-  start_queued_calls();  // Writing may have made room for more calls.
-  const bool is_finished = !is_closed_ && !writing_ && nghttp2_session_want_read(session_) == 0 &&
-                           nghttp2_session_want_write(session_) == 0;
-  if (is_finished) {
-    close();
+    if (size == 0) {
+      return;
+    }
   }
 }
 
 void Connection::write_async() {
   writing_ = true;
+  write_started_at_ = now_;
   boost::asio::async_write(socket_,
-                           boost::asio::buffer(out_) + out_written_,
+                           boost::asio::buffer(unwritten_),
                            [self = shared_from_this()](boost::system::error_code ec, std::size_t) {
                              self->writing_ = false;
-                             self->out_.clear();
+                             std::string().swap(self->unwritten_);
                              if (ec) {
                                return self->close();
                              }
+                             // Read first, or continuous output would starve the input.
+                             self->resume_input();
                              self->flush();
                            });
+}
+
+// ---- the budget ----
+
+void Connection::update_account() {
+  const std::size_t memory = sizeof(Connection) + session_bytes_ + usage_.memory + header_bytes_ +
+                             unread_.capacity() + unwritten_.capacity();
+  if (memory != memory_charge_.amount()) {
+    memory_charge_.resize(memory);
+  }
+  if (usage_.shared != shared_charge_.amount()) {
+    shared_charge_.resize(usage_.shared);
+  }
+  if (is_closed_) {
+    return;
+  }
+  if (is_idle_ != streams_.empty()) {
+    is_idle_ = streams_.empty();
+    account_->set_idle(is_idle_);
+  }
+  is_throttled_ = account_->is_throttled();
 }
 
 std::shared_ptr<http::UpgradedConnection> serve(http::ConnectionHandoff handoff,
                                                 const Limits& limits,
                                                 CallFactory factory) {
-  const std::string received = std::exchange(handoff.received, {});
   const auto connection =
       std::make_shared<Connection>(std::move(handoff), limits, std::move(factory));
-  connection->start(received);
+  connection->start();
   return connection;
 }
 

@@ -23,40 +23,64 @@
 // filling a queue. Unary calls wait in arrival order while too many are active or too much output
 // is unsent (see Limits). A connection and its calls run on one thread.
 //
+// Input is pulled too. A stream receives flow control credit only while its call accepts messages,
+// which it does once the client is authenticated. A message that is larger than the initial window
+// is first reserved in the client's budget, and then receives all its credit at once.
+//
+// The connection charges everything that it and nghttp2 hold to its net::ClientAccount. The budget,
+// not a setting of the connection, limits the number of streams. A connection whose output is
+// blocked is not read, and each turn of a connection on the event loop is bounded.
+//
 // Main files:
 //   call.hpp              Call, Status and CallMetadata: the interface for services
 //   connection.hpp        serve() and Limits
-//   connection_state.hpp  the Connection class (internal)
+//   connection_state.hpp  the Connection class (internal), and which file implements which part
 //   headers.hpp           request metadata and the encoding of status messages
-//   message_framing.hpp   length-prefixed messages and the per-call state
+//   message_framing.hpp   length-prefixed messages
 //
-// Not supported: compression and the client side. The transport parses grpc-timeout into
-// CallMetadata but does not enforce it.
+// Not supported: compression and the client side.
 
 namespace graftd::grpc {
 
-// The resource limits and settings of each gRPC connection.
+// The resource limits and settings of each gRPC connection. A connection is anonymous until its
+// account has been identified.
 struct Limits {
-  // Maximum number of concurrent calls, advertised as SETTINGS_MAX_CONCURRENT_STREAMS.
-  std::size_t calls_max = 4096;
+  // Maximum number of open calls on an anonymous connection. Further calls fail.
+  std::size_t anonymous_calls_max = 256;
   // Maximum size of a request message. A larger one fails the call with `resource_exhausted`.
   std::size_t message_bytes_max = 2 << 20;
-  // Maximum total size of a call's header names and values. Beyond it, the stream is reset.
+  // The same for anonymous connections and for methods that need no credentials.
+  std::size_t anonymous_message_bytes_max = 4 << 10;
+  // Maximum size of a call's headers, as in SETTINGS_MAX_HEADER_LIST_SIZE. Larger ones fail the
+  // call.
   std::size_t header_bytes_max = 16 << 10;
   // Maximum number of unary calls that run at once. Further unary calls wait in a queue.
   std::size_t active_calls_max = 256;
-  // While this many response bytes wait for the client to read, no new unary call is started.
+  // While unary responses of this size wait for the client to read, no new unary call is started.
   std::size_t unsent_bytes_high_water = 8 << 20;
-  // The connection is closed if more response bytes than this wait for the client to read.
-  std::size_t unsent_bytes_max = 256 << 20;
-  // The connection is closed if its incomplete request messages total more bytes than this.
-  std::size_t partial_message_bytes_max = 64 << 20;
+  // Maximum total size of the large messages that are being received or queued. Further ones wait.
+  std::size_t reserved_bytes_max = 16 << 20;
+
+  // The time between two checks of grpc-timeout and of the following timeouts.
+  Duration check_interval = std::chrono::seconds(2);
+  // The time within which the client must complete its first SETTINGS frame and each header block.
+  Duration header_timeout = std::chrono::seconds(10);
+  // The time within which an incomplete request message or an unsent response must advance by
+  // 16 KiB, a blocked write must complete, and a PING must be answered.
+  Duration stall_timeout = std::chrono::seconds(60);
+  // A connection without calls is closed with GOAWAY after this time.
+  Duration idle_timeout = std::chrono::hours(1);
+  // Replaces the two timeouts above on an anonymous connection, and limits each of its calls.
+  Duration anonymous_timeout = std::chrono::seconds(10);
+  // A client that has sent nothing for this long receives a PING.
+  Duration ping_interval = std::chrono::minutes(2);
+
   // Minimum time between two PING acknowledgments while little data is sent. See
   // net/grpc/pings.cpp.
   Duration ping_ack_delay = std::chrono::milliseconds(50);
-  // Optional. Receives a log message when a connection is closed for exceeding a limit. Called on
-  // the connection's thread, which may be any server thread.
-  std::function<void(const std::string& message)> logger;
+  // Optional. Receives a log message when a connection is closed for exceeding a limit, at most
+  // once in ten seconds per thread. Called on the connection's thread.
+  std::function<void(const std::string& message)> logger{};
 };
 
 // Starts serving gRPC over HTTP/2 (RFC 9113) on the connection in `handoff`, using `factory` to

@@ -1,61 +1,81 @@
 #pragma once
 
 #include "net/grpc/call.hpp"
-#include "net/grpc/headers.hpp"
+#include "net/output_parts.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <variant>
 
+// gRPC's length-prefixed messages, in both directions.
+
 namespace graftd::grpc {
 
-// Returns `message` with gRPC's 5-byte prefix: a zero byte for "not compressed" and the big-endian
-// length.
-std::string frame_message(std::string_view message);
+// The size of the prefix of each message: a compression flag and a 4-byte big-endian length.
+inline constexpr std::size_t prefix_bytes = 5;
 
-// Reassembles length-prefixed gRPC messages from the DATA frames of one HTTP/2 stream.
-class MessageDecoder {
+// Returns the size, without the prefix, of the message with which `input` begins. Returns monostate
+// if the prefix is incomplete, or an error if the message is compressed or larger than `bytes_max`.
+std::variant<std::monostate, std::size_t, Status> parse_prefix(std::string_view input,
+                                                               std::size_t bytes_max);
+
+// The received bytes of one stream that have not been passed to its call. Messages are read in
+// place. An empty buffer holds no memory.
+class InputBuffer {
  public:
-  // Appends received bytes to the buffer. Call next() to extract the messages.
-  void feed(std::string_view bytes) { buffer_ += bytes; }
+  void append(std::string_view bytes);
+  // Removes the first `count` bytes, in amortized constant time.
+  void consume(std::size_t count);
+  // Allocates room for `count` bytes, including those that are already buffered.
+  void reserve(std::size_t count);
 
-  // Removes and returns the next message, without its prefix. Returns monostate if the message is
-  // still incomplete, or an error status if it is compressed or larger than `bytes_max`.
-  std::variant<std::monostate, std::string, Status> next(std::size_t bytes_max);
+  std::string_view view() const { return std::string_view(bytes_).substr(offset_); }
 
-  // Returns the number of buffered bytes that next() has not extracted yet.
-  std::size_t size() const { return buffer_.size(); }
+  std::size_t size() const { return bytes_.size() - offset_; }
+
+  bool empty() const { return size() == 0; }
+
+  std::size_t allocated_bytes() const { return bytes_.empty() ? 0 : bytes_.capacity(); }
 
  private:
-  std::string buffer_;
+  std::string bytes_;
+  std::size_t offset_ = 0;
 };
 
-// The state of one RPC, which is one HTTP/2 stream of a Connection.
-struct Stream {
-  // Creates the state of a new RPC on the HTTP/2 stream `stream_id`.
-  explicit Stream(std::int32_t stream_id) : id(stream_id) {}
+// The response bytes of one stream that have not been passed to nghttp2. The prefix and the content
+// are supplied separately, so the content of a large message can be supplied in several pieces.
+class OutputBuffer {
+ public:
+  // Queues the prefix of a message of `size` bytes. Requires: empty().
+  void begin_message(std::size_t size);
+  // Queues the next bytes of the message. Requires: the previous piece has been copied.
+  void set_piece(net::OutputParts piece);
+  // Copies as many bytes as fit into `buffer` and returns their number. Frees the piece once it has
+  // been copied completely.
+  std::size_t copy_to(std::span<std::uint8_t> buffer);
 
-  const std::int32_t id;
-  HeaderParser header_parser;
-  std::size_t header_bytes = 0;  // Total size of the header names and values received.
+  bool empty() const { return prefix_left_ == 0 && piece_left_ == 0; }
 
-  AcceptedCall handler;    // Serves the RPC; created once the request headers have arrived.
-  MessageDecoder decoder;  // Reassembles the request messages.
-  // The request message of a unary call that is waiting to start.
-  std::optional<std::string> queued_request;
+  // Returns the memory that only this buffer holds, in bytes.
+  std::size_t owned_bytes() const;
 
-  // The framed response message that is being sent, or empty if there is none.
-  std::string out;
-  std::size_t out_offset = 0;  // Bytes of `out` already passed to nghttp2.
-  bool is_active = false;  // A unary call that has started; counts toward Limits::active_calls_max.
-  bool pull_pending = false;           // Call::pull() has not delivered its output yet.
-  bool headers_sent = false;           // The response headers have been submitted to nghttp2.
-  bool is_paused = false;              // nghttp2 requests no data until the stream is resumed.
-  std::optional<Status> final_status;  // Set when the call has ended; sent after `out`.
+  // Returns the size of the parts that other connections may also hold, in bytes.
+  std::size_t shared_bytes() const { return shared_bytes_; }
+
+ private:
+  std::string_view part(std::size_t index) const;
+
+  std::array<std::uint8_t, prefix_bytes> prefix_{};
+  std::uint8_t prefix_left_ = 0;
+  net::OutputParts piece_;
+  std::size_t piece_left_ = 0;
+  std::size_t shared_bytes_ = 0;
+  std::size_t part_index_ = 0;   // The argument of part() for the next byte.
+  std::size_t part_offset_ = 0;  // The position of the next byte in that part.
 };
 
 }  // namespace graftd::grpc

@@ -33,7 +33,7 @@ void Connection::ack_ping() {
     return;
   }
   if (nghttp2_submit_ping(session_, NGHTTP2_FLAG_ACK, bytes->data()) != 0) {
-    return close_with_reason("sends pings but does not read the acknowledgments");
+    violation_ = "sends pings but does not read the acknowledgments";
   }
   ping_ack_due_ = http::SteadyClock::now() + limits_.ping_ack_delay;
   sent_since_ping_ack_ = 0;

@@ -18,9 +18,29 @@ std::string bytes_to_string(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
+std::string big_endian(std::size_t number) {
+  std::string bytes;
+  for (const unsigned shift : {24U, 16U, 8U, 0U}) {
+    bytes += static_cast<char>(number >> shift);
+  }
+  return bytes;
+}
+
 }  // namespace
 
-GrpcClient::GrpcClient(std::uint16_t port) : raw_(port) {
+std::string frame_message(std::string_view message) {
+  return '\0' + big_endian(message.size()) + std::string(message);
+}
+
+std::string http2_frame(std::uint8_t type,
+                        std::uint8_t flags,
+                        std::uint32_t stream_id,
+                        std::string_view payload) {
+  return big_endian(payload.size()).substr(1) + static_cast<char>(type) + static_cast<char>(flags) +
+         big_endian(stream_id) + std::string(payload);
+}
+
+GrpcClient::GrpcClient(std::uint16_t port, std::uint32_t stream_window) : raw_(port) {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_session_callbacks_new(&callbacks);
   nghttp2_session_callbacks_set_on_header_callback(
@@ -60,7 +80,8 @@ GrpcClient::GrpcClient(std::uint16_t port) : raw_(port) {
       });
   nghttp2_session_client_new(&session_, callbacks, this);
   nghttp2_session_callbacks_del(callbacks);
-  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, nullptr, 0);
+  const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window};
+  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, &window, 1);
 }
 
 GrpcClient::~GrpcClient() { nghttp2_session_del(session_); }

@@ -6,6 +6,7 @@
 #include <map>
 #include <nghttp2/nghttp2.h>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace graftd::test {
@@ -17,11 +18,21 @@ struct GrpcResult {
   bool closed = false;  // True once the HTTP/2 stream has closed.
 };
 
+// Returns `message` with gRPC's length prefix.
+std::string frame_message(std::string_view message);
+
+// Returns one HTTP/2 frame, which need not be valid.
+std::string http2_frame(std::uint8_t type,
+                        std::uint8_t flags,
+                        std::uint32_t stream_id,
+                        std::string_view payload = {});
+
 // A blocking gRPC client for tests, built on an nghttp2 client session. It connects to a loopback
 // port without TLS. Outgoing frames are queued until send() or await() is called.
 class GrpcClient {
  public:
-  explicit GrpcClient(std::uint16_t port);
+  // `stream_window` is the flow control window that the client grants to each response.
+  explicit GrpcClient(std::uint16_t port, std::uint32_t stream_window = 65'535);
   ~GrpcClient();
   GrpcClient(const GrpcClient&) = delete;
   GrpcClient& operator=(const GrpcClient&) = delete;
@@ -52,6 +63,9 @@ class GrpcClient {
 
   // Returns the response received so far on the stream, which is empty if nothing has arrived.
   GrpcResult& result(std::int32_t stream_id) { return results_[stream_id]; }
+
+  // Returns how many request bytes of the stream still wait for flow control credit.
+  std::size_t unsent_bytes(std::int32_t stream_id) const { return bodies_.at(stream_id).size(); }
 
   RawClient& raw() { return raw_; }
 

@@ -1,6 +1,5 @@
 #include "net/grpc/connection.hpp"
 
-#include "net/grpc/message_framing.hpp"
 #include "test/net/grpc/client.hpp"
 
 #include <doctest/doctest.h>
@@ -9,8 +8,9 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
-// Tests the gRPC server over real HTTP/2 connections: calls, pings, errors and backpressure.
+// Tests the gRPC server over real HTTP/2 connections: calls, flow control, floods and timeouts.
 
 using namespace graftd::grpc;
 using namespace graftd;
@@ -18,8 +18,50 @@ using namespace graftd::test;
 
 namespace {
 
+constexpr Duration short_timeout = std::chrono::milliseconds(50);
+
+std::string preface() { return NGHTTP2_CLIENT_MAGIC + http2_frame(NGHTTP2_SETTINGS, 0, 0); }
+
+net::ClientBudgetOptions requiring_credentials() {
+  return {.requires_credentials = [] { return true; }};
+}
+
+// A call that never responds. It either accepts no messages until it is admitted, or starts work
+// that outlives it.
+class SilentCall : public Call {
+ public:
+  SilentCall(CallMetadata metadata,
+             std::vector<std::shared_ptr<const CallCharges>>& work,
+             std::function<void()>& admit)
+      : metadata_(std::move(metadata)),
+        work_(work),
+        admit_(admit),
+        is_paused_(metadata_.method == "/paused") {}
+
+  bool accepts_messages() const override { return !is_paused_; }
+
+  void on_accepting_messages(const std::function<void()>& callback) override {
+    admit_ = [this, callback] {
+      metadata_.account->identify("user", net::Trust::user);
+      is_paused_ = false;
+      callback();
+    };
+  }
+
+  void on_message(std::string_view /*message*/) override { work_.push_back(metadata_.charges); }
+
+  void pull(OutputCallback /*on_output*/) override {}
+
+ private:
+  const CallMetadata metadata_;
+  std::vector<std::shared_ptr<const CallCharges>>& work_;
+  std::function<void()>& admit_;
+  bool is_paused_;
+};
+
 // A call that responds to each request message. "/echo" echoes one message and finishes, "/echoes"
-// keeps echoing, and "/large" responds with a million bytes. `live_calls` counts the instances.
+// keeps echoing, and "/large" and "/large-stream" respond with a million bytes. `live_calls` counts
+// the instances.
 class EchoCall : public Call {
  public:
   EchoCall(std::string method, std::atomic<int>& live_calls)
@@ -30,7 +72,7 @@ class EchoCall : public Call {
   ~EchoCall() override { --live_calls_; }
 
   void on_message(std::string_view message) override {
-    received_ += method_ == "/large" ? std::string(1'000'000, 'x') : std::string(message);
+    received_ += method_.starts_with("/large") ? std::string(1'000'000, 'x') : std::string(message);
     has_input_ = true;
     deliver();
   }
@@ -61,31 +103,48 @@ class EchoCall : public Call {
   OutputCallback on_output_;
 };
 
-// A server that accepts every method as an EchoCall, except "/none", which is unimplemented.
+// A server on which "/none" is unimplemented, "/paused" and "/slow" are a SilentCall, and every
+// other method is an EchoCall.
 class GrpcServer {
  public:
-  explicit GrpcServer(Limits limits = {}) {
-    limits.logger = [this](const std::string& message) { last_log = message; };
+  explicit GrpcServer(const Limits& limits = {}, net::ClientBudgetOptions options = {})
+      : budget(std::make_shared<net::ClientBudget>(std::move(options))), http(server_options()) {
     http.run_on_loop([this, limits] {
       http.server().on_http2([this, limits](http::ConnectionHandoff handoff) {
-        return serve(std::move(handoff),
-                     limits,
-                     [this](const CallMetadata& metadata) -> std::variant<AcceptedCall, Status> {
-                       if (metadata.method == "/none") {
-                         return Status{StatusCode::unimplemented, "unknown method none"};
-                       }
-                       return AcceptedCall{std::make_shared<EchoCall>(metadata.method, live_calls),
-                                           metadata.method == "/echoes"};
-                     });
+        return serve(std::move(handoff), limits, [this](const CallMetadata& metadata) {
+          return accept(metadata);
+        });
       });
     });
   }
 
   std::uint16_t port() const { return http.port(); }
 
+  const std::shared_ptr<net::ClientBudget> budget;
   std::atomic<int> live_calls = 0;
-  std::string last_log;  // Access only on the loop thread.
+  // Access these two only on the loop thread.
+  std::vector<std::shared_ptr<const CallCharges>> slow_work;
+  std::function<void()> admit_paused_call;
   ServerThread http;
+
+ private:
+  http::ServerOptions server_options() const {
+    http::ServerOptions options;
+    options.budget = budget;
+    return options;
+  }
+
+  std::variant<AcceptedCall, Status> accept(const CallMetadata& metadata) {
+    const std::string& method = metadata.method;
+    if (method == "/none") {
+      return Status{StatusCode::unimplemented, "unknown method none"};
+    }
+    if (method == "/paused" || method == "/slow") {
+      return AcceptedCall{std::make_shared<SilentCall>(metadata, slow_work, admit_paused_call)};
+    }
+    return AcceptedCall{std::make_shared<EchoCall>(method, live_calls),
+                        method == "/echoes" || method == "/large-stream"};
+  }
 };
 
 }  // namespace
@@ -190,31 +249,213 @@ TEST_CASE("a queued call that is canceled leaves the queue, and the next call st
   CHECK(client.result(next).body == frame_message("next"));
 }
 
-TEST_CASE("a client that does not read responses gets backpressure and is finally disconnected") {
-  Limits limits;
-  limits.active_calls_max = 4;
-  limits.unsent_bytes_high_water = 3'000'000;
-  limits.unsent_bytes_max = 5'500'000;
-  GrpcServer lenient(limits);
-  GrpcClient client(lenient.port());
+TEST_CASE("a client that does not read its responses gets backpressure") {
+  GrpcServer server({.active_calls_max = 4, .unsent_bytes_high_water = 3'000'000});
+  GrpcClient client(server.port());
   REQUIRE(client.await(client.call("/echo", frame_message("how many?"))));
   const std::int32_t first = client.call("/large", frame_message("x"));
   for (int call = 0; call < 1999; ++call) {
     client.call("/large", frame_message("x"));
   }
   REQUIRE(client.send());
-  // Only as many of the 2,000 calls start as the limits allow. The others stay queued until the
-  // client reads.
-  CHECK(lenient.http.eventually([&] { return lenient.live_calls == 2000; }));
+  CHECK(server.http.eventually([&] { return server.live_calls == 2000; }));
+  CHECK(server.budget->stats().used.memory < 10'000'000);
   CHECK(client.await(first));
-  limits.active_calls_max = 100;
-  limits.unsent_bytes_high_water = 100'000'000;
-  GrpcServer strict(limits);
-  GrpcClient non_reader(strict.port());
+}
+
+TEST_CASE("a gRPC client that exceeds the memory budget is evicted, and others are served") {
+  net::ClientBudgetOptions budget;
+  budget.limits.memory = 8 << 20;
+  GrpcServer server({}, budget);
+  GrpcClient other(server.port());
+  REQUIRE(other.await(other.call("/echo", frame_message("before"))));
+  GrpcClient non_reader(server.port(), 0);
   for (int call = 0; call < 100; ++call) {
-    non_reader.call("/large", frame_message("x"));
+    non_reader.call("/large-stream", frame_message("x"), false);
   }
   REQUIRE(non_reader.send());
-  CHECK(strict.http.eventually(
-      [&] { return contains(strict.last_log, "does not read its responses"); }));
+  CHECK(server.http.eventually([&] { return server.budget->stats().evictions.memory == 1; }));
+  CHECK(server.http.eventually([&] { return server.budget->stats().used.memory < 100'000; }));
+  CHECK(other.await(other.call("/echo", frame_message("after"))));
+}
+
+TEST_CASE("a call that accepts no messages gets no credit and does not block other calls") {
+  GrpcServer server;
+  GrpcClient client(server.port());
+  std::int32_t paused = 0;
+  for (int call = 0; call < 80; ++call) {  // Together more than the connection's window.
+    paused = client.call("/paused", frame_message(std::string(100'000, 'p')));
+  }
+  const std::string large = frame_message(std::string(2'000'000, 'b'));
+  const std::int32_t echo = client.call("/echo", large);
+  REQUIRE(client.await(echo));
+  CHECK(client.result(echo).body == large);
+  CHECK(client.unsent_bytes(paused) == 100'005 - 65'535);
+}
+
+TEST_CASE("large messages beyond the reservation limit wait for their turn") {
+  GrpcServer server({.reserved_bytes_max = 200'000});
+  GrpcClient client(server.port());
+  const std::string large = frame_message(std::string(150'000, 'b'));
+  std::vector<std::int32_t> calls;
+  for (int call = 0; call < 10; ++call) {
+    calls.push_back(client.call("/echo", large));
+  }
+  for (const std::int32_t call : calls) {
+    REQUIRE(client.await(call));
+    CHECK(client.result(call).body == large);
+  }
+}
+
+TEST_CASE("canceled calls count until their work ends, and further calls wait") {
+  net::ClientBudgetOptions budget;
+  budget.limits.requests = 10;
+  GrpcServer server({}, budget);
+  GrpcClient client(server.port());
+  for (int call = 0; call < 3000; ++call) {  // More than nghttp2's own limit on resets.
+    const std::int32_t id = client.call("/slow", frame_message("x"));
+    REQUIRE(client.send());
+    client.cancel(id);
+  }
+  const std::int32_t waiting = client.call("/echo", frame_message("x"));
+  REQUIRE(client.await(client.call("/echoes", frame_message("a"), false), 6));
+  CHECK(client.result(waiting).body.empty());
+  CHECK(server.budget->stats().used.requests == 10);
+  server.http.run_on_loop([&] { server.slow_work.clear(); });
+  REQUIRE(client.await(waiting));
+  CHECK(client.result(waiting).body == frame_message("x"));
+}
+
+TEST_CASE("the budget limits the streams of a connection, and a refused stream fails alone") {
+  net::ClientBudgetOptions budget;
+  budget.limits.streams = 5000;
+  budget.flag = "-client-memory";
+  GrpcServer server({}, budget);
+  GrpcClient client(server.port());
+  for (int call = 0; call < 5000; ++call) {
+    client.call("/echoes", "", false);
+  }
+  const std::int32_t refused = client.call("/echoes", "", false);
+  REQUIRE(client.await(refused));
+  CHECK(contains(client.result(refused).headers, "grpc-status: 8"));
+  CHECK(contains(client.result(refused).headers, "-client-memory"));
+  CHECK(server.live_calls == 5000);
+  client.cancel(1);
+  REQUIRE(client.send());
+  REQUIRE(server.http.eventually([&] { return server.live_calls == 4999; }));
+  const std::int32_t echo = client.call("/echo", frame_message("x"));
+  REQUIRE(client.await(echo));
+  CHECK(client.result(echo).body == frame_message("x"));
+}
+
+TEST_CASE("an anonymous client may send only small messages on few streams") {
+  GrpcServer server({.anonymous_calls_max = 4}, requiring_credentials());
+  GrpcClient client(server.port());
+  const std::int32_t large = client.call("/echo", frame_message(std::string(1'000'000, 'x')));
+  REQUIRE(client.await(large));
+  CHECK(contains(client.result(large).headers, "larger than max (1000000 vs. 4096)"));
+  CHECK(client.unsent_bytes(large) > 900'000);
+  std::int32_t last = 0;
+  for (int call = 0; call < 5; ++call) {
+    last = client.call("/echoes", "", false);
+  }
+  REQUIRE(client.await(last));
+  CHECK(contains(client.result(last).headers, "log in first"));
+}
+
+TEST_CASE("a new connection may open many streams while its first token is being verified") {
+  GrpcServer server({}, requiring_credentials());
+  GrpcClient client(server.port());
+  client.call("/paused", "", false);
+  std::int32_t last = 0;
+  for (int call = 0; call < 1000; ++call) {
+    last = client.call("/echoes", frame_message("a"), false);
+  }
+  REQUIRE(client.send());
+  REQUIRE(server.http.eventually([&] { return server.live_calls > 0; }));
+  server.http.run_on_loop([&] { server.admit_paused_call(); });
+  REQUIRE(client.await(last, 6));
+  CHECK(client.result(last).body == frame_message("a"));
+}
+
+TEST_CASE("floods of frames that carry no request close the connection") {
+  const std::string open_stream = http2_frame(NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS, 1, "\x83");
+  const std::string one(std::string("\0\0\0\1", 4));
+  const std::vector<std::pair<std::string, std::string>> floods = {
+      {"", http2_frame(NGHTTP2_PING, 0, 0, "12345678")},
+      {"", http2_frame(NGHTTP2_SETTINGS, 0, 0)},
+      {"", http2_frame(NGHTTP2_SETTINGS, 0, 0, std::string(6000, '\x7f'))},
+      {"", http2_frame(NGHTTP2_PRIORITY, 0, 3, one + "w")},
+      {"", http2_frame(NGHTTP2_WINDOW_UPDATE, 0, 0, one)},
+      {"", http2_frame(0x77, 0, 0)},
+      {open_stream, http2_frame(NGHTTP2_DATA, 0, 1)},
+      {open_stream, http2_frame(NGHTTP2_RST_STREAM, 0, 1, one)},
+      {http2_frame(NGHTTP2_HEADERS, 0, 1, "\x83"), http2_frame(NGHTTP2_CONTINUATION, 0, 1)}};
+  GrpcServer server;
+  for (const auto& [first, repeated] : floods) {
+    const int type = repeated[3];
+    CAPTURE(type);
+    std::string batch;
+    while (batch.size() < 100'000) {
+      batch += repeated;
+    }
+    RawClient client(server.port());
+    client.send(preface() + first);
+    for (int batches = 0; batches < 200 && client.send(batch); ++batches) {
+    }
+    CHECK(server.http.eventually([&] { return server.budget->stats().used.connections == 0; }));
+  }
+}
+
+TEST_CASE("headers that expand beyond the limit fail only their call") {
+  GrpcServer server;
+  GrpcClient client(server.port());
+  const std::int32_t large = client.call("/" + std::string(20'000, 'a'), frame_message("x"));
+  REQUIRE(client.await(large));
+  CHECK(contains(client.result(large).headers, "metadata is larger than"));
+  CHECK(client.await(client.call("/echo", frame_message("x"))));
+}
+
+TEST_CASE("silent, idle and dead gRPC connections time out") {
+  const auto expect_timeout = [](Limits limits, const std::string& input) {
+    limits.check_interval = short_timeout / 5;
+    GrpcServer server(limits);
+    RawClient client(server.port());
+    client.send(input);
+    REQUIRE_FALSE(client.receive_some().empty());
+    CHECK(server.http.eventually([&] { return server.budget->stats().used.connections == 0; }));
+  };
+  expect_timeout({.header_timeout = short_timeout}, NGHTTP2_CLIENT_MAGIC);
+  expect_timeout({.header_timeout = short_timeout},
+                 preface() + http2_frame(NGHTTP2_HEADERS, 0, 1, "\x83"));
+  expect_timeout({.idle_timeout = short_timeout}, preface());
+  expect_timeout({.stall_timeout = short_timeout, .ping_interval = short_timeout}, preface());
+}
+
+TEST_CASE("stalled messages and zero windows time out, but a quiet stream does not") {
+  GrpcServer server({.check_interval = short_timeout / 5,
+                     .stall_timeout = short_timeout,
+                     .idle_timeout = 20 * short_timeout});
+  GrpcClient client(server.port(), 0);
+  const std::int32_t quiet = client.call("/echoes", "", false);
+  const std::int32_t unread = client.call("/echo", frame_message("x"));
+  const std::int32_t partial = client.call("/echoes", frame_message("abc").substr(0, 6), false);
+  const std::int32_t missing = client.call("/echo", "", false);
+  for (const std::int32_t call : {unread, partial, missing}) {
+    REQUIRE(client.await(call));
+  }
+  CHECK(contains(client.result(partial).headers, "did not arrive in time"));
+  CHECK(server.http.eventually([&] { return server.live_calls == 1; }));
+  CHECK_FALSE(client.result(quiet).closed);
+}
+
+TEST_CASE("the streams and the connection of an anonymous client time out") {
+  GrpcServer server({.check_interval = short_timeout / 5, .anonymous_timeout = 5 * short_timeout},
+                    requiring_credentials());
+  GrpcClient client(server.port());
+  const std::int32_t quiet = client.call("/echoes", "", false);
+  REQUIRE(client.await(quiet));
+  CHECK(contains(client.result(quiet).headers, "took too long"));
+  CHECK(server.http.eventually(
+      [&] { return server.budget->stats().anonymous_used.connections == 0; }));
 }

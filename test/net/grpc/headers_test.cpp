@@ -1,6 +1,7 @@
 #include "net/grpc/headers.hpp"
 
 #include "net/grpc/message_framing.hpp"
+#include "test/net/grpc/client.hpp"
 
 #include <doctest/doctest.h>
 
@@ -10,6 +11,7 @@
 
 using namespace graftd::grpc;
 using namespace graftd;
+using graftd::test::frame_message;
 
 TEST_CASE("a grpc-timeout has at most eight digits and one of six units") {
   CHECK(parse_timeout("2951261u") == std::chrono::microseconds(2951261));
@@ -27,26 +29,43 @@ TEST_CASE("a status message is percent-encoded for the grpc-message header") {
 }
 
 TEST_CASE("messages that arrive byte by byte are reassembled") {
-  const std::string frames = frame_message("one") + frame_message("");
-  MessageDecoder decoder;
+  InputBuffer input;
   std::string decoded;
-  for (const char c : frames) {
-    decoder.feed({&c, 1});
-    const auto next = decoder.next(10);
-    REQUIRE_FALSE(std::holds_alternative<Status>(next));
-    if (const auto* message = std::get_if<std::string>(&next)) {
-      decoded += "[" + *message + "]";
+  for (const char c : frame_message("one") + frame_message("")) {
+    input.append({&c, 1});
+    const auto prefix = parse_prefix(input.view(), 10);
+    REQUIRE_FALSE(std::holds_alternative<Status>(prefix));
+    const auto* size = std::get_if<std::size_t>(&prefix);
+    if (size != nullptr && input.size() == prefix_bytes + *size) {
+      decoded += "[" + std::string(input.view().substr(prefix_bytes)) + "]";
+      input.consume(input.size());
     }
   }
   CHECK(decoded == "[one][]");
-  CHECK(decoder.size() == 0);
+  CHECK(input.allocated_bytes() == 0);
 }
 
 TEST_CASE("an oversized or compressed message is rejected from its length prefix") {
-  MessageDecoder large;
-  large.feed(frame_message("eleven chars").substr(0, 5));
-  CHECK(std::get<Status>(large.next(10)).code == StatusCode::resource_exhausted);
-  MessageDecoder compressed;
-  compressed.feed(std::string("\1\0\0\0\1x", 6));
-  CHECK(std::get<Status>(compressed.next(10)).code == StatusCode::unimplemented);
+  CHECK(std::get<Status>(parse_prefix(frame_message("eleven chars").substr(0, 5), 10)).code ==
+        StatusCode::resource_exhausted);
+  CHECK(std::get<Status>(parse_prefix(std::string("\1\0\0\0\1x", 6), 10)).code ==
+        StatusCode::unimplemented);
+}
+
+TEST_CASE("a message can be sent in pieces, and its shared parts are released afterward") {
+  const auto shared = std::make_shared<const std::string>("shared");
+  OutputBuffer output;
+  std::string sent;
+  output.begin_message(16);
+  for (int piece = 0; piece < 2; ++piece) {
+    output.set_piece({.prefix = "<", .shared = {shared}, .suffix = ">"});
+    CHECK(output.shared_bytes() == 6);
+    while (!output.empty()) {
+      std::array<std::uint8_t, 3> buffer{};
+      const std::size_t size = output.copy_to(buffer);
+      sent.append(buffer.begin(), buffer.begin() + size);
+    }
+    CHECK(shared.use_count() == 1);
+  }
+  CHECK(sent == frame_message("<shared><shared>"));
 }
