@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <deque>
+#include <optional>
 #include <utility>
 
 namespace graftd::etcd {
@@ -28,14 +28,10 @@ std::int64_t to_etcd_lease_id(LeaseId lease) { return static_cast<std::int64_t>(
 // Renews one lease at a time, and only while the client is reading the responses.
 class KeepAliveHandler final
     : public StreamHandler<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse> {
-  // Requests beyond this limit are dropped. A client repeats them before its leases expire.
-  static constexpr std::size_t pending_max = 10'000;
-
   void on_request(const pb::LeaseKeepAliveRequest& request) override {
-    if (pending_.size() < pending_max) {
-      pending_.push_back(request.id());
-      renew_next();
-    }
+    pending_ = request.id();
+    pause_requests();
+    renew_next();
   }
 
   void on_requests_done() override { renew_next(); }
@@ -46,18 +42,18 @@ class KeepAliveHandler final
     if (!is_writable() || is_renewing_) {
       return;
     }
-    if (pending_.empty()) {
+    if (!pending_) {
       if (is_half_closed()) {
         finish({});
       }
       return;
     }
     is_renewing_ = true;
-    const std::int64_t id = pending_.front();
-    pending_.pop_front();
+    const std::int64_t id = *std::exchange(pending_, std::nullopt);
     context().submit(
         kv::KeepAliveRequest{to_lease_id(id)},
         if_alive([this, id](const replica::ClientResponse& result) { on_renewed(id, result); }));
+    resume_requests();
   }
 
   // As in etcd, a TTL of 0 informs the client that the lease no longer exists.
@@ -74,7 +70,7 @@ class KeepAliveHandler final
     send(response);
   }
 
-  std::deque<std::int64_t> pending_;  // The IDs of the leases that have yet to be renewed.
+  std::optional<std::int64_t> pending_;  // The next lease to renew. Requests pause while it is set.
   bool is_renewing_ = false;
 };
 

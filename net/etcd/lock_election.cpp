@@ -91,7 +91,9 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   Waiter(const Waiter&) = delete;
   Waiter& operator=(const Waiter&) = delete;
 
-  void start() {
+  // `charges` is held until the key has been written, even if the Waiter is destroyed first.
+  void start(std::shared_ptr<const void> charges) {
+    charges_ = std::move(charges);
     if (lease != LeaseId{}) {
       return create_key();
     }
@@ -118,7 +120,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   void submit(kv::Request request, Duration timeout, Callback on_success) {
     context_->submit(std::move(request),
                      timeout,
-                     [weak = weak_from_this(), on_success](const replica::ClientResponse& result) {
+                     [weak = weak_from_this(), charges = charges_, on_success](
+                         const replica::ClientResponse& result) {
                        const auto self = weak.lock();
                        if (self == nullptr) {
                          return;
@@ -156,17 +159,17 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     txn.then_ops.emplace_back(kv::PutOp{key, value_, lease});
     txn.else_ops.emplace_back(kv::RangeOp{.range = kv::single_key_range(key)});
     txn.else_ops.emplace_back(kv::PutOp{key, std::move(value_), lease});
-    context_->submit(kv::TxnRequest{std::move(txn)},
-                     [weak = weak_from_this(), context = context_, own_key = key](
-                         const replica::ClientResponse& result) {
-                       const auto* put = std::get_if<kv::TxnResponse>(&result.body);
-                       if (const auto self = weak.lock()) {
-                         put != nullptr ? self->on_key_written(*put)
-                                        : self->finish(to_grpc_status(result.body));
-                       } else if (put != nullptr && put->result.succeeded) {
-                         withdraw_key(*context, own_key, put->revision);
-                       }
-                     });
+    context_->submit(
+        kv::TxnRequest{std::move(txn)},
+        [weak = weak_from_this(), context = context_, own_key = key, charges = std::move(charges_)](
+            const replica::ClientResponse& result) {
+          const auto* put = std::get_if<kv::TxnResponse>(&result.body);
+          if (const auto self = weak.lock()) {
+            put != nullptr ? self->on_key_written(*put) : self->finish(to_grpc_status(result.body));
+          } else if (put != nullptr && put->result.succeeded) {
+            withdraw_key(*context, own_key, put->revision);
+          }
+        });
   }
 
   void on_key_written(const kv::TxnResponse& put) {
@@ -224,6 +227,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   }
 
   std::shared_ptr<ServiceContext> context_;
+  std::shared_ptr<const void> charges_;
   std::string value_;  // Released once it has been submitted, since the wait can be long.
   DoneCallback done_;
   Revision put_revision_;  // The revision at which this Waiter wrote the key.
@@ -252,9 +256,15 @@ void write_owner_key(pb::CampaignResponse& response, const Waiter& waiter) {
 template <class Request, class Response>
 class AcquireHandler final : public UnaryHandler<Request, Response> {
   void on_request(const Request& request) override {
+    this->pause_requests();  // The method has one request.
     if (std::optional<grpc::Status> error =
             check_key_size(this->context().options(), request.name())) {
       return this->respond(*std::move(error));
+    }
+    // The transport does not count long-lived calls as requests, but this one begins with a write.
+    std::shared_ptr<const void> charges = this->try_charge_request(request.ByteSizeLong());
+    if (charges == nullptr) {
+      return this->respond(to_grpc_status(kv::Error{kv::ErrorCode::busy, ""}));
     }
     waiter_ = std::make_shared<Waiter>(
         this->context().shared_from_this(),
@@ -264,7 +274,7 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
         this->if_alive([this](const std::variant<replica::ClientResponse, grpc::Status>& outcome) {
           on_wait_over(outcome);
         }));
-    waiter_->start();
+    waiter_->start(std::move(charges));
   }
 
   void on_wait_over(const std::variant<replica::ClientResponse, grpc::Status>& outcome) {
