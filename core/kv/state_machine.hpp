@@ -285,7 +285,7 @@ class StateMachine {
     Revision revision;  // The revision that its writes get.
     std::vector<bool>::const_iterator next_branch;
     LeaseId new_lease_id;
-    OwnerId owner;  // Of the lease that it grants.
+    OwnerId owner;  // The owner of a granted lease.
     LeaseId granted_lease{};
     LeaseId revoked_lease{};
     std::uint64_t bytes_read = 0;

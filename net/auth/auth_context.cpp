@@ -217,7 +217,7 @@ const AccessToken* AuthContext::find_token() {
   return found != tokens.end() ? &found->second : nullptr;
 }
 
-bool AuthContext::is_token_in_force() {
+bool AuthContext::is_token_still_accepted() {
   const AccessToken* token = find_token();
   return token != nullptr && token->user == user_ &&
          (token->from_login || !token->is_expired(authorizer_.callbacks().wall_now()));
@@ -249,7 +249,7 @@ AuthResult AuthContext::authorize_route() {
     }
     return std::nullopt;
   }
-  if (has_token() && (user_.empty() || !is_token_in_force())) {
+  if (has_token() && (user_.empty() || !is_token_still_accepted())) {
     return invalid_token_error();
   }
   return user_.empty() ? unauthenticated_error() : authorize_user(authorizer_.current_state());

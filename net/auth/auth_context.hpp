@@ -189,7 +189,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   const AccessToken* find_token();
   // Returns true if the token that identified the client has not been revoked since. An expired
   // login token still counts, but a token to which an administrator gave a lifetime does not.
-  bool is_token_in_force();
+  bool is_token_still_accepted();
   // Passes the token that identified the client, if any, to Authorizer::record_token_use().
   void record_token_use(WallInstant now);
   // Writes a record about this client to the audit log. `denial` is as for audit_denial().

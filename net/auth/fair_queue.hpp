@@ -23,7 +23,7 @@ struct Requester {
 };
 
 // A bounded queue that is shared by user, then by address, then by connection. One client may fill
-// the whole queue while nobody else needs it. Not thread-safe.
+// the whole queue while no other client needs it. Not thread-safe.
 //
 // Users take turns, and so do the addresses of one user. Among the connections of one address, the
 // one with the lowest load (queued items plus penalty) is served first. Connections with equal load
