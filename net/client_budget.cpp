@@ -275,14 +275,23 @@ Charge ClientAccount::charge_shared(std::size_t bytes) {
   return {shared_from_this(), shared_counter, bytes};
 }
 
+std::string ClientAccount::user() const {
+  const std::lock_guard lock(budget_->mutex_);
+  return user_;
+}
+
+bool ClientAccount::holds_too_much_memory() {
+  const ClientBudget::Sum sum = ClientBudget::sum_of(*this);
+  const std::size_t limit = budget_->limit(sum, Resource::memory);
+  return budget_->used(sum, Resource::memory) > limit - limit / 4 &&
+         held(Resource::memory) > modest_amounts.memory && budget_->is_among_largest(*this);
+}
+
 bool ClientAccount::is_throttled() {
   if (is_evicted_) {
     return true;
   }
-  const ClientBudget::Sum sum = ClientBudget::sum_of(*this);
-  const std::size_t limit = budget_->limit(sum, Resource::memory);
-  if (budget_->used(sum, Resource::memory) <= limit - limit / 4 ||
-      held(Resource::memory) <= modest_amounts.memory || !budget_->is_among_largest(*this)) {
+  if (!holds_too_much_memory()) {
     return false;
   }
   const Clock::time_point now = Clock::now();
@@ -305,7 +314,7 @@ bool ClientAccount::is_abandoned() const {
 void ClientAccount::close() {
   EvictCallback callback;  // Destroyed after the unlock.
   const std::lock_guard lock(budget_->mutex_);
-  if (!std::exchange(is_closed_, true)) {
+  if (!is_closed_.exchange(true)) {
     on_evicted_.swap(callback);
     add(counter_of(Resource::connections), -1);
   }

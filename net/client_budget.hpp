@@ -222,6 +222,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   // Counts `amount` of something that already exists, such as a response. Never fails. If the sum
   // exceeds its limit, the largest consumers are evicted, which may include this connection.
+  // Thread-safe.
   Charge charge(Resource resource, std::size_t amount);
 
   // Counts `amount` of something that the caller is about to allocate or start. Returns an empty
@@ -239,6 +240,16 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // can release memory only by making progress is not stuck. Takes no lock while memory is
   // plentiful.
   bool is_throttled();
+
+  // Returns true while memory is scarce and this connection is among the largest consumers. Unlike
+  // is_throttled(), it grants no moments of progress. Thread-safe.
+  bool holds_too_much_memory();
+
+  // Returns the user that identify() recorded, or an empty string. Thread-safe; takes a lock.
+  std::string user() const;
+
+  // Returns true once the connection has been evicted or closed. Thread-safe.
+  bool is_gone() const { return is_evicted_ || is_closed_; }
 
   // Returns true once the connection has been chosen for eviction, even if its EvictCallback has
   // not closed it yet. Results for such a connection should be dropped instead of being encoded.
@@ -301,7 +312,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   budget_tree::Address* address_node_ = nullptr;
   std::list<ClientAccount*>::iterator position_;
   EvictCallback on_evicted_;
-  bool is_closed_ = false;
+  std::atomic<bool> is_closed_ = false;
 };
 
 // The limits that all connections of one server share. Thread-safe. Must be owned by a shared_ptr.

@@ -266,6 +266,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                                     http::Request&& request,
                                     http::Responder&& respond) {
   const Instant received_at = to_instant(request.started_at);
+  std::shared_ptr<net::ClientAccount> account = request.account;
   auto parsed = api::parse_request(std::move(request), limits_);
   if (auto* error = std::get_if<http::Response>(&parsed)) {
     respond(std::move(*error));
@@ -293,13 +294,13 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     return;
   }
   if (call.route.kind == api::RouteKind::backup) {
-    const auto submit = [this, auth_context](kv::Request backup_request,
-                                             Duration timeout,
-                                             InFlightRequests::ResponseCallback done) {
+    const auto submit = [this, auth_context, account](kv::Request backup_request,
+                                                      Duration timeout,
+                                                      InFlightRequests::ResponseCallback done) {
       authorizer_.submit(auth_context.get(),
                          std::move(backup_request),
                          callbacks_.now() + timeout,
-                         {},
+                         {.op_id = {}, .account = account},
                          std::move(done));
     };
     return api::handle_backup(call.route, node_info_, submit, respond);
@@ -322,7 +323,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   authorizer_.submit(auth_context.get(),
                      *std::move(call.request),
                      now + call.timeout,
-                     {std::move(call.op_id), received_at},
+                     {std::move(call.op_id), received_at, std::move(account)},
                      [this, route = std::move(call.route), respond = std::move(respond)](
                          const replica::ClientResponse& result) {
                        respond(api::render_response(route, result, node_info_));
@@ -387,6 +388,10 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
       auth_service_(tls_mode_of(options), callbacks_.audit),
       budget_(make_client_budget(options, auth_service_)),
       requests_(loop),
+      scheduler_(loop,
+                 requests_,
+                 options.replica,
+                 {callbacks_.now, callbacks_.estimate_response_bytes, callbacks_.submit}),
       server_pool_(
           loop,
           with_access_control(make_http_options(options), budget_, auth_service_),
@@ -445,14 +450,25 @@ http::Handler ClientServer::add_worker(asio::io_context& loop,
                                        asio::io_context& worker_loop,
                                        const Options& options) {
   WorkerContext& worker = *workers_.emplace_back(std::make_unique<WorkerContext>(worker_loop));
-  worker.router.emplace(
-      options,
-      &worker_loop == &loop ? callbacks_ : make_cross_thread_callbacks(worker.responses),
-      auth_service_,
-      worker.responses);
+  worker.router.emplace(options,
+                        &worker_loop == &loop ? make_same_thread_callbacks()
+                                              : make_cross_thread_callbacks(worker.responses),
+                        auth_service_,
+                        worker.responses);
   return [&worker](http::Request&& request, http::Responder&& respond) {
     worker.router->handle(std::move(request), std::move(respond));
   };
+}
+
+HttpCallbacks ClientServer::make_same_thread_callbacks() {
+  HttpCallbacks callbacks = callbacks_;
+  callbacks.submit = [this](kv::Request&& request,
+                            Instant deadline,
+                            auth::RequestOrigin&& origin,
+                            InFlightRequests::ResponseCallback&& done) {
+    scheduler_.submit({std::move(request), deadline, std::move(origin), std::move(done)});
+  };
+  return callbacks;
 }
 
 // Wraps callbacks_ for a worker thread: requests travel to the event loop through requests_, and
@@ -475,17 +491,10 @@ HttpCallbacks ClientServer::make_cross_thread_callbacks(http::Mailbox& responses
                                         Instant deadline,
                                         auth::RequestOrigin origin,
                                         InFlightRequests::ResponseCallback done) {
-    auto post_response = [&responses,
-                          done = std::move(done)](const replica::ClientResponse& response) mutable {
-      responses.post([done = std::move(done), response] { done(response); });
-    };
-    requests_.post([this,
-                    request = std::move(request),
-                    deadline,
-                    origin = std::move(origin),
-                    post_response = std::move(post_response)]() mutable {
-      callbacks_.submit(std::move(request), deadline, std::move(origin), std::move(post_response));
-    });
+    RequestScheduler::Call call{
+        std::move(request), deadline, std::move(origin), std::move(done), &responses};
+    requests_.post(
+        [this, call = std::move(call)]() mutable { scheduler_.submit(std::move(call)); });
   };
   if (callbacks_.chaos) {
     callbacks.chaos = [this, make_cross_thread_responder](http::Request request,

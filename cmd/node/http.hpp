@@ -1,6 +1,7 @@
 #pragma once
 
 #include "cmd/node/options.hpp"
+#include "cmd/node/request_scheduler.hpp"
 #include "cmd/node/request_stats.hpp"
 #include "core/replica/effects.hpp"
 #include "net/api/responses.hpp"
@@ -87,6 +88,8 @@ struct HttpCallbacks {
   std::function<replica::LeaderContact()> leader_contact = [] {
     return replica::LeaderContact::present;
   };
+  // Returns the approximate size of the response to a request, without executing it.
+  std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes{};
 };
 
 // Returns the limits on key size, value size and operations per request that the HTTP API enforces
@@ -195,12 +198,14 @@ class ClientServer {
   std::function<std::shared_ptr<http::UpgradedConnection>(http::ConnectionHandoff)>
   make_grpc_handler(boost::asio::io_context& worker_loop);
   HttpRouter& router_of(const boost::asio::io_context& worker_loop);
+  HttpCallbacks make_same_thread_callbacks();
   HttpCallbacks make_cross_thread_callbacks(http::Mailbox& responses);
 
   HttpCallbacks callbacks_;
   auth::AuthService auth_service_;
   const std::shared_ptr<net::ClientBudget> budget_;
   http::Mailbox requests_;
+  RequestScheduler scheduler_;
   // One for each thread that serves connections.
   std::vector<std::unique_ptr<WorkerContext>> workers_;
   http::ServerPool server_pool_;

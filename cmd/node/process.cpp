@@ -119,6 +119,9 @@ HttpCallbacks Process::Impl::http_callbacks() {
           },
       .audit = [this](const auth::AuditRecord& record) { audit(record); },
       .leader_contact = [this] { return liveness_.leader_contact.load(); }};
+  callbacks.estimate_response_bytes = [this](const kv::Request& request) {
+    return node_ ? node_->estimate_response_bytes(request) : 0;
+  };
   if (options_.chaos) {
     callbacks.chaos = [this](const http::Request& request, const http::Responder& respond) {
       respond(node_ ? node_->chaos(request) : starting_response());

@@ -75,6 +75,11 @@ class RunningNode {
               auth::RequestOrigin&& origin,
               InFlightRequests::ResponseCallback&& done);
 
+  // Returns the approximate size of the response to `request`, without executing it.
+  std::uint64_t estimate_response_bytes(const kv::Request& request) const {
+    return replica_.estimate_response_bytes(request);
+  }
+
   // Adds an event to the node's event stream.
   void emit(event::Body event) { replica_loop_.step(replica::ExternalEvent{std::move(event)}); }
 

@@ -35,6 +35,39 @@ RangeResult StateMachine::range(const RangeOp& op, std::uint64_t& bytes_read) co
   return result;
 }
 
+std::uint64_t StateMachine::estimate_range_bytes(const RangeOp& op,
+                                                 std::uint64_t& keys_left) const {
+  const auto examine_key = [&keys_left] { return keys_left > 0 && --keys_left > 0; };
+  const std::string_view end = op.range.to ? *op.range.to : std::string_view();
+  if (op.revision == Revision{} && end.size() == op.range.from.size() + 1 && end.back() == '\0' &&
+      end.starts_with(op.range.from)) {
+    const VersionedValue* found = keys_.find(op.range.from);
+    return found != nullptr ? approximate_bytes(op.range.from, *found) : 0;
+  }
+  // A read at a revision also passes over the keys that did not exist then, whatever its limit.
+  if (op.revision != Revision{}) {
+    for_each_current(op.range,
+                     [&](const std::string&, const VersionedValue&) { return examine_key(); });
+    auto tombstone = history_.tombstones().lower_bound(op.range.from);
+    while (tombstone != history_.tombstones().end() && op.range.contains(tombstone->first) &&
+           examine_key()) {
+      ++tombstone;
+    }
+  }
+  std::uint64_t bytes = 0;
+  std::uint64_t keys = 0;
+  const auto add = [&](const std::string& key, const VersionedValue& value) {
+    bytes += approximate_bytes(key, value);
+    return examine_key() && ++keys != op.limit;
+  };
+  if (keys_left > 0 && op.mode != RangeMode::count) {
+    const bool is_in_history =
+        op.revision != Revision{} && op.revision >= history_.compacted() && op.revision < revision_;
+    is_in_history ? for_each_at(op.range, op.revision, add) : for_each_current(op.range, add);
+  }
+  return keys_left == 0 ? range_bytes_max : std::min(bytes, range_bytes_max);
+}
+
 std::uint64_t StateMachine::count(const RangeOp& op) const {
   std::uint64_t total = 0;
   if (op.revision != Revision{}) {

@@ -176,6 +176,10 @@ class StateMachine {
   // that is 0. The result stops at op.limit or after about range_bytes_max. Requires: op.revision
   // is neither compacted nor in the future.
   RangeResult range(const RangeOp& op) const;
+  // Returns the approximate size of the result of `op`, without building it. Examines at most
+  // `keys_left` keys and subtracts their number. Returns range_bytes_max if `op` would examine more,
+  // even if it only counts them. op.revision may be compacted or in the future.
+  std::uint64_t estimate_range_bytes(const RangeOp& op, std::uint64_t& keys_left) const;
   // Returns the changes to keys in `range` from revision `from` on, ordered by revision and then by
   // operation. With `prev_kv`, each event includes the replaced value. Stops after about 1 MiB of
   // events or 20,000 scanned changes, but never within a revision; continue from the batch's

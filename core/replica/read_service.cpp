@@ -1,6 +1,7 @@
 #include "core/replica/read_service.hpp"
 
 #include "core/ensure.hpp"
+#include "core/kv/response_size.hpp"
 #include "core/replica/errors.hpp"
 
 #include <utility>
@@ -12,6 +13,13 @@ void ReadService::serve(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& pending = pending_.at(pending_id);
   if (std::optional<kv::Error> error = check_guard(pending)) {
     responder_.respond(ctx, pending_id, *std::move(error));
+  } else if (responder_.is_batch_full() &&
+             kv::estimate_response_bytes(state_.store(), pending.request) >
+                 Responder::small_response_bytes_max) {
+    responder_.respond(ctx,
+                       pending_id,
+                       kv::Error{kv::ErrorCode::busy,
+                                 "this server is sending too many large responses; try again"});
   } else if (const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&pending.request)) {
     renew_lease(ctx, pending_id, keep_alive->lease);
   } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&pending.request)) {

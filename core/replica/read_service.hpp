@@ -36,6 +36,7 @@ class ReadService {
   // Responds to a pending read from the applied state, without confirming the leader. Fails with
   // `auth_changed` if users or roles have changed since the request was authorized, or with
   // `forbidden` if it names a lease with keys that the client may not access (see kv::AuthGuard).
+  // A large read fails with `busy` while Responder::is_batch_full().
   void serve(StepContext& ctx, PendingId pending_id);
 
   // Queues a pending read until a quorum confirms this leader (ReadIndex, thesis §6.4), after which

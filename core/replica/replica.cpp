@@ -1,5 +1,6 @@
 #include "core/replica/replica.hpp"
 
+#include "core/kv/response_size.hpp"
 #include "core/overloaded.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/admission_control.hpp"
@@ -106,7 +107,7 @@ class Replica::Impl {
   PendingRequests pending_;
   AdmissionControl admission_{options_};
   RequestTracer tracer_{recorder_};
-  Responder responder_{identity_.cluster, raft_, state_, pending_, tracer_};
+  Responder responder_{identity_.cluster, raft_, state_, pending_, tracer_, options_};
   Forwarder forwarder_{identity_.node, raft_, state_, pending_, responder_};
   Proposer proposer_{options_, raft_, state_, pending_, responder_};
   Lessor lessor_{options_, raft_, state_};
@@ -141,6 +142,7 @@ Replica::Impl::Impl(raft::Identity identity,
 void Replica::Impl::step(StepContext& ctx, Input& input) {
   const std::size_t earlier_events = ctx.events.size();
   recorder_.begin_step();
+  responder_.begin_step(ctx.out);
   lessor_.advance_clock(ctx.now.mono);
   std::visit(
       Overloaded{
@@ -649,6 +651,10 @@ bool Replica::configuration_is_committed() const {
 Configuration Replica::peers_to_connect() const { return impl_->raft().peers_to_connect(); }
 
 kv::StatusResponse Replica::status(Instant now) const { return impl_->status(now); }
+
+std::uint64_t Replica::estimate_response_bytes(const kv::Request& request) const {
+  return kv::estimate_response_bytes(impl_->store(), request);
+}
 
 const kv::VersionedValue* Replica::find(std::string_view key) const {
   return impl_->store().find(key);

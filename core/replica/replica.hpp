@@ -98,6 +98,9 @@ class Replica {
   // Returns the value of `key` in this member's applied state, or null if the key does not exist.
   // The read is not linearizable. The pointer is valid until the next step.
   const kv::VersionedValue* find(std::string_view key) const;
+  // Returns the approximate size of what `request` would read from this member's applied state; see
+  // kv::estimate_response_bytes().
+  std::uint64_t estimate_response_bytes(const kv::Request& request) const;
   // Returns the term and cumulative hash of the log at `index`. Returns nullopt if `index` is after
   // the last entry or before the last compacted one.
   std::optional<Position> position_at(Index index) const;

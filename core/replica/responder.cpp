@@ -1,8 +1,10 @@
 #include "core/replica/responder.hpp"
 
+#include "core/kv/response_size.hpp"
 #include "core/replica/payloads.hpp"
 #include "core/replica/request_traits.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::replica {
@@ -11,15 +13,32 @@ Responder::Responder(const ClusterId& cluster,
                      raft::Raft& raft,
                      const AppliedState& state,
                      PendingRequests& pending,
-                     RequestTracer& tracer)
+                     RequestTracer& tracer,
+                     const Options& options)
     : cluster_hash_(digest_of(cluster.text)),
       raft_(raft),
       state_(state),
       pending_(pending),
-      tracer_(tracer) {}
+      tracer_(tracer),
+      batch_bytes_max_(std::max(options.pending_bytes_max, Options().pending_bytes_max) / 2 * 3) {}
+
+void Responder::begin_step(const Effects& out) {
+  if (out.responses.empty() && out.messages.empty()) {
+    batch_bytes_ = 0;
+  }
+}
 
 void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response response) {
   const PendingRequest request = pending_.remove(pending_id);
+  const std::uint64_t bytes = kv::approximate_read_bytes(response);
+  if (is_batch_full() && bytes > small_response_bytes_max &&
+      std::holds_alternative<kv::TxnResponse>(response)) {
+    response = kv::UnknownOutcome{
+        "the transaction was applied, but its results were dropped because this server is sending "
+        "too many large responses"};
+  } else {
+    batch_bytes_ += bytes;
+  }
   if (const auto* error = std::get_if<kv::Error>(&response); error && request.maybe_applied) {
     if (error->code == kv::ErrorCode::not_found &&
         std::holds_alternative<kv::RemoveRequest>(request.request)) {

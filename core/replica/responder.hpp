@@ -3,6 +3,7 @@
 #include "core/raft/raft.hpp"
 #include "core/replica/applied_state.hpp"
 #include "core/replica/effects.hpp"
+#include "core/replica/options.hpp"
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/request_tracer.hpp"
 
@@ -17,7 +18,20 @@ class Responder {
             raft::Raft& raft,
             const AppliedState& state,
             PendingRequests& pending,
-            RequestTracer& tracer);
+            RequestTracer& tracer,
+            const Options& options = {});
+
+  // The size up to which a response is sent even if is_batch_full().
+  static constexpr std::uint64_t small_response_bytes_max = 4 << 10;
+
+  // Starts a new batch if the messages and responses in `out` have been sent.
+  void begin_step(const Effects& out);
+
+  // Returns true if the unsent responses are so large that no further large one may be added. The
+  // caller then rejects large reads, and respond() drops the large results of transactions. Nodes
+  // pace requests by their estimated responses, so this happens only if keys grow while many reads
+  // of them are in progress.
+  bool is_batch_full() const { return batch_bytes_ >= batch_bytes_max_; }
 
   // Completes a pending request with `response`, which invalidates `pending_id` and all references
   // to the request. A kv::Error guarantees that the request had no effect, so it becomes
@@ -42,6 +56,8 @@ class Responder {
   const AppliedState& state_;
   PendingRequests& pending_;
   RequestTracer& tracer_;
+  const std::uint64_t batch_bytes_max_;
+  std::uint64_t batch_bytes_ = 0;  // The size of the responses that have not been sent.
 };
 
 }  // namespace graftd::replica

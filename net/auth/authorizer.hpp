@@ -2,8 +2,10 @@
 
 #include "core/replica/effects.hpp"
 #include "net/auth/auth_service.hpp"
+#include "net/client_budget.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -16,11 +18,21 @@ namespace graftd::auth {
 
 class AuthContext;
 
-// Metadata that accompanies a client's request to the replica, for tracing, latency metrics and
-// authorization.
+// Why a request is made, which affects how it is scheduled under load.
+enum class RequestPurpose : std::uint8_t {
+  ordinary,
+  next_page,  // Continues a read whose earlier pages are held in memory.
+  cleanup,    // Undoes an earlier request, and is executed even if the connection has closed.
+};
+
+// Metadata that accompanies a client's request to the replica, for tracing, latency metrics,
+// scheduling and authorization.
 struct RequestOrigin {
   std::string op_id;      // The client's trace ID (X-Graftd-Trace); may be empty.
   Instant received_at{};  // When the first byte arrived; 0 means now.
+  // The client's connection; null for a request that the node makes on its own behalf.
+  std::shared_ptr<net::ClientAccount> account{};
+  RequestPurpose purpose = RequestPurpose::ordinary;
   // Set by AuthContext when it allows the request. Lets the replica reject the request if the users
   // and roles have changed since then.
   std::optional<kv::AuthGuard> guard{};

@@ -26,7 +26,7 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
                                        CallOptions options) {
   std::shared_ptr<Handler> handler = method.make_handler();
   handler->method_ = &method;
-  handler->context_ = context;
+  handler->context_ = context->with_account(options.credentials.account);
   handler->account_ = options.credentials.account;
   handler->charges_ = std::move(options.charges);
   handler->wire_format_ = options.wire_format;

@@ -86,15 +86,20 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
                                                      ? kv::ReadConsistency::local
                                                      : kv::ReadConsistency::linearizable,
                                   .mode = remaining_.mode};
-    context_->submit(std::move(page_request),
+    context_->submit(std::move(page_request), ServiceContext::request_timeout,
                      [self = shared_from_this()](const replica::ClientResponse& result) {
                        const auto* page = std::get_if<kv::RangeResponse>(&result.body);
                        page != nullptr ? self->on_page(result, *page) : self->fail(result);
-                     });
+                     }, has_first_page_ ? auth::RequestPurpose::next_page : auth::RequestPurpose::ordinary);
   }
 
  private:
   void on_page(const replica::ClientResponse& result, const kv::RangeResponse& page) {
+    const std::shared_ptr<net::ClientAccount>& account = context_->account();
+    if (account != nullptr && account->is_gone()) {
+      return respond_(
+          grpc::Status{grpc::StatusCode::unavailable, "graftd: the connection is being closed"});
+    }
     const std::vector<kv::KeyValue>& kvs = page.result.kvs;
     if (!has_first_page_) {
       has_first_page_ = true;
@@ -116,6 +121,11 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
           grpc::StatusCode::resource_exhausted,
           "graftd: the range is larger than 64 MiB; set a limit and read it in pages"});
     }
+    if (account != nullptr) {
+      charge_.reset();
+      charge_ = account->charge(net::Resource::memory,
+                                bytes_ + accumulated_.kvs.capacity() * sizeof(kv::KeyValue));
+    }
     remaining_.limit -= remaining_.limit == 0 ? 0 : kvs.size();
     remaining_.range.from = *kv::single_key_range(kvs.back().key).to;
     remaining_.revision = page.revision;
@@ -127,6 +137,7 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
     pb::RangeResponse response;
     context_->write_header(*response.mutable_header(), result, revision_);
     write_range_response(response, request_, std::move(accumulated_));
+    charge_.reset();  // The transport charges the encoded response.
     respond_(std::move(response));
   }
 
@@ -141,6 +152,7 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
     }
     remaining_ = to_range_op(request_);
     accumulated_ = {};
+    charge_.reset();
     bytes_ = 0;
     has_first_page_ = false;
     read_page();
@@ -151,6 +163,7 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
   kv::RangeOp remaining_;  // The part of the range that has not been read yet.
   Responder<pb::RangeResponse> respond_;
   kv::RangeResult accumulated_;
+  net::Charge charge_;  // For accumulated_, while a further page is awaited.
   Revision revision_;  // The store's revision at the first page, for the response header.
   std::size_t bytes_ = 0;
   bool has_first_page_ = false;

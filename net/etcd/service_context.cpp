@@ -29,11 +29,18 @@ std::shared_ptr<ServiceContext> ServiceContext::with_auth_context(
   return context;
 }
 
-void ServiceContext::submit(kv::Request request, Duration timeout, ResponseCallback done) {
+std::shared_ptr<ServiceContext> ServiceContext::with_account(
+    std::shared_ptr<net::ClientAccount> account) const {
+  auto context = std::make_shared<ServiceContext>(*this);
+  context->account_ = std::move(account);
+  return context;
+}
+
+void ServiceContext::submit(kv::Request request, Duration timeout, ResponseCallback done, auth::RequestPurpose purpose) {
   authorizer_.submit(auth_context_.get(),
                      std::move(request),
                      authorizer_.callbacks().now() + timeout,
-                     {},
+                     {.op_id = {}, .account = account_, .purpose = purpose},
                      std::move(done));
 }
 

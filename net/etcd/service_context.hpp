@@ -40,7 +40,7 @@ struct Options {
 
 // Gives etcd handlers access to the replica: it submits their requests through the authorizer and
 // fills in response headers. Each HTTP worker thread has one context without credentials, from
-// which with_auth_context() derives a copy for each call that must be authorized.
+// which with_account() and with_auth_context() derive a copy for each call.
 //
 // Not thread-safe: use it only on its Authorizer's thread. Must be owned by a shared_ptr.
 class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
@@ -60,6 +60,13 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   std::shared_ptr<ServiceContext> with_auth_context(
       std::shared_ptr<auth::AuthContext> auth_context) const;
 
+  // Returns a copy of this context whose requests are scheduled and charged as those of the
+  // connection `account`, which may be null.
+  std::shared_ptr<ServiceContext> with_account(std::shared_ptr<net::ClientAccount> account) const;
+
+  // Returns the account of the client's connection, or null if there is none.
+  const std::shared_ptr<net::ClientAccount>& account() const { return account_; }
+
   // Returns the client on whose behalf requests are submitted. Null means that requests skip the
   // permission checks.
   const std::shared_ptr<auth::AuthContext>& auth_context() const { return auth_context_; }
@@ -75,7 +82,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
 
   // Authorizes `request` and submits it to the replica with a deadline of `timeout` from now.
   // `done` receives the result or the error, on this context's thread.
-  void submit(kv::Request request, Duration timeout, ResponseCallback done);
+  void submit(kv::Request request, Duration timeout, ResponseCallback done, auth::RequestPurpose purpose = auth::RequestPurpose::ordinary);
 
   // Fills in the cluster ID, member ID, Raft term and revision of an etcd response header from
   // `result`. Pass as `revision` the revision at which the request read or wrote. If it is nullopt,
@@ -104,6 +111,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
 
   auth::Authorizer& authorizer_;
   std::shared_ptr<auth::AuthContext> auth_context_;
+  std::shared_ptr<net::ClientAccount> account_;
   Options options_;
   std::uint64_t member_id_;
   // Shared with the copies that with_auth_context() makes.

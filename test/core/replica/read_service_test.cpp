@@ -1,6 +1,7 @@
 #include "core/replica/read_service.hpp"
 
 #include "core/kv/auth_key.hpp"
+#include "core/kv/response_size.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -26,6 +27,50 @@ TEST_CASE_FIXTURE(ReadServiceFixture,
   commit();
   reads.serve_confirmed(ctx);
   CHECK(std::get<kv::GetResponse>(response()).value == "v");
+}
+
+TEST_CASE_FIXTURE(ReadServiceFixture, "large reads are rejected while too much is unsent") {
+  elect();
+  execute(kv::Put{{{"large", std::string(1 << 20, 'v')}, {"small", "v"}}});
+  for (int read = 0; read < 96; ++read) {
+    reads.serve(ctx, add(kv::GetRequest{"large"}));
+    REQUIRE(std::holds_alternative<kv::GetResponse>(response()));
+  }
+  reads.serve(ctx, add(kv::GetRequest{"large"}));
+  CHECK(error_code(response()) == kv::ErrorCode::busy);
+  reads.serve(ctx, add(kv::GetRequest{"small"}));
+  CHECK(std::holds_alternative<kv::GetResponse>(response()));
+  responder.begin_step(Effects{});
+  reads.serve(ctx, add(kv::GetRequest{"large"}));
+  CHECK(std::holds_alternative<kv::GetResponse>(response()));
+}
+
+TEST_CASE_FIXTURE(ReadServiceFixture, "the size of a response is estimated without reading it") {
+  elect();
+  execute(kv::Put{{{"large", std::string(100'000, 'v')}}});
+  const Revision before_delete = state.store().revisions().current;
+  execute(kv::Delete{"large"});
+  kv::Put many;
+  for (int key = 0; key < 2000; ++key) {
+    many.pairs.push_back({"many/" + std::to_string(key), "v"});
+  }
+  execute(many);
+  const auto estimate = [&](const kv::Request& request) {
+    return kv::estimate_response_bytes(state.store(), request);
+  };
+  constexpr std::uint64_t maximum = kv::StateMachine::range_bytes_max;
+  const kv::KeyRange large = kv::single_key_range("large");
+  const kv::KeyRange all = kv::prefix_range("many/");
+  CHECK(estimate(kv::RangeRequest{.range = large}) == 0);
+  CHECK(estimate(kv::RangeRequest{.range = large, .revision = before_delete}) > 100'000);
+  CHECK(estimate(kv::RangeRequest{.range = all, .limit = 10}) < 1000);
+  CHECK(estimate(kv::RangeRequest{.range = all}) == maximum);
+  CHECK(estimate(kv::RangeRequest{.range = all, .mode = kv::RangeMode::count}) == 0);
+  CHECK(estimate(kv::RangeRequest{
+            .range = all, .revision = before_delete, .mode = kv::RangeMode::count}) == maximum);
+  kv::TxnRequest txn;
+  txn.txn.comparisons.push_back({.range = all, .value = {}});
+  CHECK(estimate(txn) == maximum);
 }
 
 TEST_CASE_FIXTURE(ReadServiceFixture, "a range read fails at a compacted or a future revision") {

@@ -1,0 +1,250 @@
+#include "cmd/node/request_scheduler.hpp"
+
+#include "core/replica/request_traits.hpp"
+
+#include <algorithm>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+namespace graftd::node {
+
+namespace {
+
+// The indexes of the lanes. Local reads have their own, because they must work without a quorum.
+constexpr std::size_t small_lane = 0;
+constexpr std::size_t medium_lane = 1;
+constexpr std::size_t large_lane = 2;
+constexpr std::size_t local_read_lane = 3;
+
+constexpr std::uint64_t small_request_bytes_max = 4 << 10;
+constexpr std::uint64_t medium_request_bytes_max = 128 << 10;
+
+// While a request waits, its handler and its AuthContext hold further copies and their own state.
+constexpr std::size_t waiting_copies = 4;
+constexpr std::size_t waiting_overhead_bytes = 2 << 10;
+
+bool is_scheduled(const kv::Request& request) {
+  if (const auto* members = std::get_if<kv::MembersRequest>(&request)) {
+    return members->consistency != kv::ReadConsistency::local;
+  }
+  return replica::is_write(request) || std::holds_alternative<kv::GetRequest>(request) ||
+         std::holds_alternative<kv::RangeRequest>(request) ||
+         std::holds_alternative<kv::KeepAliveRequest>(request) ||
+         std::holds_alternative<kv::LeasesRequest>(request);
+}
+
+void deliver_response(http::Mailbox* responses,
+                      auth::ResponseCallback&& done,
+                      const replica::ClientResponse& response) {
+  if (responses == nullptr) {
+    return done(response);
+  }
+  responses->post([done = std::move(done), response] { done(response); });
+}
+
+bool is_abandoned(const RequestScheduler::Call& call, Instant now) {
+  return call.deadline <= now ||
+         (call.origin.purpose != auth::RequestPurpose::cleanup && call.origin.account->is_gone());
+}
+
+void reject_abandoned(RequestScheduler::Call&& call) {
+  const kv::Error error{kv::ErrorCode::busy,
+                        "the request timed out while it waited for earlier requests, or for this "
+                        "client to read its responses; it was not executed; try again later"};
+  deliver_response(call.responses, std::move(call.done), {.body = error});
+}
+
+}  // namespace
+
+RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
+                                   http::Mailbox& mailbox,
+                                   const replica::Options& options,
+                                   Callbacks callbacks)
+    : mailbox_(mailbox), callbacks_(std::move(callbacks)), poll_timer_(loop, [this] { poll(); }) {
+  // With limits below the defaults, the replica rejects requests before a lane is full.
+  const replica::Options defaults;
+  const std::uint64_t requests =
+      std::max(options.pending_requests_max, defaults.pending_requests_max);
+  const std::uint64_t bytes =
+      std::max(std::min(options.pending_bytes_max, options.uncommitted_bytes_max),
+               defaults.pending_bytes_max);
+  // By default 2, 3 and 5 MiB. The large lane holds two range reads of the maximum size.
+  lanes_[small_lane] = {.requests_max = requests / 8, .bytes_max = bytes / 64 * 2};
+  lanes_[medium_lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 3};
+  lanes_[large_lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 5};
+  lanes_[local_read_lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 5};
+}
+
+template <class Key, class Child, class Visitor>
+bool RequestScheduler::visit_in_turn(Turns<Key, Child>& turns, const Visitor& visit) {
+  auto child = turns.children.upper_bound(turns.last_served);
+  for (std::size_t left = turns.children.size(); left > 0; --left) {
+    if (child == turns.children.end()) {
+      child = turns.children.begin();
+    }
+    bool is_served = false;
+    if constexpr (std::is_same_v<Child, Queue>) {
+      is_served = visit(child->second);
+    } else {
+      is_served = visit_in_turn(child->second, visit);
+    }
+    if (is_served) {
+      turns.last_served = child->first;
+    }
+    child = child->second.empty() ? turns.children.erase(child) : std::next(child);
+    if (is_served) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// A read that has begun continues, since its earlier pages are released only when it ends.
+bool RequestScheduler::waits_for_memory(const Call& call, Size size) {
+  return size.response > std::max(small_request_bytes_max, size.request) &&
+         call.origin.purpose == auth::RequestPurpose::ordinary &&
+         call.origin.account->holds_too_much_memory();
+}
+
+RequestScheduler::Size RequestScheduler::measure(const kv::Request& request) const {
+  return {kv::approximate_bytes(request), callbacks_.estimate_response_bytes(request)};
+}
+
+RequestScheduler::Lane* RequestScheduler::lane_for(const kv::Request& request, Size size) {
+  const bool is_small = size.total() <= small_request_bytes_max;
+  if (replica::is_local_read(request)) {
+    return is_small ? nullptr : &lanes_[local_read_lane];
+  }
+  return &lanes_[is_small                                   ? small_lane
+                 : size.total() <= medium_request_bytes_max ? medium_lane
+                                                            : large_lane];
+}
+
+void RequestScheduler::submit(Call&& call) {
+  if (call.origin.account == nullptr || !is_scheduled(call.request)) {
+    return start(nullptr, std::move(call), {});
+  }
+  const Size size = measure(call.request);
+  schedule(std::move(call), size);
+}
+
+// If a lane has room, its waiting requests all wait for memory, so a new one may overtake them.
+void RequestScheduler::schedule(Call&& call, Size size) {
+  Lane* lane = lane_for(call.request, size);
+  if (lane == nullptr || (lane->has_room() && !waits_for_memory(call, size))) {
+    return start(lane, std::move(call), size);
+  }
+  enqueue(*lane, std::move(call), size);
+}
+
+void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
+  net::ClientAccount& account = *call.origin.account;
+  Queue& queue =
+      call.origin.purpose == auth::RequestPurpose::next_page
+          ? lane.next_pages
+          : lane.waiting.children[account.user()].children[account.address()].children[&account];
+  net::Charge charge =
+      account.charge(net::Resource::memory, waiting_copies * size.request + waiting_overhead_bytes);
+  queue.push_back({std::move(call), size, std::move(charge)});
+  schedule_poll();
+}
+
+// A response that is not small keeps its place in the lane until the client's thread has encoded
+// it. By then it is charged to the connection, and the read's next page has been submitted.
+void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
+  if (lane == nullptr && call.responses == nullptr) {
+    return callbacks_.submit(
+        std::move(call.request), call.deadline, std::move(call.origin), std::move(call.done));
+  }
+  if (lane != nullptr) {
+    ++lane->requests;
+    lane->bytes += size.total();
+  }
+  auto on_response = [this, lane, size, responses = call.responses, done = std::move(call.done)](
+                         const replica::ClientResponse& response) mutable {
+    if (responses == nullptr || size.response <= small_request_bytes_max) {
+      deliver_response(responses, std::move(done), response);
+      return release(lane, size);
+    }
+    responses->post([this, lane, size, done = std::move(done), response] {
+      done(response);
+      mailbox_.post([this, lane, size] { release(lane, size); });
+    });
+  };
+  callbacks_.submit(
+      std::move(call.request), call.deadline, std::move(call.origin), std::move(on_response));
+}
+
+void RequestScheduler::release(Lane* lane, Size size) {
+  if (lane == nullptr) {
+    return;
+  }
+  const bool had_room = lane->has_room();
+  --lane->requests;
+  lane->bytes -= size.total();
+  if (!had_room) {
+    start_waiting(*lane);
+  }
+}
+
+// Callbacks may submit requests, so a request is taken out of the queues before it is handled.
+void RequestScheduler::start_waiting(Lane& lane) {
+  if (std::exchange(lane.is_starting, true)) {
+    return;
+  }
+  Queue next;
+  const auto take_first = [&next](Queue& queue) {
+    if (queue.empty() || waits_for_memory(queue.front().call, queue.front().size)) {
+      return false;
+    }
+    next.splice(next.end(), queue, queue.begin());
+    return true;
+  };
+  const Instant now = callbacks_.now();
+  while (lane.has_room() &&
+         (take_first(lane.next_pages) || visit_in_turn(lane.waiting, take_first))) {
+    Call call = std::move(next.front().call);
+    next.clear();
+    if (is_abandoned(call, now)) {
+      reject_abandoned(std::move(call));
+      continue;
+    }
+    const Size size = measure(call.request);  // The keys may have grown in the meantime.
+    Lane* current_lane = lane_for(call.request, size);
+    current_lane == &lane ? start(&lane, std::move(call), size) : schedule(std::move(call), size);
+  }
+  lane.is_starting = false;
+}
+
+// The requests of one connection have the same timeout, so only the oldest ones are examined.
+void RequestScheduler::poll() {
+  is_poll_scheduled_ = false;
+  const Instant now = callbacks_.now();
+  Queue abandoned;
+  const auto take_abandoned = [&abandoned, now](Queue& queue) {
+    while (!queue.empty() && is_abandoned(queue.front().call, now)) {
+      abandoned.splice(abandoned.end(), queue, queue.begin());
+    }
+    return false;
+  };
+  for (Lane& lane : lanes_) {
+    take_abandoned(lane.next_pages);
+    visit_in_turn(lane.waiting, take_abandoned);
+    start_waiting(lane);
+    if (!lane.waiting.empty() || !lane.next_pages.empty()) {
+      schedule_poll();
+    }
+  }
+  for (Waiting& waiting : abandoned) {
+    reject_abandoned(std::move(waiting.call));
+  }
+}
+
+void RequestScheduler::schedule_poll() {
+  if (!std::exchange(is_poll_scheduled_, true)) {
+    poll_timer_.set(callbacks_.now() + net::ClientAccount::throttle_interval);
+  }
+}
+
+}  // namespace graftd::node

@@ -1,0 +1,138 @@
+#pragma once
+
+#include "core/replica/options.hpp"
+#include "net/auth/authorizer.hpp"
+#include "net/client_budget.hpp"
+#include "net/http/threads.hpp"
+#include "net/lazy_timer.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <string>
+
+namespace graftd::node {
+
+// Decides when a client's request is passed to the replica, so that no client can occupy the
+// replica, the peer connections or memory at the expense of others.
+//
+// The size of a request includes its response, which is estimated from this member's state before
+// any work is done. Requests are divided into lanes by size, and each lane limits the requests and
+// bytes in progress. This bounds the work of one event loop iteration, the responses that wait for
+// an HTTP thread, and what a follower forwards: the lanes of five members together stay below the
+// leader's admission limits. A small request never waits for a large one.
+//
+// A request starts at once if its lane has room. Otherwise it waits and is charged to its
+// connection. Users take turns, then the addresses of a user, then the connections of an address. A
+// read that is not small also waits while its connection holds too much memory. A request fails
+// with `busy` if its deadline passes or its connection closes while it waits.
+//
+// Watches, status requests, membership changes, small local reads, and requests without an account
+// are passed on directly. Use this class only on the replica's thread.
+class RequestScheduler {
+ public:
+  // The functions through which the scheduler reaches the clock and the replica.
+  struct Callbacks {
+    std::function<Instant()> now;
+    // Returns the approximate size of the response to a request; see estimate_response_bytes().
+    std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes;
+    // Passes a request to the replica, which calls the last argument exactly once.
+    std::function<void(kv::Request&&, Instant, auth::RequestOrigin&&, auth::ResponseCallback&&)>
+        submit;
+  };
+
+  // A request with its destination for the response.
+  struct Call {
+    kv::Request request;
+    Instant deadline;
+    auth::RequestOrigin origin;
+    auth::ResponseCallback done;
+    // Runs `done` on the client's thread. Null if that is the replica's thread.
+    http::Mailbox* responses = nullptr;
+  };
+
+  // `loop` is the replica's event loop, and `mailbox` runs tasks on it. Both must outlive this
+  // object. The lanes grow with the admission limits in `options`.
+  RequestScheduler(boost::asio::io_context& loop,
+                   http::Mailbox& mailbox,
+                   const replica::Options& options,
+                   Callbacks callbacks);
+  RequestScheduler(const RequestScheduler&) = delete;
+  RequestScheduler& operator=(const RequestScheduler&) = delete;
+
+  // Passes the request to the replica now or later, or rejects it. `call.done` runs exactly once.
+  void submit(Call&& call);
+
+ private:
+  // The approximate size of a request and of its response, in bytes.
+  struct Size {
+    std::uint64_t request = 0;
+    std::uint64_t response = 0;
+
+    std::uint64_t total() const { return request + response; }
+  };
+
+  struct Waiting {
+    Call call;
+    Size size;
+    net::Charge charge;
+  };
+
+  using Queue = std::list<Waiting>;
+
+  // Children that take turns, in the order of their keys.
+  template <class Key, class Child>
+  struct Turns {
+    std::map<Key, Child> children;
+    Key last_served{};
+
+    bool empty() const { return children.empty(); }
+  };
+
+  struct Lane {
+    // The lane has room while both sums are below these limits.
+    std::uint64_t requests_max = 0;
+    std::uint64_t bytes_max = 0;
+    std::uint64_t requests = 0;
+    std::uint64_t bytes = 0;
+    bool is_starting = false;  // start_waiting() is running.
+    // Served first, so that only a few reads of many pages accumulate results at a time.
+    Queue next_pages{};
+    // By user, address and connection.
+    Turns<std::string, Turns<std::string, Turns<const net::ClientAccount*, Queue>>> waiting{};
+
+    bool has_room() const { return requests < requests_max && bytes < bytes_max; }
+  };
+
+  // Calls `visit` for each queue below `turns`, beginning after the one served last, until it
+  // returns true. Removes empty queues. Returns true if `visit` did.
+  template <class Key, class Child, class Visitor>
+  static bool visit_in_turn(Turns<Key, Child>& turns, const Visitor& visit);
+
+  // Returns true if the request must wait until its connection holds less memory.
+  static bool waits_for_memory(const Call& call, Size size);
+
+  Size measure(const kv::Request& request) const;
+  // Returns null if the request is passed on directly.
+  Lane* lane_for(const kv::Request& request, Size size);
+  void schedule(Call&& call, Size size);
+  void enqueue(Lane& lane, Call&& call, Size size);
+  // `lane` may be null.
+  void start(Lane* lane, Call&& call, Size size);
+  void release(Lane* lane, Size size);
+  void start_waiting(Lane& lane);
+  // Rejects the requests that are no longer wanted, and starts those that waited for memory.
+  void poll();
+  void schedule_poll();
+
+  http::Mailbox& mailbox_;
+  const Callbacks callbacks_;
+  std::array<Lane, 4> lanes_;
+  net::LazyTimer poll_timer_;
+  bool is_poll_scheduled_ = false;
+};
+
+}  // namespace graftd::node

@@ -1,0 +1,124 @@
+#include "core/kv/response_size.hpp"
+
+#include "core/overloaded.hpp"
+
+#include <algorithm>
+#include <variant>
+
+namespace graftd::kv {
+
+namespace {
+
+// Sums the sizes of the reads of one request, which share a limit on the keys to examine.
+class ReadEstimator {
+ public:
+  explicit ReadEstimator(const StateMachine& store) : store_(store) {}
+
+  std::uint64_t of_key(const std::string& key) const {
+    const VersionedValue* found = store_.find(key);
+    return found != nullptr ? found->value.size() : 0;
+  }
+
+  std::uint64_t of_range(const RangeOp& op) { return store_.estimate_range_bytes(op, keys_left_); }
+
+  // Comparisons and deletions return no keys, so only the number that they examine matters.
+  std::uint64_t of_txn(const Txn& txn) {
+    for (const Comparison& comparison : txn.comparisons) {
+      of_range({.range = comparison.range});
+    }
+    const auto of_operation = Overloaded{
+        [&](const RangeOp& op) { return of_range(op); },
+        [&](const DeleteRangeOp& op) {
+          of_range({.range = op.range, .limit = op.limit});
+          return std::uint64_t{0};
+        },
+        [&](const UpdateOp& op) { return op.value ? 0 : of_key(op.key); },  // Copies the value.
+        [&](const NestedTxn& op) { return of_txn(op.nested.front()); },
+        [](const auto&) { return std::uint64_t{0}; }};
+    std::uint64_t bytes = 0;
+    for (const std::vector<Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
+      for (const Operation& operation : *operations) {
+        bytes += std::visit(of_operation, operation);
+      }
+    }
+    return keys_left_ == 0 ? StateMachine::range_bytes_max
+                           : std::min(bytes, StateMachine::range_bytes_max);
+  }
+
+  // An `id` of 0 selects all leases, without their keys.
+  std::uint64_t of_leases(LeaseId id) const {
+    if (id == LeaseId{}) {
+      return store_.leases().all().size() * sizeof(LeaseStatus);
+    }
+    const Lease* lease = store_.leases().find(id);
+    if (lease == nullptr || lease->keys.size() > keys_left_) {
+      return lease == nullptr ? 0 : StateMachine::range_bytes_max;
+    }
+    std::uint64_t bytes = 0;
+    for (const std::string& key : lease->keys) {
+      bytes += approximate_key_bytes(key.size(), 0);
+    }
+    return bytes;
+  }
+
+ private:
+  const StateMachine& store_;
+  std::uint64_t keys_left_ = 1024;
+};
+
+std::uint64_t read_bytes_of(const RangeResult& range) {
+  std::uint64_t bytes = 0;
+  for (const KeyValue& kv : range.kvs) {
+    bytes += approximate_bytes(kv.key, kv.versioned);
+  }
+  return bytes;
+}
+
+std::uint64_t read_bytes_of(const TxnResult& txn) {
+  std::uint64_t bytes = 0;
+  for (const OperationResult& result : txn.results) {
+    if (const auto* range = std::get_if<RangeResult>(&result)) {
+      bytes += read_bytes_of(*range);
+    } else if (const auto* nested = std::get_if<NestedTxnResult>(&result)) {
+      bytes += read_bytes_of(nested->result.front());
+    }
+  }
+  return bytes;
+}
+
+std::uint64_t read_bytes_of(const std::vector<LeaseStatus>& leases) {
+  std::uint64_t bytes = leases.size() * sizeof(LeaseStatus);
+  for (const LeaseStatus& lease : leases) {
+    for (const std::string& key : lease.keys) {
+      bytes += approximate_key_bytes(key.size(), 0);
+    }
+  }
+  return bytes;
+}
+
+}  // namespace
+
+std::uint64_t approximate_read_bytes(const Response& response) {
+  return std::visit(
+      Overloaded{[](const GetResponse& get) -> std::uint64_t { return get.value.size(); },
+                 [](const RangeResponse& range) { return read_bytes_of(range.result); },
+                 [](const TxnResponse& txn) { return read_bytes_of(txn.result); },
+                 [](const LeasesResponse& leases) { return read_bytes_of(leases.leases); },
+                 [](const auto&) { return std::uint64_t{0}; }},
+      response);
+}
+
+std::uint64_t estimate_response_bytes(const StateMachine& store, const Request& request) {
+  ReadEstimator estimator(store);
+  return std::visit(
+      Overloaded{[&](const GetRequest& get) { return estimator.of_key(get.key); },
+                 [&](const RangeRequest& read) {
+                   return estimator.of_range({read.range, read.limit, read.revision, read.mode});
+                 },
+                 [&](const TxnRequest& txn) { return estimator.of_txn(txn.txn); },
+                 [&](const LeasesRequest& leases) { return estimator.of_leases(leases.lease); },
+                 [](const auto&) { return std::uint64_t{0}; }},
+      request);
+}
+
+}  // namespace graftd::kv

@@ -1,0 +1,168 @@
+#include "cmd/node/request_scheduler.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <doctest/doctest.h>
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+// Tests the order in which requests reach the replica, and how many do at a time.
+
+namespace graftd::node {
+
+namespace {
+
+// A scheduler whose replica responds on demand. Reading a key that starts with "large" is estimated
+// at 4 MiB.
+class SchedulerFixture {
+ public:
+  using Account = std::shared_ptr<net::ClientAccount>;
+
+  Account connect(const std::string& user) {
+    Account account = budget_->open_account("10.0.0.1:1", [](net::Resource) {});
+    account->identify(user, net::Trust::user);
+    return account;
+  }
+
+  void read(const Account& account,
+            const std::string& key,
+            auth::RequestPurpose purpose = auth::RequestPurpose::ordinary,
+            http::Mailbox* responses = nullptr) {
+    scheduler_.submit({kv::GetRequest{key},
+                       now + std::chrono::seconds(5),
+                       {.op_id = {}, .account = account, .purpose = purpose},
+                       [this, key](const replica::ClientResponse& response) {
+                         if (std::holds_alternative<kv::Error>(response.body)) {
+                           rejected.push_back(key);
+                         }
+                       },
+                       responses});
+  }
+
+  void respond_to_oldest() {
+    const auth::ResponseCallback done = std::move(in_progress.front());
+    in_progress.pop_front();
+    done({.body = kv::NotFound{}});
+  }
+
+  std::size_t memory_used() const { return budget_->stats().used.memory; }
+
+  Instant now{};
+  boost::asio::io_context loop;
+  std::vector<std::string> started;
+  std::vector<std::string> rejected;
+  std::deque<auth::ResponseCallback> in_progress;
+
+ private:
+  RequestScheduler::Callbacks callbacks() {
+    return {.now = [this] { return now; },
+            .estimate_response_bytes = [](const kv::Request& request) -> std::uint64_t {
+              return std::get<kv::GetRequest>(request).key.starts_with("large") ? 4 << 20 : 0;
+            },
+            .submit =
+                [this](kv::Request&& request,
+                       Instant,
+                       auth::RequestOrigin&&,
+                       auth::ResponseCallback&& done) {
+                  started.push_back(std::get<kv::GetRequest>(request).key);
+                  in_progress.push_back(std::move(done));
+                }};
+  }
+
+  std::shared_ptr<net::ClientBudget> budget_ = std::make_shared<net::ClientBudget>();
+  http::Mailbox mailbox_{loop};
+  RequestScheduler scheduler_{loop, mailbox_, {}, callbacks()};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(SchedulerFixture, "a small request does not wait for large ones") {
+  const Account ann = connect("ann");
+  for (int i = 0; i < 100; ++i) {
+    read(ann, "large");
+  }
+  read(ann, "small");
+  CHECK(started == std::vector<std::string>{"large", "large", "small"});
+  CHECK(memory_used() > 0);
+  while (!in_progress.empty()) {
+    REQUIRE(in_progress.size() <= 3);
+    respond_to_oldest();
+  }
+  CHECK(started.size() == 101);
+  CHECK(memory_used() == 0);
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "users take turns, however many connections they have") {
+  for (int connection = 0; connection < 100; ++connection) {
+    const Account ann = connect("ann");
+    for (int i = 0; i < 50; ++i) {
+      read(ann, "ann");
+    }
+  }
+  read(connect("bob"), "bob");
+  CHECK(started.size() == 1024);
+  respond_to_oldest();
+  respond_to_oldest();
+  CHECK(started.back() == "bob");
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "the next page of a read goes before new reads") {
+  const Account ann = connect("ann");
+  for (int i = 0; i < 5; ++i) {
+    read(ann, "large");
+  }
+  read(ann, "large page", auth::RequestPurpose::next_page);
+  respond_to_oldest();
+  CHECK(started.back() == "large page");
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "a large response keeps its place until its thread is done") {
+  boost::asio::io_context worker_loop;
+  http::Mailbox responses(worker_loop);
+  const Account ann = connect("ann");
+  for (int i = 0; i < 3; ++i) {
+    read(ann, "large", auth::RequestPurpose::ordinary, &responses);
+  }
+  respond_to_oldest();
+  loop.run_one();
+  CHECK(started.size() == 2);
+  worker_loop.poll();
+  loop.run();
+  CHECK(started.size() == 3);
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "a client that does not read its responses has to wait") {
+  const Account ann = connect("ann");
+  net::Charge unread =
+      ann->charge(net::Resource::memory, ann->budget().options().limits.memory / 8 * 7);
+  read(ann, "large of ann");
+  read(connect("bob"), "large of bob");
+  loop.run_one();
+  CHECK(started == std::vector<std::string>{"large of bob"});
+  unread.reset();
+  loop.run();
+  CHECK(started.back() == "large of ann");
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "a waiting request ends with its connection or its deadline") {
+  const Account ann = connect("ann");
+  const Account bob = connect("bob");
+  read(ann, "large");
+  read(ann, "large");
+  read(ann, "large of ann");
+  read(bob, "large of bob");
+  read(bob, "large cleanup", auth::RequestPurpose::cleanup);
+  bob->close();
+  loop.run_one();
+  CHECK(rejected == std::vector<std::string>{"large of bob"});
+  now += std::chrono::seconds(5);
+  loop.run();
+  CHECK(rejected.size() == 3);
+  CHECK(started.size() == 2);
+  CHECK(memory_used() == 0);
+}
+
+}  // namespace graftd::node
