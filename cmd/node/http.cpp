@@ -13,6 +13,8 @@
 #include "net/http/served_by_header.hpp"
 #include "net/url_userinfo.hpp"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -203,7 +205,8 @@ HttpRouter::HttpRouter(const Options& options,
                         .key_bytes_max = options.replica.key_bytes_max,
                         .value_bytes_max = options.replica.value_bytes_max,
                         .txn_ops_max = options.replica.txn_ops_max,
-                        .scheme = options.certs_directory.empty() ? "http://" : "https://"})) {}
+                        .scheme = options.certs_directory.empty() ? "http://" : "https://",
+                        .call_at = callbacks_.call_at})) {}
 
 HttpRouter::AuthContextPtr HttpRouter::make_auth_context(const http::Request& request,
                                                          auth::RequiredPermission required) {
@@ -306,18 +309,10 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     return api::handle_backup(call.route, node_info_, submit, respond);
   }
   if (call.route.kind == api::RouteKind::watch) {
-    authorizer_.submit(auth_context.get(),
-                       kv::Request(*call.request),
-                       now + call.timeout,
-                       {std::move(call.op_id), received_at},
-                       [this,
-                        auth_context,
-                        route = call.route,
-                        request = *call.request,
-                        respond = std::move(respond)](const replica::ClientResponse& result) {
-                         respond_to_watch(auth_context, route, request, result, respond);
-                       });
-    return;
+    return start_watch(auth_context, account, std::move(call), received_at, std::move(respond));
+  }
+  if (std::holds_alternative<kv::StatusRequest>(*call.request)) {
+    node_info_.watches = account->budget().stats().used.watches;
   }
   // This is the common path. The callback captures little, so that its allocation is cheap.
   authorizer_.submit(auth_context.get(),
@@ -330,48 +325,34 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                      });
 }
 
-// Streams a watch: each response of the replica becomes one chunk of the HTTP response. The next
-// one is requested only after the client has read the previous chunk, so the only state kept for a
-// watch is the revision at which it continues.
-void HttpRouter::respond_to_watch(const AuthContextPtr& auth_context,
-                                  const api::RouteContext& route,
-                                  const kv::Request& request,
-                                  const replica::ClientResponse& result,
-                                  const http::Responder& respond) {
-  http::Response response = api::render_response(route, result, node_info_);
-  if (const auto* watch = std::get_if<kv::WatchResponse>(&result.body)) {
-    const auto continuation =
-        std::make_shared<kv::WatchRequest>(std::get<kv::WatchRequest>(request));
-    continuation->respond_immediately = false;
-    continuation->is_continuation = true;
-    continuation->start_revision = watch->batch.next_revision;
-    response.next_chunk = [this, auth_context, route, continuation](
-                              const http::ChunkWriter& write_chunk) {
-      if (auth_context != nullptr) {
-        auth_context->on_access_revoked(
-            [format = route.format, write_chunk](const kv::Error& error) {
-              write_chunk({.bytes = api::render_watch_error(format, api::render_failure(error)),
-                           .last = true});
-            });
-      }
-      authorizer_.submit(
-          auth_context.get(),
-          *continuation,
-          callbacks_.now() + route.format.progress_interval,
-          {},
-          [this, route, continuation, write_chunk](const replica::ClientResponse& next_result) {
-            if (const auto* next_watch = std::get_if<kv::WatchResponse>(&next_result.body)) {
-              continuation->start_revision = next_watch->batch.next_revision;
-              write_chunk({.bytes = api::render_watch_events(
-                               route.format, next_watch->batch, next_result.revisions.current)});
-            } else {
-              const http::Response error = api::render_response(route, next_result, node_info_);
-              write_chunk({.bytes = api::render_watch_error(route.format, error), .last = true});
-            }
-          });
-    };
-  }
-  respond(std::move(response));
+// The request to the replica only authorizes the watch and reads the current revision. The events
+// come from this thread's watch feed.
+void HttpRouter::start_watch(const AuthContextPtr& auth_context,
+                             const std::shared_ptr<net::ClientAccount>& account,
+                             api::Call&& call,
+                             Instant received_at,
+                             http::Responder&& respond) {
+  const auto& watch = std::get<kv::WatchRequest>(*call.request);
+  const auto stream =
+      std::make_shared<api::WatchStream>(etcd_->watch_feed(), account, call.route.format);
+  authorizer_.submit(
+      auth_context.get(),
+      kv::WatchRequest{.range = watch.range, .is_continuation = true, .keep_from = watch.start_revision},
+      callbacks_.now() + call.timeout,
+      {std::move(call.op_id), received_at},
+      [this, auth_context, stream, watch, route = call.route, respond = std::move(respond)](
+          replica::ClientResponse result) {
+        if (std::holds_alternative<kv::WatchResponse>(result.body)) {
+          if (std::optional<kv::Error> error = stream->start(watch, auth_context, result)) {
+            result.body = *std::move(error);
+          }
+        }
+        http::Response response = api::render_response(route, result, node_info_);
+        if (std::holds_alternative<kv::WatchResponse>(result.body)) {
+          response.next_chunk = std::bind_front(&api::WatchStream::next_chunk, stream);
+        }
+        respond(std::move(response));
+      });
 }
 
 // The state of one thread that serves connections. `responses` runs tasks on that thread.
@@ -450,11 +431,15 @@ http::Handler ClientServer::add_worker(asio::io_context& loop,
                                        asio::io_context& worker_loop,
                                        const Options& options) {
   WorkerContext& worker = *workers_.emplace_back(std::make_unique<WorkerContext>(worker_loop));
-  worker.router.emplace(options,
-                        &worker_loop == &loop ? make_same_thread_callbacks()
-                                              : make_cross_thread_callbacks(worker.responses),
-                        auth_service_,
-                        worker.responses);
+  HttpCallbacks callbacks =
+      &worker_loop == &loop ? make_same_thread_callbacks() : make_cross_thread_callbacks(worker.responses);
+  callbacks.call_at = [&worker_loop](Instant time, std::function<void()> task) {
+    const auto timer = std::make_shared<asio::steady_timer>(
+        worker_loop, std::chrono::steady_clock::time_point(time.time_since_epoch()));
+    timer->async_wait(
+        [timer, task = std::move(task)](boost::system::error_code /*error*/) { task(); });
+  };
+  worker.router.emplace(options, std::move(callbacks), auth_service_, worker.responses);
   return [&worker](http::Request&& request, http::Responder&& respond) {
     worker.router->handle(std::move(request), std::move(respond));
   };

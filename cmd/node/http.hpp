@@ -90,6 +90,8 @@ struct HttpCallbacks {
   };
   // Returns the approximate size of the response to a request, without executing it.
   std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes{};
+  // A timer on the router's thread. ClientServer provides it.
+  api::CallAtFunction call_at{};
 };
 
 // Returns the limits on key size, value size and operations per request that the HTTP API enforces
@@ -140,11 +142,11 @@ class HttpRouter {
   void handle_api_request(const AuthContextPtr& auth_context,
                           http::Request&& request,
                           http::Responder&& respond);
-  void respond_to_watch(const AuthContextPtr& auth_context,
-                        const api::RouteContext& route,
-                        const kv::Request& request,
-                        const replica::ClientResponse& result,
-                        const http::Responder& respond);
+  void start_watch(const AuthContextPtr& auth_context,
+                   const std::shared_ptr<net::ClientAccount>& account,
+                   api::Call&& call,
+                   Instant received_at,
+                   http::Responder&& respond);
 
   HttpCallbacks callbacks_;
   api::Limits limits_;

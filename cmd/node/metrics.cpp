@@ -196,7 +196,7 @@ void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
   const net::ResourceAmounts& clients = input.budget.options().limits;
   const std::array items = {
       Queue{"requests", status.pending_requests, replica.pending_requests_max},
-      Queue{"watches", status.watches, replica.watches_max},
+      Queue{"watches", input.budget.stats().used.watches, clients.watches},
       Queue{"http_connections", input.http.connections, clients.connections},
       Queue{"http_requests", input.http.in_flight_requests, clients.requests},
       Queue{"peer_messages", input.peers.queue_messages, input.peers.queue_messages_max},

@@ -128,12 +128,11 @@ WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const
   WatchEvent event{.key = change.key, .revision = change.revision, .current = {}, .previous = {}};
   event.current = current != nullptr ? std::optional(*current) : std::nullopt;
   event.previous = prev_kv ? change.old_value : std::nullopt;
+  event.order = change.order;
   return event;
 }
 
 namespace {
-
-constexpr std::uint64_t events_bytes_max = 1 << 20;
 
 std::uint64_t approximate_bytes(const WatchEvent& event) {
   return approximate_bytes(event.key, event.current) +
@@ -146,7 +145,7 @@ std::uint64_t approximate_bytes(const WatchEvent& event) {
 // skips the writes to all other keys.
 std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& key,
                                                              Revision from,
-                                                             bool prev_kv) const {
+                                                             bool prev_kv, std::uint64_t bytes_max) const {
   const auto changes = history_.changes_of(key, keys_.find(key), from);
   if (!changes) {
     return std::nullopt;
@@ -155,7 +154,7 @@ std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& 
   std::uint64_t bytes = 0;
   for (const std::size_t index : *changes) {
     const Revision revision = history_.changes()[index].revision;
-    if (bytes >= events_bytes_max && revision != result.events.back().revision) {
+    if (bytes >= bytes_max && revision != result.events.back().revision) {
       result.next_revision = revision;
       break;
     }
@@ -165,10 +164,10 @@ std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& 
   return result;
 }
 
-WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool prev_kv) const {
+WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool prev_kv, std::uint64_t bytes_max) const {
   constexpr std::size_t scanned_max = 20'000;  // Takes a millisecond or two.
   if (range == single_key_range(range.from)) {
-    if (std::optional<WatchBatch> result = watch_events_for_key(range.from, from, prev_kv)) {
+    if (std::optional<WatchBatch> result = watch_events_for_key(range.from, from, prev_kv, bytes_max)) {
       return *std::move(result);
     }
   }
@@ -179,7 +178,7 @@ WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool
   std::vector<std::size_t> matches;  // Indexes of the matching changes of one revision.
   for (std::size_t index = begin; index < changes.size();) {
     const Revision revision = changes[index].revision;
-    if (bytes >= events_bytes_max || index - begin >= scanned_max) {
+    if (bytes >= bytes_max || index - begin >= scanned_max) {
       result.next_revision = revision;
       break;
     }

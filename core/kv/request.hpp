@@ -92,11 +92,17 @@ struct WatchRequest {
   Revision start_revision{};
   bool prev_kv = false;              // Also return the value that each change replaced.
   bool respond_immediately = false;  // Return an empty batch instead of waiting for events.
-  // True if this request asks for the next batch of a watch that this member is already serving.
-  // Such a request is not rejected for overload, and may read history that is compacted but still
-  // in memory.
+  // True if this request belongs to a watch that the client budget accounts for. Such a request is
+  // not rejected for overload, and may read history that is compacted but still in memory.
   bool is_continuation = false;
   bool require_leader = false;  // Fail with no_quorum if the member has lost its leader.
+  std::uint64_t bytes_max = watch_batch_bytes_max;  // The approximate size of a batch; at least 1.
+  // If not 0, the history from this revision on stays in memory for at least another second.
+  Revision keep_from{};
+  // If not 0, identifies a series of requests on which many watches depend. The history that the
+  // series has yet to read stays in memory, even between two requests. A request without a start
+  // revision ends the series.
+  std::uint64_t feed_id = 0;
 };
 
 // Renews a lease for its full TTL. The response is a KeepAliveResponse, or NotFound if the lease
@@ -290,7 +296,6 @@ struct StatusResponse {
   // revisions are compacted.
   std::uint64_t history_percent = 0;
   std::uint64_t pending_requests = 0;  // Client requests awaiting a response, without watches.
-  std::uint64_t watches = 0;           // Watch requests that are waiting for events.
   std::uint64_t leases = 0;
   std::uint64_t pending_bytes = 0;      // The approximate size of the pending requests.
   std::uint64_t uncommitted_bytes = 0;  // Entries appended but not known to be committed.

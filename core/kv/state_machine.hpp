@@ -181,10 +181,10 @@ class StateMachine {
   // even if it only counts them. op.revision may be compacted or in the future.
   std::uint64_t estimate_range_bytes(const RangeOp& op, std::uint64_t& keys_left) const;
   // Returns the changes to keys in `range` from revision `from` on, ordered by revision and then by
-  // operation. With `prev_kv`, each event includes the replaced value. Stops after about 1 MiB of
-  // events or 20,000 scanned changes, but never within a revision; continue from the batch's
-  // next_revision. Requires: `from` >= history().retained() and `from` > 0.
-  WatchBatch watch_events(const KeyRange& range, Revision from, bool prev_kv) const;
+  // operation. With `prev_kv`, each event includes the replaced value. Stops after about
+  // `bytes_max` of events or 20,000 scanned changes, but never within a revision; continue from the
+  // batch's next_revision. Requires: `from` >= history().retained(), `from` > 0, `bytes_max` > 0.
+  WatchBatch watch_events(const KeyRange& range, Revision from, bool prev_kv, std::uint64_t bytes_max = watch_batch_bytes_max) const;
   // Reconstructs the result of an already applied transaction for a retry in a session, without
   // changing the store. `cached` lacks the results of reads and deletes, so they are recomputed
   // from the history. Returns nullopt if that is impossible: the revision is compacted, the branch
@@ -265,7 +265,7 @@ class StateMachine {
   // Returns nullopt if the key has too many changes to follow one by one.
   std::optional<WatchBatch> watch_events_for_key(const std::string& key,
                                                  Revision from,
-                                                 bool prev_kv) const;
+                                                 bool prev_kv, std::uint64_t bytes_max) const;
   void put(Revision revision, std::string_view key, std::string_view value, LeaseId lease = {});
   bool delete_key(Revision revision, std::string_view key);
   // Stores a key while a snapshot is loaded. Updates the digest, but not the history or the leases.

@@ -245,8 +245,18 @@ struct WatchEvent {
   Revision revision;                       // The revision of the change.
   std::optional<VersionedValue> current;   // The value written; nullopt for a delete.
   std::optional<VersionedValue> previous;  // The replaced value; nullopt if none or not requested.
-  bool operator==(const WatchEvent&) const = default;
+  // The position of the change within its revision. With `revision`, it identifies the change.
+  std::uint32_t order = 0;
+
+  // Compares the contents, without `order`.
+  bool operator==(const WatchEvent& other) const {
+    return key == other.key && revision == other.revision && current == other.current &&
+           previous == other.previous;
+  }
 };
+
+// The default size after which a WatchBatch ends with the current revision.
+constexpr std::uint64_t watch_batch_bytes_max = 1 << 20;
 
 // A batch of watch events in revision order. It holds all matching events of the revisions that it
 // covers, and may be empty.

@@ -100,11 +100,6 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
   if (watch != nullptr && watch->is_continuation) {
     return std::nullopt;
   }
-  if (watch != nullptr && load.watches >= options_.watches_max) {
-    return kv::Error{kv::ErrorCode::busy,
-                     "this server has " + std::to_string(load.watches) +
-                         " watches, which is the limit; use another member"};
-  }
   if (load.requests >= options_.pending_requests_max ||
       load.bytes + kv::approximate_bytes(request) > options_.pending_bytes_max) {
     return kv::Error{kv::ErrorCode::busy,

@@ -16,15 +16,14 @@ class AdmissionControl {
   // The requests that the member is already holding, from which check() decides on overload.
   struct Load {
     std::uint64_t requests = 0;  // Pending requests, not counting parked watches.
-    std::uint64_t watches = 0;   // Parked watches: watch requests that wait for a change.
-    std::uint64_t bytes = 0;     // The approximate total size of both kinds.
+    std::uint64_t bytes = 0;     // The approximate total size of the pending requests.
   };
 
   // `options` must outlive this object.
   explicit AdmissionControl(const Options& options) : options_(options) {}
 
   // Returns nullopt if `request` is admitted, and otherwise one of these errors:
-  //   busy           `load` leaves no room under the limits on pending requests, bytes or watches.
+  //   busy           `load` leaves no room under the limits on pending requests or their bytes.
   //   bad_request    A key, value, operation count or lease TTL is outside its limits.
   //   duplicate_key  A transaction branch puts a key twice, or both puts and deletes it.
   // A watch is a series of long polls. Those after the first (kv::WatchRequest::is_continuation)

@@ -61,4 +61,10 @@ kv::Error stale_auth_error() {
       "users or roles changed while the request was in progress; it had no effect, so try again"};
 }
 
+kv::Error leader_lost_error() {
+  return {kv::ErrorCode::no_quorum,
+          "this member has had no leader for three election timeouts and may be missing writes; "
+          "continue the watch on another member"};
+}
+
 }  // namespace graftd::replica

@@ -21,4 +21,7 @@ kv::Error command_error(kv::TxnError error, const Revisions& revisions);
 // Returns the error for a request that was authorized against outdated users or roles.
 kv::Error stale_auth_error();
 
+// Returns the error that ends a watch because its member has lost the leader.
+kv::Error leader_lost_error();
+
 }  // namespace graftd::replica

@@ -23,8 +23,6 @@ struct Options : raft::Options {
   // Limits on pending requests, local and forwarded. Further requests are rejected with `busy`.
   std::uint64_t pending_requests_max = 8192;
   std::uint64_t pending_bytes_max = 64 << 20;
-  // The maximum number of waiting watches on this member. Further watches are rejected with `busy`.
-  std::uint64_t watches_max = 16384;
 
   // Once per interval, the replica takes a snapshot if at least `snapshot_threshold` entries were
   // applied since the last one. See also raft::Options::snapshot_bytes_max.

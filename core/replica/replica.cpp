@@ -208,7 +208,6 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.snapshot_index = raft_.snapshot_position().index;
   response.keys = state_.store().size();
   response.pending_requests = pending_.size() - watches_.size();
-  response.watches = watches_.size();
   response.leases = state_.store().leases().all().size();
   response.revisions = state_.store().revisions();
   response.pending_bytes = pending_.bytes();
@@ -434,7 +433,6 @@ void Replica::Impl::on_forward_request(StepContext& ctx,
 std::optional<kv::Error> Replica::Impl::check_admission(const kv::Request& request) const {
   return admission_.check(request,
                           {.requests = pending_.size() - watches_.size(),
-                           .watches = watches_.size(),
                            .bytes = pending_.bytes()});
 }
 
@@ -583,11 +581,12 @@ void Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry) {
   proposer_.on_applied(ctx, entry, result.response);
 }
 
-// Watches pin compacted history only while it is within its hard limit.
+// Except for the watch feeds, watches pin compacted history only while it is within its hard limit.
 Revision Replica::Impl::oldest_pinned_revision(Instant now) {
-  const Revision for_snapshots = snapshot_sender_.oldest_pinned(now);
-  return compactor_.exceeds_hard_limit() ? for_snapshots
-                                         : std::min(for_snapshots, watches_.oldest_pinned(now));
+  const Revision required =
+      std::min(snapshot_sender_.oldest_pinned(now), watches_.oldest_needed_by_feeds());
+  return compactor_.exceeds_hard_limit() ? required
+                                         : std::min(required, watches_.oldest_pinned(now));
 }
 
 // Requests that only a leader can finish are sent to the new one. That is safe for reads, for

@@ -11,11 +11,8 @@ namespace graftd::replica {
 
 namespace {
 
-kv::Error no_leader_error() {
-  return {kv::ErrorCode::no_quorum,
-          "this member has had no leader for three election timeouts and may be missing writes; "
-          "continue the watch on another member"};
-}
+// The size of the history up to which it is kept for a feed that has fallen behind.
+constexpr std::uint64_t feed_lag_bytes_max = 512 << 20;
 
 }  // namespace
 
@@ -25,6 +22,7 @@ std::optional<kv::Response> WatchHub::watch(PendingId pending_id,
                                             bool leader_lost) {
   const kv::History& history = store_.history();
   const Revision oldest = request.is_continuation ? history.retained() : history.compacted();
+  feed_positions_.erase(request.feed_id);
   ParkedWatch watch{&request, request.start_revision};
   std::optional<kv::Response> response = poll(watch, oldest, now, leader_lost);
   if (!response) {
@@ -50,14 +48,14 @@ std::optional<kv::Response> WatchHub::poll(ParkedWatch& watch,
     return compacted_error(watch.next_revision, store_.revisions());
   }
   if (batch.next_revision <= current) {
-    batch = store_.watch_events(request.range, batch.next_revision, request.prev_kv);
+    batch = store_.watch_events(request.range, batch.next_revision, request.prev_kv, request.bytes_max);
   }
   const bool is_truncated = batch.next_revision <= current;
   if (!batch.events.empty() || is_truncated || starts_now || request.respond_immediately) {
-    return deliver(std::move(batch), now);
+    return deliver(request, std::move(batch), now);
   }
   if (request.require_leader && leader_lost) {
-    return no_leader_error();
+    return leader_lost_error();
   }
   watch.next_revision = batch.next_revision;
   return std::nullopt;
@@ -95,17 +93,17 @@ std::vector<WatchHub::Result> WatchHub::notify(Instant now, bool leader_lost) {
 }
 
 kv::Response WatchHub::expire(PendingId pending_id, Instant now) {
-  const Revision next_revision =
-      std::max(parked_.at(pending_id).next_revision, notified_revision_.next());
+  const ParkedWatch watch = parked_.at(pending_id);
+  const Revision next_revision = std::max(watch.next_revision, notified_revision_.next());
   unpark(pending_id);
-  return deliver({.events = {}, .next_revision = next_revision}, now);
+  return deliver(*watch.request, {.events = {}, .next_revision = next_revision}, now);
 }
 
 std::vector<WatchHub::Result> WatchHub::on_leader_lost() {
   std::vector<Result> results;
   for (const auto& [pending_id, watch] : parked_) {
     if (watch.request->require_leader) {
-      results.push_back({pending_id, no_leader_error()});
+      results.push_back({pending_id, leader_lost_error()});
     }
   }
   for (const Result& result : results) {
@@ -124,10 +122,28 @@ Revision WatchHub::oldest_pinned(Instant now) {
   return std::min(pinned_current_, pinned_previous_);
 }
 
-kv::Response WatchHub::deliver(kv::WatchBatch batch, Instant now) {
+Revision WatchHub::oldest_needed_by_feeds() const {
+  const kv::History& history = store_.history();
+  Revision oldest = nothing_pinned;
+  for (const auto& [feed_id, position] : feed_positions_) {
+    if (position > history.retained() || history.bytes() <= feed_lag_bytes_max) {
+      oldest = std::min(oldest, position);
+    }
+  }
+  return oldest;
+}
+
+kv::Response WatchHub::deliver(const kv::WatchRequest& request, kv::WatchBatch batch, Instant now) {
   oldest_pinned(now);  // Starts a new period if one is due.
   pinned_current_ = std::min(
       pinned_current_, batch.events.empty() ? batch.next_revision : batch.events.front().revision);
+  if (request.keep_from != Revision{}) {
+    pinned_current_ =
+        std::min(pinned_current_, std::max(request.keep_from, store_.history().compacted()));
+  }
+  if (request.feed_id != 0 && request.start_revision != Revision{}) {
+    feed_positions_[request.feed_id] = batch.next_revision;
+  }
   return kv::WatchResponse{std::move(batch)};
 }
 

@@ -6,6 +6,7 @@
 #include "core/replica/watch_index.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <vector>
@@ -17,6 +18,9 @@ namespace graftd::replica {
 // A watch is a series of long polls. Each WatchRequest gets one batch of events and the revision at
 // which the next request continues. A request with nothing to report is parked here until one of
 // its keys changes. No events are buffered, so a slow client costs no memory.
+//
+// A node does not park a request for each watch of its clients. Each thread that serves clients has
+// one series of polls for all keys, its feed, and matches the events with the watches itself.
 //
 // The hub only computes responses; the caller sends them. A watch is no longer parked once its
 // response has been returned. `leader_lost` means that the member's LeaderContact is `lost`.
@@ -61,6 +65,10 @@ class WatchHub {
   // keeping up.
   Revision oldest_pinned(Instant now);
 
+  // Returns the oldest revision that a feed has yet to read (see kv::WatchRequest::feed_id), or
+  // json_safe_limit if there is none. A feed that is hundreds of MiB behind does not count.
+  Revision oldest_needed_by_feeds() const;
+
   // Returns the number of parked watches, that is, watch requests that are waiting for a change.
   std::size_t size() const { return parked_.size(); }
 
@@ -80,13 +88,16 @@ class WatchHub {
                                    Instant now,
                                    bool leader_lost);
   // Pins the revisions of a batch and returns it as a response.
-  kv::Response deliver(kv::WatchBatch batch, Instant now);
+  kv::Response deliver(const kv::WatchRequest& request, kv::WatchBatch batch, Instant now);
   void unpark(PendingId pending_id);
 
   const kv::StateMachine& store_;
   std::map<PendingId, ParkedWatch> parked_;
   WatchIndex index_;
   Revision notified_revision_;  // Parked watches have no events up to this revision.
+
+  // The next revision of each feed that has no parked request, by feed ID.
+  std::map<std::uint64_t, Revision> feed_positions_;
 
   Instant pin_period_start_;
   Revision pinned_current_ = nothing_pinned;   // In the current period.

@@ -1,39 +1,66 @@
 #pragma once
 
 #include "core/kv/transaction.hpp"
-#include "core/replica/pending_requests.hpp"
 
 #include <cstddef>
-#include <map>
+#include <cstdint>
+#include <limits>
+#include <memory>
 #include <set>
-#include <string>
 #include <string_view>
 
 namespace graftd::replica {
 
-// Finds the watches whose range contains a key. Single keys and prefixes, of which there can be
-// thousands, are looked up by name. Other ranges are scanned.
+// Finds the watches whose range contains a key. Every operation takes logarithmic time for each
+// watch that it touches, whichever ranges the clients choose.
+//
+// This is an interval tree (Cormen et al., Introduction to Algorithms, §14.3): an AVL tree that is
+// ordered by the start of the ranges, in which each node knows the highest end below it.
 class WatchIndex {
  public:
-  // Registers the watch `pending_id` for the keys in `range`. Requires: it is not in the index yet.
-  void add(PendingId pending_id, const kv::KeyRange& range);
+  // Registers the watch `id` for the keys in `range`, which is not copied and must stay valid until
+  // the watch is removed. Requires: the watch is not in the index yet.
+  void add(std::uint64_t id, const kv::KeyRange& range);
 
-  // Removes the watch `pending_id`. Requires: it was added with the same `range`.
-  void remove(PendingId pending_id, const kv::KeyRange& range);
+  // Removes the watch `id`. Requires: it was added with the same `range`.
+  void remove(std::uint64_t id, const kv::KeyRange& range);
 
-  // Adds the watches whose range contains `key` to `matches`.
-  void find(std::string_view key, std::set<PendingId>& matches) const;
+  // Adds the watches whose range contains `key` to `matches`, until that has `size_max` elements.
+  void find(std::string_view key,
+            std::set<std::uint64_t>& matches,
+            std::size_t size_max = std::numeric_limits<std::size_t>::max()) const;
 
  private:
-  using KeyTable = std::map<std::string, std::set<PendingId>, std::less<>>;
+  struct Node;
+  using Tree = std::unique_ptr<Node>;
 
-  // Returns by_key_ or by_prefix_, or null if the range is neither a single key nor a prefix.
-  KeyTable* table_for(const kv::KeyRange& range);
+  struct Node {
+    std::uint64_t id = 0;
+    const kv::KeyRange* range = nullptr;
+    const kv::KeyRange* highest = nullptr;  // The range in this subtree that ends last.
+    int height = 1;
+    Tree left{};
+    Tree right{};
+  };
 
-  KeyTable by_key_;
-  KeyTable by_prefix_;
-  std::map<std::size_t, std::size_t> prefix_lengths_;  // The number of prefixes of each length.
-  std::map<PendingId, kv::KeyRange> other_ranges_;
+  static int height_of(const Tree& tree) { return tree != nullptr ? tree->height : 0; }
+
+  // Returns the subtree of `node` in which the given watch belongs.
+  static Tree& child_for(Node& node, std::uint64_t id, const kv::KeyRange& range);
+  // Recomputes `height` and `highest` from the children.
+  static void update(Node& node);
+  // Makes the child `rising` the root of `tree`, with the former root as its child `other`.
+  static void rotate(Tree& tree, Tree Node::*rising, Tree Node::*other);
+  static void rebalance(Tree& tree);
+  static void insert(Tree& tree, std::uint64_t id, const kv::KeyRange& range);
+  static void erase(Tree& tree, std::uint64_t id, const kv::KeyRange& range);
+  static Tree extract_first(Tree& tree);
+  static void collect(const Tree& tree,
+                      std::string_view key,
+                      std::set<std::uint64_t>& matches,
+                      std::size_t size_max);
+
+  Tree root_;
 };
 
 }  // namespace graftd::replica

@@ -103,7 +103,7 @@ std::string status_json(const kv::StatusResponse& status, const NodeInfo& node) 
       {"log_bytes", status.log_bytes},
       {"keys", status.keys},
       {"pending_requests", status.pending_requests},
-      {"watches", status.watches},
+      {"watches", node.watches},
       {"leases", status.leases},
       {"revision", status.revisions.current.value},
       {"compacted_revision", status.revisions.compacted.value},
@@ -401,8 +401,8 @@ http::Response render_response(const RouteContext& route,
           [&](const kv::UnknownOutcome& unknown) { return render_unknown(unknown, result); },
           [&](const kv::RangeResponse& range) { return render_range(route, range); },
           [&](const kv::TxnResponse& txn) { return render_txn(route, txn); },
-          [&](const kv::WatchResponse& watch) {
-            return render_watch_start(route, watch.batch, result.revisions.current);
+          [&](const kv::WatchResponse&) {
+ return render_watch_start(route, result.revisions.current);
           },
           [](const kv::KeepAliveResponse& keep_alive) { return render_keep_alive(keep_alive); },
           [&](const kv::LeasesResponse& body) { return render_leases(route, body); },

@@ -23,6 +23,7 @@ struct NodeInfo {
   WallInstant time;  // The node's current wall-clock time.
   // The time since the last tick of the replica's event loop.
   Duration loop_stall{};
+  std::uint64_t watches = 0;  // The number of open watches.
   // The limits that /v1/status reports, by name, such as {"body_bytes_max", 8388608}.
   std::vector<std::pair<std::string, std::uint64_t>> limits;
   // The effective settings that /v1/status reports, such as {"election-timeout", "500ms"}.
@@ -35,7 +36,7 @@ constexpr Duration loop_stall_max = std::chrono::seconds(20);
 
 // Converts the replica's `result`, successful or not, into the HTTP response for `route`. Adds the
 // headers X-Graftd-Index, X-Graftd-Term and, if a leader is known, X-Graftd-Leader. For a watch it
-// returns only the start of the stream.
+// returns only the headers.
 http::Response render_response(const RouteContext& route,
                                const replica::ClientResponse& result,
                                const NodeInfo& node);

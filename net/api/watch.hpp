@@ -3,9 +3,14 @@
 #include "core/kv/request.hpp"
 #include "net/api/route_request.hpp"
 #include "net/api/routes.hpp"
+#include "net/api/watch_set.hpp"
 #include "net/http/message.hpp"
 
+#include <functional>
+#include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 
 // The streaming response of GET /v1/watch. Changes are sent as server-sent events (HTML §9.2) or as
 // NDJSON lines, one message per revision:
@@ -24,19 +29,46 @@ namespace graftd::api {
 // after the Last-Event-ID header, whichever is later. Returns a 400 response for invalid input.
 ParseResult parse_watch(const RouteRequest& input);
 
-// Returns the start of a watch response: the headers and the messages for the first `batch`.
-// `current` is the store's revision. The caller sets `next_chunk` to stream the rest.
-http::Response render_watch_start(const RouteContext& route,
-                                  const kv::WatchBatch& batch,
-                                  Revision current);
-// Renders `batch` as server-sent events or NDJSON lines, as `format` selects, with one message per
-// revision. An empty batch yields one progress notification. `current` is the store's revision,
-// which caps the revision in that notification.
-std::string render_watch_events(const ResponseFormat& format,
-                                const kv::WatchBatch& batch,
-                                Revision current);
+// Returns the headers of a watch response. `current` is the store's revision. The caller sets
+// `next_chunk` to stream the body.
+http::Response render_watch_start(const RouteContext& route, Revision current);
 // Renders the JSON body of `error` as the final message of a watch stream: a server-sent event of
 // type "error", or an NDJSON line.
 std::string render_watch_error(const ResponseFormat& format, const http::Response& error);
+
+// The body of one watch response. Must be owned by a shared_ptr; destroying it cancels the watch.
+class WatchStream : public std::enable_shared_from_this<WatchStream> {
+ public:
+  WatchStream(std::shared_ptr<WatchFeed> feed,
+              std::shared_ptr<net::ClientAccount> account,
+              const ResponseFormat& format)
+      : feed_(std::move(feed)), account_(std::move(account)), format_(format) {}
+
+  // Starts to watch what `request` selects. Returns nullopt, or an error of WatchSet::add(), which
+  // also describes `state`. `auth_context` is null if the client needed no authentication.
+  std::optional<kv::Error> start(const kv::WatchRequest& request,
+                                 const std::shared_ptr<auth::AuthContext>& auth_context,
+                                 const replica::ClientResponse& state);
+
+  // Passes the next part of the body to `write_chunk`, now or later. Requires: start() succeeded.
+  void next_chunk(http::ChunkWriter write_chunk);
+
+ private:
+  bool step();
+  // Sends the events in sending_, or the next MiB of them.
+  void send_events();
+  void send_progress(Revision revision);
+  void write(http::Chunk chunk) { std::exchange(write_chunk_, nullptr)(std::move(chunk)); }
+
+  const std::shared_ptr<WatchFeed> feed_;
+  const std::shared_ptr<net::ClientAccount> account_;
+  const ResponseFormat format_;
+  std::shared_ptr<WatchSet> watch_;
+  http::ChunkWriter write_chunk_;  // Set while the connection is waiting for output.
+  WatchOutput sending_;
+  std::size_t sent_ = 0;  // The number of events in sending_ that have been sent.
+  std::pair<net::Charge, net::Charge> sending_charges_;
+  std::optional<kv::Error> error_;  // Ends the stream.
+};
 
 }  // namespace graftd::api

@@ -302,6 +302,13 @@ AuthResult AuthContext::authorize_keys(const KeyAccess& access) {
   return denied ? forbidden_error(user_, *denied) : error;
 }
 
+AuthResult AuthContext::authorize_watch(const kv::KeyRange& range) {
+  KeyAccess access;
+  access.read_ranges.push_back(range);
+  const AuthResult error = authorize_keys(access);
+  return error ? AuthResult(audit_denial(*error)) : std::nullopt;
+}
+
 void AuthContext::submit(PendingRequest&& pending) {
   const auto* join = std::get_if<kv::JoinRequest>(&pending.request);
   if (join != nullptr && is_member_request() && join->id.text != user_) {

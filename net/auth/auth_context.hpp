@@ -110,6 +110,9 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // this member's current users, roles and tokens. Returns nullopt if access is allowed, otherwise
   // the error. Does not write to the audit log.
   AuthResult authorize_route();
+  // Checks that the client of an open watch may read the keys in `range`, according to this
+  // member's current users, roles and tokens. Returns nullopt, or the denial after auditing it.
+  AuthResult authorize_watch(const kv::KeyRange& range);
   // Writes the denial of this request to the audit log and returns `error` unchanged. If
   // `error.message` has the form "REASON; ADVICE", only REASON is logged. The message is split at
   // its last "; ", and is logged whole if it has none.

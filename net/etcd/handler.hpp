@@ -164,6 +164,16 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
     };
   }
 
+  // Like if_alive(), for a callback that returns a bool. The result is false once this handler has
+  // been destroyed.
+  template <class Callback>
+  auto while_alive(Callback callback) {
+    return [weak = weak_from_this(), callback = std::move(callback)] {
+      const auto self = weak.lock();
+      return self != nullptr && callback();
+    };
+  }
+
  private:
   // Passes a request of an authenticated client to the method.
   virtual void dispatch(const ProtoMessage& request) = 0;

@@ -1,8 +1,10 @@
 #include "net/etcd/lock_election.hpp"
 
 #include "core/json_writer.hpp"
+#include "net/api/watch_set.hpp"
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/request_limits.hpp"
+#include "net/etcd/shared_response.hpp"
 #include "net/etcd/submit_txn.hpp"
 
 #include <fmt/core.h>
@@ -20,7 +22,8 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-constexpr Duration watch_timeout = std::chrono::seconds(10);
+constexpr std::int64_t only_watch = 0;  // The ID of the watch of a waiter or an observer.
+constexpr SharedField leader_field{pb::LeaderResponse::kKvFieldNumber, "kv", false};
 constexpr Duration default_lease_ttl = std::chrono::seconds(60);  // For requests without a lease.
 
 kv::KeyRange waiter_range(const std::string& name) { return kv::prefix_range(name + "/"); }
@@ -76,6 +79,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   using DoneCallback = std::function<void(std::variant<replica::ClientResponse, grpc::Status>)>;
 
   Waiter(std::shared_ptr<ServiceContext> context,
+         net::ClientAccount& account,
          std::string lock_name,
          std::string value,
          LeaseId lease_id,
@@ -83,6 +87,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
       : name(std::move(lock_name)),
         lease(lease_id),
         context_(std::move(context)),
+        account_(account.shared_from_this()),
         value_(std::move(value)),
         done_(std::move(done)) {}
 
@@ -129,9 +134,12 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
                        if (const auto* expected = std::get_if<Expected>(&result.body)) {
                          return on_success(*self, result, *expected);
                        }
-                       is_compacted(result.body) ? self->read_waiters()
-                                                 : self->finish(to_grpc_status(result.body));
+                       self->on_failure(result.body);
                      });
+  }
+
+  void on_failure(const kv::Response& body) {
+    is_compacted(body) ? read_waiters() : finish(to_grpc_status(body));
   }
 
   void withdraw() {
@@ -145,6 +153,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
       withdraw();
     }
     must_withdraw_ = false;
+    watch_.reset();
     if (const DoneCallback done = std::exchange(done_, nullptr)) {
       done(std::move(outcome));
     }
@@ -208,26 +217,44 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
       return finish(grpc::Status{grpc::StatusCode::unknown, "mutex: session is expired"});
     }
     must_withdraw_ = predecessor != nullptr;
-    predecessor == nullptr ? finish(result) : await_delete(predecessor->key, range.revision.next());
+    predecessor == nullptr ? finish(result)
+                           : await_delete(predecessor->key, range.revision.next(), result);
   }
 
-  void await_delete(const std::string& predecessor_key, Revision start_revision) {
-    submit<kv::WatchResponse>(
-        kv::WatchRequest{.range = kv::single_key_range(predecessor_key),
-                         .start_revision = start_revision,
-                         .is_continuation = true},
-        watch_timeout,
-        [predecessor_key](
-            Waiter& self, const replica::ClientResponse&, const kv::WatchResponse& watch) {
-          const bool is_deleted = std::ranges::any_of(
-              watch.batch.events, [](const kv::WatchEvent& event) { return !event.current; });
-          is_deleted ? self.read_waiters()
-                     : self.await_delete(predecessor_key, watch.batch.next_revision);
-        });
+  void await_delete(const std::string& predecessor_key,
+                    Revision start_revision,
+                    const replica::ClientResponse& state) {
+    if (watch_ == nullptr) {
+      watch_ = context_->make_watch_set(*account_, [weak = weak_from_this()] {
+        const auto self = weak.lock();
+        return self != nullptr && self->check_predecessor();
+      });
+    }
+    api::WatchOptions options{.range = kv::single_key_range(predecessor_key),
+                              .start_revision = start_revision,
+                              .skips_puts = true};
+    if (const auto error = watch_->replace(only_watch, std::move(options), state)) {
+      return on_failure(*error);
+    }
+    is_watching_ = true;
+    watch_->run();
+  }
+
+  // The step function of watch_. Returns true if the wait for the predecessor has ended.
+  bool check_predecessor() {
+    const std::optional<api::WatchOutput> output = is_watching_ ? watch_->next() : std::nullopt;
+    if (output) {
+      is_watching_ = false;
+      output->error ? on_failure(*output->error) : read_waiters();
+    }
+    return output.has_value();
   }
 
   std::shared_ptr<ServiceContext> context_;
   std::shared_ptr<const void> charges_;
+  std::shared_ptr<net::ClientAccount> account_;
+  std::shared_ptr<api::WatchSet> watch_;  // Null until the waiter has a predecessor.
+  bool is_watching_ = false;
   std::string value_;  // Released once it has been submitted, since the wait can be long.
   DoneCallback done_;
   Revision put_revision_;  // The revision at which this Waiter wrote the key.
@@ -268,6 +295,7 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
     }
     waiter_ = std::make_shared<Waiter>(
         this->context().shared_from_this(),
+        this->account(),
         request.name(),
         value_of(request),
         LeaseId{static_cast<std::uint64_t>(request.lease())},
@@ -331,24 +359,14 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
   }
 
   void on_writable() override {
-    if (candidates_ && !is_request_pending_) {
-      await_change();
+    if (watch_ != nullptr) {
+      watch_->run();
     }
   }
 
-  // Submits `request` and calls `on_success` if the outcome is an `Expected`. After a compaction
-  // the current candidates are read; any other outcome ends the stream.
-  template <class Expected, class Callback>
-  void submit(kv::Request request, Duration timeout, Callback on_success) {
-    is_request_pending_ = true;
-    const auto on_response = [this, on_success](const replica::ClientResponse& result) {
-      is_request_pending_ = false;
-      if (const auto* expected = std::get_if<Expected>(&result.body)) {
-        return on_success(result, *expected);
-      }
-      is_compacted(result.body) ? read_candidates() : finish(to_grpc_status(result.body));
-    };
-    context().submit(std::move(request), timeout, if_alive(on_response));
+  // After a compaction the current candidates are read; any other failure ends the stream.
+  void on_failure(const kv::Response& body) {
+    is_compacted(body) ? read_candidates() : finish(to_grpc_status(body));
   }
 
   // Reads the candidates as of `revision`, so that no leader and no proclaimed value is skipped.
@@ -356,44 +374,62 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
   void read_candidates(Revision revision = {}) {
     const kv::ReadConsistency consistency =
         revision == Revision{} ? kv::ReadConsistency::linearizable : kv::ReadConsistency::local;
-    submit<kv::RangeResponse>(
+    is_watching_ = false;
+    context().submit(
         kv::RangeRequest{.range = *candidates_, .revision = revision, .consistency = consistency},
-        ServiceContext::request_timeout,
-        [this](const replica::ClientResponse& result, const kv::RangeResponse& range) {
-          on_candidates(result, range);
-        });
+        if_alive([this](const replica::ClientResponse& result) {
+          const auto* range = std::get_if<kv::RangeResponse>(&result.body);
+          range != nullptr ? on_candidates(result, *range) : on_failure(result.body);
+        }));
   }
 
   void on_candidates(const replica::ClientResponse& result, const kv::RangeResponse& range) {
-    seen_revision_ = range.revision;
-    const kv::KeyValue* leader = oldest_key(range.result.kvs);
-    if (leader == nullptr || leader->versioned.mod_revision == sent_revision_) {
-      return await_change();
+    if (watch_ == nullptr) {
+      watch_ = context().make_watch_set(account(), while_alive([this] { return check_change(); }));
     }
-    sent_revision_ = leader->versioned.mod_revision;
-    pb::LeaderResponse response;
-    context().write_header(*response.mutable_header(), result, range.revision);
-    write_key_value(*response.mutable_kv(), *leader);
-    send(response);
+    if (const auto error = watch_->replace(
+            only_watch, {.range = *candidates_, .start_revision = range.revision.next()}, result)) {
+      return on_failure(*error);
+    }
+    is_watching_ = true;
+    const kv::KeyValue* leader = oldest_key(range.result.kvs);
+    if (leader != nullptr && leader->versioned.mod_revision != sent_revision_) {
+      sent_revision_ = leader->versioned.mod_revision;
+      send_leader(*leader, result, range.revision);
+    }
+    watch_->run();
   }
 
-  void await_change() {
-    submit<kv::WatchResponse>(
-        kv::WatchRequest{.range = *candidates_,
-                         .start_revision = seen_revision_.next(),
-                         .is_continuation = true},
-        watch_timeout,
-        [this](const replica::ClientResponse&, const kv::WatchResponse& watch) {
-          const kv::WatchBatch& batch = watch.batch;
-          seen_revision_ = batch.next_revision.prev();
-          batch.events.empty() ? await_change() : read_candidates(batch.events.front().revision);
-        });
+  void send_leader(const kv::KeyValue& leader,
+                   const replica::ClientResponse& result,
+                   Revision revision) {
+    SharedResponse response(
+        leader_field, wire_format(), context().watch_feed()->encoded_events(), account().budget());
+    response.add({.revision = leader.versioned.mod_revision, .key = leader.key}, [&] {
+      pb::KeyValue message;
+      write_key_value(message, leader);
+      return message;
+    });
+    pb::LeaderResponse head;
+    context().write_header(*head.mutable_header(), result, revision);
+    send_parts(response.finish(head));
+  }
+
+  // The step function of watch_. Returns true if the candidates have changed.
+  bool check_change() {
+    const std::optional<api::WatchOutput> output =
+        is_watching_ && is_writable() ? watch_->next() : std::nullopt;
+    if (output) {
+      output->error ? on_failure(*output->error)
+                    : read_candidates(output->events.front()->revision);
+    }
+    return output.has_value();
   }
 
   std::optional<kv::KeyRange> candidates_;  // The keys of the election; empty before the request.
-  Revision seen_revision_;                  // Changes up to this revision have been examined.
+  std::shared_ptr<api::WatchSet> watch_;    // Null until the candidates have been read.
+  bool is_watching_ = false;                // False while the candidates are being read.
   Revision sent_revision_;  // The mod revision of the leader key that was sent last.
-  bool is_request_pending_ = false;
 };
 
 }  // namespace

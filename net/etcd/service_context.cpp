@@ -1,6 +1,7 @@
 #include "net/etcd/service_context.hpp"
 
 #include "core/entry.hpp"
+#include "net/api/watch_set.hpp"
 
 #include <algorithm>
 #include <google/protobuf/stubs/logging.h>
@@ -16,7 +17,12 @@ std::uint64_t to_etcd_id(std::string_view name) {
 ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
     : authorizer_(authorizer),
       options_(std::move(options)),
-      member_id_(to_etcd_id(options_.node_id.text)) {
+      member_id_(to_etcd_id(options_.node_id.text)),
+      watch_feed_(std::make_shared<api::WatchFeed>(
+          authorizer,
+          api::WatchFeedOptions{.key_bytes_max = options_.key_bytes_max,
+                                .leader_contact = options_.leader_contact,
+                                .call_at = options_.call_at})) {
   // libprotobuf would write a line to stderr for each message with invalid UTF-8.
   static std::once_flag silenced;
   std::call_once(silenced, [] { google::protobuf::SetLogHandler(nullptr); });
@@ -42,6 +48,12 @@ void ServiceContext::submit(kv::Request request, Duration timeout, ResponseCallb
                      authorizer_.callbacks().now() + timeout,
                      {.op_id = {}, .account = account_, .purpose = purpose},
                      std::move(done));
+}
+
+std::shared_ptr<api::WatchSet> ServiceContext::make_watch_set(net::ClientAccount& account,
+                                                              std::function<bool()> step) const {
+  return std::make_shared<api::WatchSet>(
+      watch_feed_, auth_context_, account.shared_from_this(), std::move(step));
 }
 
 void ServiceContext::write_header(etcdserverpb::ResponseHeader& header,

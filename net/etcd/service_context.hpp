@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/replica/effects.hpp"
+#include "net/api/watch_feed.hpp"
 #include "net/auth/authorizer.hpp"
 #include "net/grpc/call.hpp"
 
@@ -33,6 +34,8 @@ struct Options {
   std::size_t value_bytes_max = 1 << 20;
   std::size_t txn_ops_max = 1000;  // The store's limit, which includes nested transactions.
   std::string scheme = "http://";  // The prefix of the URLs in member lists.
+  // The timer for progress notifications and throttled watches. By default it never fires.
+  api::CallAtFunction call_at = [](Instant /*time*/, const std::function<void()>& /*task*/) {};
 
   // Returns true if this member is currently in contact with a leader.
   bool has_leader() const { return leader_contact() == replica::LeaderContact::present; }
@@ -84,6 +87,14 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // `done` receives the result or the error, on this context's thread.
   void submit(kv::Request request, Duration timeout, ResponseCallback done, auth::RequestPurpose purpose = auth::RequestPurpose::ordinary);
 
+  // Returns the feed that serves all watches on this context's thread.
+  const std::shared_ptr<api::WatchFeed>& watch_feed() const { return watch_feed_; }
+
+  // Returns an empty set of watches with this client's permissions, which is charged to `account`.
+  // See api::WatchSet for `step`.
+  std::shared_ptr<api::WatchSet> make_watch_set(net::ClientAccount& account,
+                                                std::function<bool()> step) const;
+
   // Fills in the cluster ID, member ID, Raft term and revision of an etcd response header from
   // `result`. Pass as `revision` the revision at which the request read or wrote. If it is nullopt,
   // the header gets this member's revision at the time of the response.
@@ -114,7 +125,8 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   std::shared_ptr<net::ClientAccount> account_;
   Options options_;
   std::uint64_t member_id_;
-  // Shared with the copies that with_auth_context() makes.
+  // These two are shared with the copies that with_auth_context() makes.
+  std::shared_ptr<api::WatchFeed> watch_feed_;
   std::shared_ptr<LeaderBoundStreams> leader_bound_ = std::make_shared<LeaderBoundStreams>();
 };
 

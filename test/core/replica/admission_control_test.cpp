@@ -9,16 +9,15 @@ namespace graftd::replica {
 TEST_CASE("overload rejects new requests but not the continuation of a watch") {
   const Options options;
   const AdmissionControl admission(options);
-  CHECK_FALSE(admission.check(kv::GetRequest{"k"}, {.watches = options.watches_max}));
   CHECK(admission.check(kv::GetRequest{"k"}, {.requests = options.pending_requests_max})
             .value()
             .code == kv::ErrorCode::busy);
   CHECK(admission.check(kv::GetRequest{"k"}, {.bytes = options.pending_bytes_max}).value().code ==
         kv::ErrorCode::busy);
-  CHECK(admission.check(kv::WatchRequest{}, {.watches = options.watches_max}).value().code ==
+  CHECK(admission.check(kv::WatchRequest{}, {.requests = options.pending_requests_max}).value().code ==
         kv::ErrorCode::busy);
   CHECK_FALSE(admission.check(kv::WatchRequest{.range = {}, .is_continuation = true},
-                              {options.pending_requests_max, options.watches_max}));
+                              {options.pending_requests_max, options.pending_bytes_max}));
 }
 
 TEST_CASE("a key may be as long as the limit and no longer") {

@@ -69,6 +69,16 @@ TEST_CASE_FIXTURE(WatchHubFixture,
   CHECK(batch(hub.watch(2, request, now, false).value()).events.size() == 2);
 }
 
+TEST_CASE_FIXTURE(WatchHubFixture, "the history that a feed has yet to read is kept until it ends") {
+  request.feed_id = 7;
+  put("a");
+  REQUIRE(hub.watch(1, request, now, false));
+  CHECK(hub.oldest_needed_by_feeds() == Revision{3});
+  request.start_revision = {};
+  REQUIRE(hub.watch(2, request, now, false));
+  CHECK(hub.oldest_needed_by_feeds() == Revision{json_safe_limit});
+}
+
 TEST_CASE_FIXTURE(WatchHubFixture, "losing the leader fails only the watches that require one") {
   kv::WatchRequest strict = request;
   strict.require_leader = true;

@@ -2,6 +2,7 @@
 
 #include "net/api/responses.hpp"
 #include "test/net/api/fixture.hpp"
+#include "test/net/api/watch_fixture.hpp"
 
 #include <doctest/doctest.h>
 
@@ -26,12 +27,26 @@ std::string watch_rejection(const std::string& target) {
   return std::get<http::Response>(parsed).body;
 }
 
-// Revision 7 changes two keys, and revision 8 changes one.
-const kv::WatchBatch sample_batch{
-    {{"a", {7}, kv::VersionedValue{"x", {7}, {{3}, 2}}, kv::VersionedValue{"w", {3}, {{3}, 1}}},
-     {"b", {7}, std::nullopt, std::nullopt},
-     {"c", {8}, kv::VersionedValue{"\xff", {8}, {{8}, 1}}, std::nullopt}},
-    {10}};
+// A client that reads a watch of all keys from `start_revision` on.
+struct NativeWatcher {
+  NativeWatcher(WatchNode& watched, const ResponseFormat& format, Revision start_revision)
+      : node(watched), stream(std::make_shared<WatchStream>(node.feed, node.connect(), format)) {
+    REQUIRE_FALSE(stream->start(
+        {.range = {}, .start_revision = start_revision, .prev_kv = true}, nullptr, node.state()));
+  }
+
+  // Returns the text of the next chunk, which must be available.
+  std::string read() {
+    chunk = {};
+    stream->next_chunk([this](http::Chunk next) { chunk = std::move(next); });
+    node.run_pending();
+    return chunk.bytes + chunk.parts.join();
+  }
+
+  WatchNode& node;
+  std::shared_ptr<WatchStream> stream;
+  http::Chunk chunk;
+};
 
 }  // namespace
 
@@ -39,7 +54,6 @@ TEST_CASE("a watch request is parsed into a key range and a start revision") {
   const kv::WatchRequest all = parse_as_watch(make_request("GET", "/v1/watch"));
   CHECK(all.range == kv::prefix_range(""));
   CHECK(all.start_revision == Revision{});
-  CHECK(all.respond_immediately);
   CHECK(parse_as_watch(make_request("GET", "/v1/watch?key=a%2Fb")).range ==
         kv::single_key_range("a/b"));
   const http::Request by_prefix =
@@ -58,29 +72,52 @@ TEST_CASE("a watch request is parsed into a key range and a start revision") {
 }
 
 TEST_CASE("the changes of a revision form one server-sent event or one NDJSON line") {
-  const std::string revision7 =
-      R"({"revision":7,"changes":[{"key":"a","value":"x",)"
-      R"("mod_revision":7,"create_revision":3,"version":2,)"
-      R"("prev_kv":{"key":"a","value":"w","mod_revision":3,"create_revision":3,"version":1}},)"
-      R"({"key":"b","deleted":true}]})";
-  const std::string revision8 = R"({"revision":8,"changes":[{"key":"c","value_base64":"/w==",)"
-                                R"("mod_revision":8,"create_revision":8,)"
-                                R"("version":1}]})";
-  CHECK(render_watch_events({.ndjson = true}, sample_batch, {9}) ==
-        revision7 + "\n" + revision8 + "\n");
-  CHECK(render_watch_events({}, sample_batch, {9}) ==
-        "id: 7\ndata: " + revision7 + "\n\n" + "id: 8\ndata: " + revision8 + "\n\n");
-  CHECK(render_watch_events({.ndjson = true}, {{}, {10}}, {9}) == "{\"revision\":9}\n");
-  CHECK(render_watch_events({}, {{}, {10}}, {9}) == "id: 9\n\n");
-  // A watch that starts at a future revision.
-  CHECK(render_watch_events({}, {{}, {1000}}, {9}) == "id: 9\n\n");
+  WatchNode node;
+  node.put("a", "w");
+  node.execute(kv::PutRequest{{{"a", "x"}, {"c", "\xff"}}});
+  node.execute(kv::DeleteRequest{"a"});
+  const std::string revision3 =
+      R"({"revision":3,"changes":[{"key":"a","value":"x",)"
+      R"("mod_revision":3,"create_revision":2,"version":2,)"
+      R"("prev_kv":{"key":"a","value":"w","mod_revision":2,"create_revision":2,"version":1}},)"
+      R"({"key":"c","value_base64":"/w==","mod_revision":3,"create_revision":3,"version":1}]})";
+  const std::string revision4 =
+      R"({"revision":4,"changes":[{"key":"a","deleted":true,)"
+      R"("prev_kv":{"key":"a","value":"x","mod_revision":3,"create_revision":2,"version":2}}]})";
+  NativeWatcher ndjson(node, {.ndjson = true}, {3});
+  NativeWatcher sse(node, {}, {3});
+  CHECK(ndjson.read() == revision3 + "\n" + revision4 + "\n");
+  CHECK(sse.read() == "id: 3\ndata: " + revision3 + "\n\nid: 4\ndata: " + revision4 + "\n\n");
+  CHECK(ndjson.chunk.parts.shared.at(1) == sse.chunk.parts.shared.at(1));  // Encoded once.
+  CHECK(NativeWatcher(node, {.ndjson = true}, {}).read() == "{\"revision\":4}\n");
+  CHECK(NativeWatcher(node, {}, {}).read() == "id: 4\n\n");
+  CHECK(NativeWatcher(node, {}, {1000}).read() == "id: 4\n\n");
+}
+
+TEST_CASE("a large revision is sent in several chunks") {
+  WatchNode node;
+  const std::string value(600'000, 'x');
+  node.execute(kv::PutRequest{{{"a", value}, {"b", value}, {"c", value}}});
+  NativeWatcher watcher(node, {.ndjson = true}, {2});
+  CHECK_FALSE(watcher.read().ends_with("\n"));
+  const std::string rest = watcher.read();
+  CHECK(rest.starts_with(R"(,{"key":"c")"));
+  CHECK(rest.ends_with("}]}\n"));
+}
+
+TEST_CASE("an idle watch ends when its member has lost the leader") {
+  WatchNode node;
+  NativeWatcher watcher(node, {.ndjson = true}, {});
+  node.leader_contact = replica::LeaderContact::lost;
+  CHECK(watcher.read().find("no leader") != std::string::npos);
+  CHECK(watcher.chunk.last);
 }
 
 TEST_CASE("a watch response has the matching content type, and errors use the stream's format") {
   const http::Request ndjson_request =
       with_header(make_request("GET", "/v1/watch"), "accept", "application/x-ndjson");
   const replica::ClientResponse client_response{.id = {1},
-                                                .body = kv::WatchResponse{sample_batch},
+                                                .body = kv::WatchResponse{},
                                                 .term = {2},
                                                 .applied_index = {42},
                                                 .leader = {},

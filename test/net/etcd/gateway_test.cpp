@@ -234,6 +234,7 @@ TEST_CASE("a lock call that is canceled during its put deletes its key, unless i
   request.method = "POST";
   request.path = "/v3/lock/lock";
   request.body = R"({"name":"bA==","lease":"7"})";
+  request.account = std::make_shared<net::ClientBudget>()->open_account("127.0.0.1:1", {});
   // Dropping the deferred response disconnects the client before the replica has run.
   etcd::handle_gateway_request(node.context(), request, [](const http::Response& response) {
     response.deferred([](const http::Response&) {});

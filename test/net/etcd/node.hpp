@@ -34,6 +34,7 @@ class EtcdNode : public AuthNode {
     request.method = "POST";
     request.path = "/v3" + std::string(path);
     request.body = std::move(body);
+    request.account = budget_->open_account("127.0.0.1:1", [](net::Resource /*scarce*/) {});
     result.status = 0;
     const http::Responder respond = [&](http::Response response) { result = std::move(response); };
     etcd::handle_gateway_request(context_, request, [&](http::Response response) {
@@ -58,12 +59,13 @@ class EtcdNode : public AuthNode {
   // that case the chunk that arrives next is discarded.
   std::string next_chunk(const http::Response& response) {
     const auto bytes = std::make_shared<std::string>();
-    response.next_chunk([bytes](const http::Chunk& chunk) { *bytes = chunk.bytes; });
+    response.next_chunk([bytes](const http::Chunk& chunk) { *bytes = chunk.bytes + chunk.parts.join(); });
     run_pending();
     return *bytes;
   }
 
  private:
+  std::shared_ptr<net::ClientBudget> budget_ = std::make_shared<net::ClientBudget>();
   std::shared_ptr<etcd::ServiceContext> context_ = std::make_shared<etcd::ServiceContext>(
       authorizer, etcd::Options{.node_id = {"n0"}, .value_bytes_max = 100});
   // One entry per deferred response. Destroying an entry simulates a disconnect of its client.

@@ -1,0 +1,366 @@
+#include "net/api/watch_feed.hpp"
+
+#include "core/kv/auth_key.hpp"
+#include "net/api/watch_set.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <limits>
+
+namespace graftd::api {
+
+namespace {
+
+constexpr Duration feed_poll_timeout = std::chrono::seconds(10);
+// Without a leader, the feed polls more often, in order to notice the next loss of a leader.
+constexpr Duration leaderless_poll_timeout = std::chrono::milliseconds(500);
+// Timers that are due within one such interval fire together.
+constexpr Duration timer_resolution = std::chrono::milliseconds(10);
+
+// The work in one slice and the cost of each kind of work, in the units of WatchFeed::work_left_.
+constexpr std::int64_t slice_work = 20'000;
+constexpr std::int64_t wake_work = 8;
+constexpr std::int64_t scanned_events_per_unit = 8;
+
+// The events that stay available to the watches, in addition to the newest batch.
+constexpr std::size_t recent_events_max = 4096;
+constexpr std::size_t recent_bytes_max = 4 << 20;
+// The number of recent events that one read examines, unless a single revision has more.
+constexpr std::ptrdiff_t scanned_events_max = 2048;
+constexpr std::size_t woken_per_lookup_max = 256;
+// A read can occupy the Raft thread for a millisecond or two.
+constexpr std::size_t reads_in_flight_max = 4;
+
+std::uint64_t next_feed_id() {
+  static std::atomic<std::uint64_t> last_id = 0;
+  return ++last_id;
+}
+
+}  // namespace
+
+WatchFeed::WatchFeed(auth::Authorizer& authorizer, WatchFeedOptions options)
+    : authorizer_(authorizer), options_(std::move(options)), feed_id_(next_feed_id()) {}
+
+void WatchFeed::read_revisions(Revision keep_from, auth::ResponseCallback done) {
+  const auth::Callbacks& callbacks = authorizer_.callbacks();
+  callbacks.submit(kv::WatchRequest{.range = {}, .is_continuation = true, .keep_from = keep_from},
+                   callbacks.now() + feed_poll_timeout,
+                   {},
+                   std::move(done));
+}
+
+// ---- Watches ----
+
+void WatchFeed::update_header(const replica::ClientResponse& response) {
+  if (response.revisions.current >= header_.revisions.current) {
+    header_.term = response.term;
+    header_.revisions = response.revisions;
+    header_.cluster_hash = response.cluster_hash;
+  }
+}
+
+void WatchFeed::start() {
+  if (!std::exchange(is_running_, true)) {
+    start_revision_ = end_revision_ = header_.revisions.current.next();
+    request_slice();
+  }
+}
+
+Revision WatchFeed::dispatched_revision() const {
+  return undispatched_ > 0 ? recent_[recent_.size() - undispatched_]->revision : end_revision_;
+}
+
+void WatchFeed::park(WatchCursor& watch) {
+  if (undispatched_ == 0 && watch.next_revision == end_revision_) {
+    return add_to_index(watch);
+  }
+  watch.state = WatchCursor::State::upcoming;
+  upcoming_.emplace(std::pair(watch.next_revision, watch.serial), &watch);
+}
+
+void WatchFeed::add_to_index(WatchCursor& watch) {
+  watch.state = WatchCursor::State::indexed;
+  index_.add(watch.serial, watch.options.range);
+  indexed_.emplace(watch.serial, &watch);
+}
+
+void WatchFeed::unpark(WatchCursor& watch) {
+  if (watch.state == WatchCursor::State::indexed) {
+    index_.remove(watch.serial, watch.options.range);
+    indexed_.erase(watch.serial);
+  } else if (watch.state == WatchCursor::State::upcoming) {
+    upcoming_.erase({watch.next_revision, watch.serial});
+  }
+  watch.state = WatchCursor::State::behind;
+}
+
+std::optional<SharedBatch> WatchFeed::read_recent(const WatchCursor& watch, std::size_t bytes_max) {
+  if (!is_running_ || watch.next_revision < start_revision_) {
+    return std::nullopt;
+  }
+  const WatchOptions& wanted = watch.options;
+  const auto first = std::ranges::partition_point(
+      recent_, [&](const SharedEvent& event) { return event->revision < watch.next_revision; });
+  // The replica follows a single key through a large revision without scanning the other keys.
+  if (recent_.end() - first > scanned_events_max &&
+      first[scanned_events_max]->revision == (*first)->revision &&
+      wanted.range == kv::single_key_range(wanted.range.from)) {
+    return std::nullopt;
+  }
+  SharedBatch batch{.events = {}, .next_revision = std::max(end_revision_, watch.next_revision)};
+  std::size_t bytes = 0;
+  auto it = first;
+  for (; it != recent_.end(); ++it) {
+    const kv::WatchEvent& event = **it;
+    const bool is_full = bytes >= bytes_max || it - first >= scanned_events_max;
+    if (is_full && it != first && event.revision != it[-1]->revision) {
+      batch.next_revision = event.revision;
+      break;
+    }
+    if (wanted.range.contains(event.key) && wanted.accepts(event)) {
+      batch.events.push_back(*it);
+      bytes += event_size(event, wanted.prev_kv);
+    }
+  }
+  work_left_ -= (it - first) / scanned_events_per_unit;
+  return batch;
+}
+
+// ---- The long poll ----
+
+// The request bypasses the Authorizer, because the feed must also see changes of the auth state.
+void WatchFeed::poll() {
+  const auth::Callbacks& callbacks = authorizer_.callbacks();
+  const bool has_lost_leader = options_.leader_contact() == replica::LeaderContact::lost;
+  is_polling_ = true;
+  callbacks.submit(kv::WatchRequest{.range = {},
+                                    .start_revision = end_revision_,
+                                    .prev_kv = true,
+                                    .is_continuation = true,
+                                    .require_leader = !has_lost_leader,
+                                    .bytes_max = std::numeric_limits<std::uint64_t>::max(),
+                                    .feed_id = feed_id_},
+                   callbacks.now() + (has_lost_leader ? leaderless_poll_timeout : feed_poll_timeout),
+                   {},
+                   [weak = weak_from_this()](const replica::ClientResponse& result) {
+                     if (const auto self = weak.lock()) {
+                       self->on_poll_result(result);
+                     }
+                   });
+}
+
+void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
+  is_polling_ = false;
+  update_header(result);
+  request_slice();
+  const auto* error = std::get_if<kv::Error>(&result.body);
+  if (error != nullptr && error->code == kv::ErrorCode::no_quorum) {
+    return schedule_all();  // The streams that require a leader end themselves.
+  }
+  const auto* response = std::get_if<kv::WatchResponse>(&result.body);
+  if (response == nullptr || watch_count_ == 0) {
+    return stop();
+  }
+  trim_recent();
+  if (response->batch.events.empty()) {
+    encoded_events_.release_unused();
+  }
+  bool has_auth_change = false;
+  for (const kv::WatchEvent& event : response->batch.events) {
+    if (event.key == kv::auth_state_key) {
+      has_auth_change = true;
+      continue;
+    }
+    recent_.push_back(std::make_shared<const kv::WatchEvent>(event));
+    recent_bytes_ += event_size(event, true);
+    ++undispatched_;
+  }
+  end_revision_ = response->batch.next_revision;
+  if (has_auth_change) {
+    schedule_all();
+  }
+}
+
+void WatchFeed::trim_recent() {
+  while (!recent_.empty() &&
+         (recent_.size() > recent_events_max || recent_bytes_ > recent_bytes_max ||
+          recent_.front()->revision < start_revision_)) {
+    start_revision_ = recent_.front()->revision.next();
+    recent_bytes_ -= event_size(*recent_.front(), true);
+    recent_.pop_front();
+  }
+}
+
+void WatchFeed::stop() {
+  is_running_ = false;
+  recent_.clear();
+  recent_bytes_ = 0;
+  encoded_events_.release_unused();
+  index_ = {};
+  const auto resume = [this](const auto& waiting) {
+    for (const auto& [position, watch] : waiting) {
+      watch->next_revision = std::max(watch->next_revision, end_revision_);
+      watch->set->enqueue(*watch, WatchCursor::State::behind);
+    }
+  };
+  resume(std::exchange(indexed_, {}));
+  resume(std::exchange(upcoming_, {}));
+  schedule_all();
+  // A request without a start revision releases the history that the replica keeps for this feed.
+  const auth::Callbacks& callbacks = authorizer_.callbacks();
+  callbacks.submit(kv::WatchRequest{.range = {}, .is_continuation = true, .feed_id = feed_id_},
+                   callbacks.now() + feed_poll_timeout,
+                   {},
+                   [](const replica::ClientResponse& /*result*/) {});
+}
+
+void WatchFeed::dispatch() {
+  if (!is_running_ || is_polling_) {
+    return;
+  }
+  while (undispatched_ > 0) {
+    if (work_left_ < slice_work / 2) {
+      return;
+    }
+    if (dispatch_event(*recent_[recent_.size() - undispatched_])) {
+      --undispatched_;
+    }
+  }
+  for (WatchSet* set : std::exchange(awaiting_dispatch_, {})) {
+    schedule(*set);
+  }
+  poll();
+}
+
+bool WatchFeed::dispatch_event(const kv::WatchEvent& event) {
+  if (!upcoming_.empty() && upcoming_.begin()->first.first <= event.revision) {
+    add_to_index(*upcoming_.extract(upcoming_.begin()).mapped());
+    work_left_ -= wake_work;
+    return false;
+  }
+  std::set<std::uint64_t> matches;
+  index_.find(event.key, matches, woken_per_lookup_max);
+  --work_left_;
+  for (const std::uint64_t serial : matches) {
+    WatchCursor& watch = *indexed_.at(serial);
+    unpark(watch);
+    watch.next_revision = event.revision;
+    // A watch that skips this kind of event searches for its next one, even if it cannot send.
+    watch.set->enqueue(
+        watch,
+        watch.options.accepts(event) ? WatchCursor::State::ready : WatchCursor::State::behind);
+    schedule(*watch.set);
+    work_left_ -= wake_work;
+  }
+  return matches.size() < woken_per_lookup_max;
+}
+
+// ---- Scheduling ----
+
+void WatchFeed::schedule(WatchSet& set) {
+  if (!std::exchange(set.is_scheduled_, true)) {
+    runnable_.push(set.client_, set.weak_from_this());
+    request_slice();
+  }
+}
+
+void WatchFeed::schedule_all() {
+  for (WatchSet* set : sets_) {
+    schedule(*set);
+  }
+}
+
+void WatchFeed::schedule_at(WatchSet& set, Instant time) {
+  if (set.timer_ && *set.timer_ <= time) {
+    return;
+  }
+  cancel_timer(set);
+  set.timer_ = time;
+  timers_.emplace(time, &set);
+  arm_timer();
+}
+
+void WatchFeed::cancel_timer(WatchSet& set) {
+  if (const std::optional<Instant> time = std::exchange(set.timer_, std::nullopt)) {
+    timers_.erase({*time, &set});
+  }
+}
+
+void WatchFeed::request_slice() {
+  if (!std::exchange(is_slice_requested_, true)) {
+    authorizer_.callbacks().post([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) {
+        self->run_slice();
+      }
+    });
+  }
+}
+
+void WatchFeed::run_slice() {
+  work_left_ = slice_work;
+  dispatch();
+  const Instant now = authorizer_.callbacks().now();
+  while (!timers_.empty() && timers_.begin()->first <= now) {
+    WatchSet& set = *timers_.begin()->second;
+    cancel_timer(set);
+    schedule(set);
+  }
+  while (work_left_ > 0 && !runnable_.empty()) {
+    if (const std::shared_ptr<WatchSet> set = runnable_.pop().lock()) {
+      set->is_scheduled_ = false;
+      set->run();
+    }
+  }
+  start_reads();
+  arm_timer();
+  is_slice_requested_ = false;
+  if (!runnable_.empty() || (is_running_ && !is_polling_)) {
+    request_slice();
+  }
+}
+
+void WatchFeed::start_reads() {
+  while (reads_in_flight_ < reads_in_flight_max && !readers_.empty()) {
+    const std::shared_ptr<WatchSet> set = readers_.pop().lock();
+    std::optional<kv::WatchRequest> request = set != nullptr ? set->start_read() : std::nullopt;
+    if (!request) {
+      continue;
+    }
+    ++reads_in_flight_;
+    const auth::Callbacks& callbacks = authorizer_.callbacks();
+    callbacks.submit(*std::move(request),
+                     callbacks.now() + feed_poll_timeout,
+                     {},
+                     [weak = weak_from_this(),
+                      weak_set = std::weak_ptr(set)](const replica::ClientResponse& result) {
+                       if (const auto self = weak.lock()) {
+                         --self->reads_in_flight_;
+                         self->update_header(result);
+                         self->request_slice();
+                       }
+                       if (const auto reader = weak_set.lock()) {
+                         reader->finish_read(result);
+                       }
+                     });
+  }
+}
+
+void WatchFeed::arm_timer() {
+  if (timers_.empty()) {
+    return;
+  }
+  const Instant due = timers_.begin()->first;
+  const Instant time = due + timer_resolution - due.time_since_epoch() % timer_resolution;
+  if (!alarms_.empty() && *alarms_.begin() <= time) {
+    return;
+  }
+  alarms_.insert(time);
+  options_.call_at(time, [weak = weak_from_this(), time] {
+    if (const auto self = weak.lock()) {
+      self->alarms_.erase(time);
+      self->request_slice();
+    }
+  });
+}
+
+}  // namespace graftd::api

@@ -1,0 +1,145 @@
+#pragma once
+
+#include "core/replica/effects.hpp"
+#include "core/replica/watch_index.hpp"
+#include "net/api/encoded_events.hpp"
+#include "net/api/round_robin_queue.hpp"
+#include "net/api/watch_cursor.hpp"
+#include "net/auth/authorizer.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+// Serves the watches of all APIs on one thread.
+//
+// The replica does not know the clients' watches. While a thread has any, its WatchFeed follows all
+// changes with a single long poll, and looks up each changed key in an index of the watches that
+// are waiting. An idle watch therefore costs no time, the Raft thread does the same work for one
+// watch as for 100,000, and canceling a watch needs no request.
+//
+// A watch is a cursor (watch_cursor.hpp) in the WatchSet of its stream (watch_set.hpp). A matching
+// event only marks the watch as ready. The events are read when the stream can send them: from the
+// feed's recent events, or from the replica if the cursor is older. A client that does not read
+// thus holds nothing but cursors. Each event is encoded once per format (encoded_events.hpp).
+//
+// The feed works in slices of a few milliseconds, between which the event loop runs, and has at
+// most a few reads in flight at the replica. Users take turns for both.
+//
+// Invariant: a waiting watch has no undelivered event before dispatched_revision().
+//
+// Not thread-safe: use these classes only on the Authorizer's thread.
+
+namespace graftd::api {
+
+// Calls a function on the current thread at the given time.
+using CallAtFunction = std::function<void(Instant, std::function<void()>)>;
+
+// The settings of a WatchFeed.
+struct WatchFeedOptions {
+  std::size_t key_bytes_max = 0;  // The limit for both ends of a watch's range.
+  std::function<replica::LeaderContact()> leader_contact;
+  CallAtFunction call_at;
+};
+
+// Follows the store's changes for the WatchSets of one thread, and schedules their work. Must be
+// owned by a shared_ptr.
+class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
+ public:
+  // `authorizer` must outlive the use of this object, but not its destruction.
+  WatchFeed(auth::Authorizer& authorizer, WatchFeedOptions options);
+
+  // Reads this member's current and compacted revisions for WatchSet::add(), and keeps the history
+  // from `keep_from` on (0 for none) long enough for the new watches to start. Never fails because
+  // of overload. `done` receives a kv::WatchResponse without events, or an error.
+  void read_revisions(Revision keep_from, auth::ResponseCallback done);
+
+  // Returns the newest response of the replica, without its body, for use in response headers.
+  const replica::ClientResponse& header() const { return header_; }
+
+  const WatchFeedOptions& options() const { return options_; }
+
+  EncodedEvents& encoded_events() { return encoded_events_; }
+
+ private:
+  friend class WatchSet;
+
+  // ---- Watches ----
+
+  void update_header(const replica::ClientResponse& response);
+  // Starts to follow the changes after the revision in header(), unless the feed is running.
+  void start();
+  // Returns the first revision whose events have not all been matched with the waiting watches.
+  Revision dispatched_revision() const;
+  // Makes `watch` wait for its next event. Requires: its cursor is not before end_revision_.
+  void park(WatchCursor& watch);
+  void add_to_index(WatchCursor& watch);
+  // Ends the wait of `watch`, if it is waiting.
+  void unpark(WatchCursor& watch);
+  // Returns about `bytes_max` of the events of `watch`, or nullopt if they must be read from the
+  // replica. Never ends within a revision.
+  std::optional<SharedBatch> read_recent(const WatchCursor& watch, std::size_t bytes_max);
+
+  // ---- The long poll ----
+
+  void poll();
+  void on_poll_result(const replica::ClientResponse& result);
+  void trim_recent();
+  // Stops polling, and makes the waiting watches search the history themselves.
+  void stop();
+  // Wakes the watches that match new events, for at most half a slice, and polls again when done.
+  void dispatch();
+  // Does a bounded part of the work for `event`. Returns true if none remains.
+  bool dispatch_event(const kv::WatchEvent& event);
+
+  // ---- Scheduling ----
+
+  void schedule(WatchSet& set);
+  void schedule_all();
+  // Schedules `set` at `time`, unless it is already due to run earlier.
+  void schedule_at(WatchSet& set, Instant time);
+  void cancel_timer(WatchSet& set);
+  void request_slice();
+  void run_slice();
+  void start_reads();
+  void arm_timer();
+
+  auth::Authorizer& authorizer_;
+  const WatchFeedOptions options_;
+  const std::uint64_t feed_id_;  // See kv::WatchRequest::feed_id.
+  replica::ClientResponse header_{};
+  EncodedEvents encoded_events_;
+
+  std::set<WatchSet*> sets_;
+  std::size_t watch_count_ = 0;
+  std::uint64_t last_serial_ = 0;
+  replica::WatchIndex index_;
+  std::map<std::uint64_t, WatchCursor*> indexed_;                        // By serial.
+  std::map<std::pair<Revision, std::uint64_t>, WatchCursor*> upcoming_;  // By cursor and serial.
+
+  bool is_running_ = false;
+  bool is_polling_ = false;
+  // All events of the revisions from start_revision_ up to, but not including, end_revision_.
+  std::deque<SharedEvent> recent_;
+  std::size_t recent_bytes_ = 0;
+  Revision start_revision_;
+  Revision end_revision_;
+  std::size_t undispatched_ = 0;          // The number of such events at the end of recent_.
+  std::set<WatchSet*> awaiting_dispatch_;  // Scheduled when dispatched_revision() has advanced.
+
+  std::int64_t work_left_ = 0;  // In the current slice, in units of about 0.2 µs.
+  bool is_slice_requested_ = false;
+  RoundRobinQueue<std::weak_ptr<WatchSet>> runnable_;
+  RoundRobinQueue<std::weak_ptr<WatchSet>> readers_;  // The sets that wait to read from the replica.
+  std::size_t reads_in_flight_ = 0;
+  std::set<std::pair<Instant, WatchSet*>> timers_;
+  std::set<Instant> alarms_;  // The pending calls of WatchFeedOptions::call_at.
+};
+
+}  // namespace graftd::api

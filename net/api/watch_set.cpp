@@ -1,0 +1,472 @@
+#include "net/api/watch_set.hpp"
+
+#include "core/ensure.hpp"
+#include "core/kv/auth_key.hpp"
+#include "core/replica/errors.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace graftd::api {
+
+namespace {
+
+// The size after which an output with events ends with the current revision.
+constexpr std::size_t output_bytes_max = 256 << 10;
+
+// The memory of a stream, of a watch without its range, and of an event without its key and values.
+constexpr std::size_t set_overhead = 2048;
+constexpr std::size_t watch_overhead = 640;
+constexpr std::size_t held_event_overhead = 256;
+
+// The cost of one step and of one event in an output, in the units of WatchFeed::work_left_.
+constexpr std::int64_t step_work = 16;
+constexpr std::int64_t event_work = 4;
+constexpr std::size_t event_bytes_per_unit = 1024;
+constexpr int steps_per_turn = 64;
+
+constexpr Duration token_check_interval = std::chrono::seconds(10);
+
+}  // namespace
+
+WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
+                   std::shared_ptr<auth::AuthContext> auth_context,
+                   std::shared_ptr<net::ClientAccount> account,
+                   std::function<bool()> step)
+    : feed_(std::move(feed)),
+      auth_context_(std::move(auth_context)),
+      account_(std::move(account)),
+      step_(std::move(step)),
+      client_(auth_context_ != nullptr && !auth_context_->user().empty() ? auth_context_->user()
+                                                                         : account_->address()),
+      charge_(account_->charge(net::Resource::memory, set_overhead)),
+      auth_revision_(feed_->authorizer_.current_state().revision),
+      token_check_at_(now() + token_check_interval) {
+  feed_->sets_.insert(this);
+}
+
+WatchSet::~WatchSet() {
+  for (auto& [id, watch] : watches_) {
+    feed_->unpark(watch);
+  }
+  feed_->watch_count_ -= watches_.size();
+  feed_->cancel_timer(*this);
+  feed_->awaiting_dispatch_.erase(this);
+  feed_->sets_.erase(this);
+}
+
+// ---- Adding and removing watches ----
+
+// The end of the range of a single key is one byte longer than the key.
+std::optional<kv::Error> WatchSet::check_size(const kv::KeyRange& range) const {
+  const std::size_t limit = feed_->options().key_bytes_max;
+  if (range.from.size() <= limit && (!range.to || range.to->size() <= limit + 1)) {
+    return std::nullopt;
+  }
+  return kv::Error{
+      kv::ErrorCode::bad_request,
+      fmt::format("the key or range end of the watch is longer than {} bytes (-key-bytes-max)",
+                  limit)};
+}
+
+std::optional<kv::Error> WatchSet::add(std::int64_t id,
+                                       WatchOptions options,
+                                       const replica::ClientResponse& state) {
+  return insert(id, std::move(options), state, {});
+}
+
+std::optional<kv::Error> WatchSet::replace(std::int64_t id,
+                                           WatchOptions options,
+                                           const replica::ClientResponse& state) {
+  net::Charge count_charge;
+  if (const auto found = watches_.find(id); found != watches_.end()) {
+    count_charge = std::move(found->second.count_charge);
+    remove(id);
+  }
+  return insert(id, std::move(options), state, std::move(count_charge));
+}
+
+std::optional<kv::Error> WatchSet::insert(std::int64_t id,
+                                          WatchOptions options,
+                                          const replica::ClientResponse& state,
+                                          net::Charge count_charge) {
+  ensure(!contains(id), "a watch is added under an unused ID");
+  feed_->update_header(state);
+  kv::KeyRange& range = options.range;
+  if (range.from == kv::auth_state_key) {
+    range.from.assign(1, '\0');  // The first key that a client can use.
+  }
+  std::optional<kv::Error> error = check_size(range);
+  if (error || (error = authorize(range))) {
+    return error;
+  }
+  const bool is_new = !count_charge;
+  const Revision following = state.revisions.current.next();
+  const Revision start = options.start_revision == Revision{} ? following : options.start_revision;
+  if (is_new && start < state.revisions.compacted) {
+    return replica::compacted_error(start, state.revisions);
+  }
+  if (is_new && !(count_charge = account_->try_charge(net::Resource::watches))) {
+    return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::watches)};
+  }
+  const std::size_t bytes =
+      watch_overhead + range.from.capacity() + (range.to ? range.to->capacity() : 0);
+  net::Charge memory_charge = is_new ? account_->try_charge(net::Resource::memory, bytes)
+                                     : account_->charge(net::Resource::memory, bytes);
+  if (!memory_charge) {
+    return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::memory)};
+  }
+  WatchCursor& watch = watches_[id];
+  watch.set = this;
+  watch.id = id;
+  watch.serial = ++feed_->last_serial_;
+  watch.options = std::move(options);
+  watch.starts_in_future = start > following;
+  watch.count_charge = std::move(count_charge);
+  watch.memory_charge = std::move(memory_charge);
+  ++feed_->watch_count_;
+  if (watch.starts_in_future) {
+    future_starts_.insert(start);
+  }
+  if (watch.options.progress_interval != Duration{} && !watch.options.reports_start) {
+    set_progress_time(watch, now() + watch.options.progress_interval);
+  }
+  advance(watch, start);
+  return std::nullopt;
+}
+
+bool WatchSet::remove(std::int64_t id) {
+  const auto found = watches_.find(id);
+  if (found == watches_.end()) {
+    return false;
+  }
+  WatchCursor& watch = found->second;
+  feed_->unpark(watch);
+  --feed_->watch_count_;
+  set_progress_time(watch, std::nullopt);
+  if (watch.starts_in_future) {
+    future_starts_.erase(future_starts_.find(watch.options.start_revision));
+  }
+  if (finished_read_ && finished_read_->id == id) {
+    finished_read_.reset();
+  }
+  watches_.erase(found);
+  return true;
+}
+
+// ---- Authorization ----
+
+std::optional<kv::Error> WatchSet::authorize(const kv::KeyRange& range) {
+  return auth_context_ != nullptr ? auth_context_->authorize_watch(range) : std::nullopt;
+}
+
+bool WatchSet::reauthorize_next() {
+  if (auth_context_ == nullptr || watches_.empty()) {
+    return false;
+  }
+  // A pass is completed before the next one starts, so that frequent changes cannot prevent it.
+  const Revision auth_revision = feed_->authorizer_.current_state().revision;
+  if (!next_to_authorize_ && std::exchange(auth_revision_, auth_revision) != auth_revision) {
+    next_to_authorize_ = watches_.begin()->first;
+  }
+  auto next_watch = watches_.begin();
+  if (next_to_authorize_) {
+    next_watch = watches_.lower_bound(*next_to_authorize_);
+    next_to_authorize_.reset();
+    if (next_watch == watches_.end()) {
+      return true;
+    }
+    if (const auto following = std::next(next_watch); following != watches_.end()) {
+      next_to_authorize_ = following->first;
+    }
+  } else if (!auth_context_->has_token()) {
+    return false;
+  } else if (const Instant time = now(); time >= token_check_at_) {
+    token_check_at_ = time + token_check_interval;  // One watch suffices to find an expired token.
+  } else {
+    feed_->schedule_at(*this, token_check_at_);
+    return false;
+  }
+  WatchCursor& watch = next_watch->second;
+  if (watch.state != WatchCursor::State::failed) {
+    if (std::optional<kv::Error> denial = authorize(watch.options.range)) {
+      fail(watch, *std::move(denial));
+    }
+  }
+  return true;
+}
+
+// ---- The states of a watch ----
+
+void WatchSet::enqueue(WatchCursor& watch, WatchCursor::State state) {
+  watch.unlink();
+  watch.state = state;
+  Queue& queue = state == WatchCursor::State::ready    ? ready_
+                 : state == WatchCursor::State::behind ? behind_
+                                                       : failed_;
+  queue.push_back(watch);
+}
+
+void WatchSet::advance(WatchCursor& watch, Revision revision) {
+  watch.next_revision = revision;
+  feed_->start();
+  if (revision < feed_->end_revision_) {
+    return enqueue(watch, WatchCursor::State::behind);
+  }
+  watch.unlink();
+  feed_->park(watch);
+  if (watch.options.progress_interval != Duration{} && !watch.progress_at) {
+    set_progress_time(watch, now());
+  }
+}
+
+void WatchSet::skip_to_event(WatchCursor& watch, const SharedBatch& batch) {
+  if (batch.events.empty()) {
+    return advance(watch, batch.next_revision);
+  }
+  watch.next_revision = batch.events.front()->revision;
+  enqueue(watch, WatchCursor::State::ready);
+}
+
+void WatchSet::fail(WatchCursor& watch, kv::Error error) {
+  feed_->unpark(watch);
+  set_progress_time(watch, std::nullopt);
+  watch.error = std::make_unique<kv::Error>(std::move(error));
+  enqueue(watch, WatchCursor::State::failed);
+}
+
+void WatchSet::set_progress_time(WatchCursor& watch, std::optional<Instant> time) {
+  if (const std::optional<Instant> previous = std::exchange(watch.progress_at, time)) {
+    progress_times_.erase({*previous, watch.id});
+  }
+  if (time) {
+    progress_times_.emplace(*time, watch.id);
+  }
+}
+
+// ---- Output ----
+
+void WatchSet::run() {
+  has_more_work_ = true;
+  if (std::exchange(is_running_, true)) {
+    return;
+  }
+  const auto self = shared_from_this();  // The step function may release the owner.
+  for (int steps = 0; has_more_work_ && steps < steps_per_turn && feed_->work_left_ > 0; ++steps) {
+    feed_->work_left_ -= step_work;
+    has_more_work_ = false;
+    const bool has_authorized = reauthorize_next();
+    const bool has_searched = search_next();
+    if (step_() || has_authorized || has_searched) {
+      has_more_work_ = true;
+    }
+  }
+  is_running_ = false;
+  if (has_more_work_) {
+    feed_->schedule(*this);
+  }
+}
+
+bool WatchSet::search_next() {
+  if (behind_.empty()) {
+    return false;
+  }
+  WatchCursor& watch = behind_.front();
+  const std::optional<SharedBatch> batch = feed_->read_recent(watch, 1);
+  batch ? skip_to_event(watch, *batch) : request_read();
+  return batch.has_value();
+}
+
+std::optional<WatchOutput> WatchSet::next() {
+  if (!failed_.empty()) {
+    const WatchCursor& watch = failed_.front();
+    failed_.pop_front();
+    return WatchOutput{.id = watch.id, .error = *watch.error};
+  }
+  std::optional<WatchOutput> output = next_progress();
+  if (!output && !(output = next_events())) {
+    return std::nullopt;
+  }
+  WatchCursor& watch = watches_.at(output->id);
+  if (std::optional<kv::Error> denial = authorize(watch.options.range)) {
+    fail(watch, *std::move(denial));
+    return next();
+  }
+  if (watch.options.progress_interval != Duration{}) {
+    set_progress_time(watch, now() + watch.options.progress_interval);
+  }
+  return output;
+}
+
+std::optional<WatchOutput> WatchSet::next_progress() {
+  if (barrier_ || progress_times_.empty()) {
+    return std::nullopt;
+  }
+  const auto [due, id] = *progress_times_.begin();
+  if (due > now()) {
+    feed_->schedule_at(*this, due);
+    return std::nullopt;
+  }
+  WatchCursor& watch = watches_.at(id);
+  if (!watch.is_waiting()) {
+    set_progress_time(watch, std::nullopt);
+    has_more_work_ = true;
+    return std::nullopt;
+  }
+  const Revision reached = std::max(watch.next_revision, feed_->dispatched_revision()).prev();
+  const Revision current = feed_->header().revisions.current;
+  return WatchOutput{
+      .id = id, .revision = std::min(reached, current), .is_before_start = reached > current};
+}
+
+std::optional<WatchOutput> WatchSet::next_events() {
+  if (ready_.empty() || defer_if_throttled()) {
+    return std::nullopt;
+  }
+  WatchCursor& watch = ready_.front();
+  const Revision limit = barrier_.value_or(Revision{~std::uint64_t{0}});
+  if (watch.next_revision > limit) {
+    ready_.pop_front();
+    held_back_.push_back(watch);
+    has_more_work_ = true;
+    return std::nullopt;
+  }
+  std::optional<Read> read = std::exchange(finished_read_, std::nullopt);
+  std::optional<SharedBatch> batch = read && watch_of(*read) == &watch
+                                         ? std::move(read->batch)
+                                         : feed_->read_recent(watch, output_bytes_max);
+  needs_events_ = !batch;
+  if (!batch) {
+    request_read();
+    return std::nullopt;
+  }
+  std::vector<SharedEvent>& events = batch->events;
+  const auto after_limit = std::ranges::partition_point(
+      events, [&](const SharedEvent& event) { return event->revision <= limit; });
+  const Revision next_revision =
+      after_limit != events.end() ? (*after_limit)->revision : batch->next_revision;
+  events.erase(after_limit, events.end());
+  advance(watch, next_revision);
+  has_more_work_ = true;
+  if (events.empty()) {
+    return std::nullopt;
+  }
+  for (const SharedEvent& event : events) {
+    const std::size_t units = event_size(*event, watch.options.prev_kv) / event_bytes_per_unit;
+    feed_->work_left_ -= event_work + static_cast<std::int64_t>(units);
+  }
+  return WatchOutput{.id = watch.id,
+                     .events = std::move(events),
+                     .revision = std::min(next_revision.prev(), limit),
+                     .prev_kv = watch.options.prev_kv,
+                     .allows_fragments = watch.options.allows_fragments};
+}
+
+bool WatchSet::defer_if_throttled() {
+  const bool is_throttled = account_->is_throttled();
+  if (is_throttled) {
+    feed_->schedule_at(*this, now() + net::ClientAccount::throttle_interval);
+  }
+  return is_throttled;
+}
+
+// The values belong to the store, which counts them, at least until they are compacted.
+std::pair<net::Charge, net::Charge> WatchSet::charge_for(
+    const std::vector<SharedEvent>& events) const {
+  std::size_t own_bytes = events.capacity() * sizeof(SharedEvent);
+  std::size_t shared_bytes = 0;
+  for (const SharedEvent& event : events) {
+    own_bytes += event.use_count() == 1 ? held_event_overhead + event->key.size() : 0;
+    shared_bytes += event_size(*event, true);
+  }
+  return {account_->charge(net::Resource::memory, own_bytes),
+          account_->charge_shared(shared_bytes)};
+}
+
+// ---- Barriers ----
+
+bool WatchSet::has_watch_starting_after(Revision current) const {
+  return !future_starts_.empty() && *future_starts_.rbegin() > current.next();
+}
+
+bool WatchSet::try_pass_barrier() {
+  if (!behind_.empty() || !ready_.empty() || !failed_.empty()) {
+    return false;
+  }
+  if (feed_->is_running_ && feed_->dispatched_revision() <= barrier_.value()) {
+    feed_->awaiting_dispatch_.insert(this);
+    return false;
+  }
+  barrier_.reset();
+  ready_.swap(held_back_);
+  return true;
+}
+
+// ---- Reads from the replica ----
+
+void WatchSet::request_read() {
+  if (!std::exchange(is_read_requested_, true)) {
+    feed_->readers_.push(client_, weak_from_this());
+    feed_->request_slice();
+  }
+}
+
+std::optional<kv::WatchRequest> WatchSet::start_read() {
+  const bool reads_events = std::exchange(needs_events_, false) && !ready_.empty();
+  if (!reads_events && behind_.empty()) {
+    is_read_requested_ = false;
+    return std::nullopt;
+  }
+  const WatchCursor& watch = reads_events ? ready_.front() : behind_.front();
+  read_ = {.id = watch.id,
+           .serial = watch.serial,
+           .state = watch.state,
+           .start_revision = watch.next_revision};
+  // A search needs only the first event, but a filter may reject many before that one.
+  const bool has_filter = watch.options.skips_puts || watch.options.skips_deletes;
+  return kv::WatchRequest{.range = watch.options.range,
+                          .start_revision = watch.next_revision,
+                          .prev_kv = reads_events && watch.options.prev_kv,
+                          .respond_immediately = true,
+                          .is_continuation = true,
+                          .bytes_max = reads_events || has_filter ? output_bytes_max : 1};
+}
+
+void WatchSet::finish_read(const replica::ClientResponse& result) {
+  is_read_requested_ = false;
+  feed_->schedule(*this);
+  WatchCursor* watch = watch_of(read_);
+  if (watch == nullptr) {
+    return;
+  }
+  const auto* response = std::get_if<kv::WatchResponse>(&result.body);
+  if (response == nullptr) {
+    return fail(*watch, std::get<kv::Error>(result.body));
+  }
+  const bool is_search = watch->state == WatchCursor::State::behind;
+  SharedBatch batch{.events = {}, .next_revision = response->batch.next_revision};
+  for (const kv::WatchEvent& event : response->batch.events) {
+    if (watch->options.accepts(event) && (!is_search || batch.events.empty())) {
+      batch.events.push_back(std::make_shared<const kv::WatchEvent>(event));
+    }
+  }
+  if (is_search) {
+    return skip_to_event(*watch, batch);
+  }
+  read_.charges = charge_for(batch.events);
+  read_.batch = std::move(batch);
+  finished_read_ = std::exchange(read_, {});
+  needs_events_ = false;
+}
+
+WatchCursor* WatchSet::watch_of(const Read& read) {
+  const auto found = watches_.find(read.id);
+  WatchCursor* watch = found != watches_.end() ? &found->second : nullptr;
+  return watch != nullptr && watch->serial == read.serial && watch->state == read.state &&
+                 watch->next_revision == read.start_revision
+             ? watch
+             : nullptr;
+}
+
+}  // namespace graftd::api

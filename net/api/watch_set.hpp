@@ -1,0 +1,181 @@
+#pragma once
+
+#include "net/api/watch_cursor.hpp"
+#include "net/api/watch_feed.hpp"
+#include "net/auth/auth_context.hpp"
+#include "net/client_budget.hpp"
+
+#include <boost/intrusive/list.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace graftd::api {
+
+// The next output of one watch: events, a progress report (no events), or the error that ended it.
+struct WatchOutput {
+  std::int64_t id = 0;
+  std::vector<SharedEvent> events{};  // Complete revisions, in order.
+  Revision revision{};                // The watch has now delivered all events up to this revision.
+  bool prev_kv = false;               // From the watch's options.
+  bool allows_fragments = false;
+  bool is_before_start = false;  // The store has not reached the watch's start revision.
+  // `compacted`, a denial, or an error of the member. The watch stays in the set until it is
+  // removed, but has no further output.
+  std::optional<kv::Error> error{};
+};
+
+// The watches of one stream. The set charges them to the client's connection, checks the client's
+// permissions for every output, and lets the watches take turns. watch_feed.hpp has the overview.
+//
+// The owner passes a `step` function, which does one piece of the stream's work, such as sending
+// the result of next(), and returns false if there was nothing to do. The set calls it whenever
+// there may be output, and after run().
+//
+// Must be owned by a shared_ptr. Destroying the set releases all that its watches hold.
+class WatchSet : public std::enable_shared_from_this<WatchSet> {
+ public:
+  // `auth_context` is null if the client needed no authentication. `step` must not own this object.
+  WatchSet(std::shared_ptr<WatchFeed> feed,
+           std::shared_ptr<auth::AuthContext> auth_context,
+           std::shared_ptr<net::ClientAccount> account,
+           std::function<bool()> step);
+  ~WatchSet();
+  WatchSet(const WatchSet&) = delete;
+  WatchSet& operator=(const WatchSet&) = delete;
+
+  // Returns a `bad_request` error if an end of `range` is longer than a key may be.
+  std::optional<kv::Error> check_size(const kv::KeyRange& range) const;
+
+  // Adds the watch `id`, which must not be in use. `state` is a recent response of the replica,
+  // such as that of WatchFeed::read_revisions(). Returns nullopt, or else `bad_request`, a denial,
+  // `compacted`, or `busy` if the client's share of the budget is used up. Call run() afterward.
+  std::optional<kv::Error> add(std::int64_t id,
+                               WatchOptions options,
+                               const replica::ClientResponse& state);
+
+  // Like add(), but first removes the watch `id` if it exists. The new watch then takes the place
+  // of the old one in the budget, so overload cannot end it.
+  std::optional<kv::Error> replace(std::int64_t id,
+                                   WatchOptions options,
+                                   const replica::ClientResponse& state);
+
+  // Removes the watch `id`. Returns false if there is none.
+  bool remove(std::int64_t id);
+
+  bool contains(std::int64_t id) const { return watches_.contains(id); }
+
+  bool empty() const { return watches_.empty(); }
+
+  // Calls the step function until it returns false, now or as soon as it is this stream's turn.
+  // Call it when the stream can send again. May be called from within the step function.
+  void run();
+
+  // Returns the next output, or nullopt if there is none yet. Call it only from the step function,
+  // and only if the stream can send the result at once.
+  std::optional<WatchOutput> next();
+
+  // Returns true if the connection must not produce output now. The set then runs again later.
+  bool defer_if_throttled();
+
+  // Returns the charges for keeping `events` while the client is not reading.
+  std::pair<net::Charge, net::Charge> charge_for(const std::vector<SharedEvent>& events) const;
+
+  // Returns true if a watch starts later than at the revision after `current`.
+  bool has_watch_starting_after(Revision current) const;
+
+  // Holds back all events after `revision`, until the barrier has been passed.
+  void set_barrier(Revision revision) { barrier_ = revision; }
+
+  // Removes the barrier and returns true if every watch has delivered its events up to it.
+  // Requires: there is a barrier.
+  bool try_pass_barrier();
+
+ private:
+  friend class WatchFeed;
+
+  using Queue = boost::intrusive::list<WatchCursor, boost::intrusive::constant_time_size<false>>;
+
+  // A read from the replica: the watch as it was at the start, and then the result.
+  struct Read {
+    std::int64_t id = 0;
+    std::uint64_t serial = 0;
+    WatchCursor::State state = WatchCursor::State::behind;
+    Revision start_revision{};
+    SharedBatch batch{};
+    std::pair<net::Charge, net::Charge> charges{};
+  };
+
+  std::optional<kv::Error> insert(std::int64_t id,
+                                  WatchOptions options,
+                                  const replica::ClientResponse& state,
+                                  net::Charge count_charge);
+  std::optional<kv::Error> authorize(const kv::KeyRange& range);
+  // Authorizes one watch again if the users or roles have changed, or a token may have expired.
+  // Returns true if there was a watch to check.
+  bool reauthorize_next();
+
+  // Moves `watch` to the end of the queue for `state`. Requires: the feed does not hold the watch.
+  void enqueue(WatchCursor& watch, WatchCursor::State state);
+  // Moves the cursor of a queued watch to `revision`, at which no event is known.
+  void advance(WatchCursor& watch, Revision revision);
+  // Moves the cursor of a queued watch to the first event of `batch`, or past an empty batch.
+  void skip_to_event(WatchCursor& watch, const SharedBatch& batch);
+  void fail(WatchCursor& watch, kv::Error error);
+  void set_progress_time(WatchCursor& watch, std::optional<Instant> time);
+
+  // Searches for the next event of one watch that is behind, so that a compaction cancels a watch
+  // only if it would miss an event. Returns true if a search took place.
+  bool search_next();
+  std::optional<WatchOutput> next_progress();
+  std::optional<WatchOutput> next_events();
+
+  void request_read();
+  // Returns the read that the set needs now, if any. The feed calls it when it is this set's turn.
+  std::optional<kv::WatchRequest> start_read();
+  void finish_read(const replica::ClientResponse& result);
+  // Returns the watch for which `read` was started, or null if that watch has changed since.
+  WatchCursor* watch_of(const Read& read);
+
+  Instant now() const { return feed_->authorizer_.callbacks().now(); }
+
+  const std::shared_ptr<WatchFeed> feed_;
+  const std::shared_ptr<auth::AuthContext> auth_context_;
+  const std::shared_ptr<net::ClientAccount> account_;
+  const std::function<bool()> step_;
+  const std::string client_;  // The name under which this set waits for its turn.
+  const net::Charge charge_;
+
+  std::map<std::int64_t, WatchCursor> watches_;
+  Queue behind_;
+  Queue ready_;
+  Queue held_back_;  // Ready watches whose next event is after the barrier.
+  Queue failed_;     // Failed watches whose error has not been returned yet.
+  std::optional<Revision> barrier_;
+  std::multiset<Revision> future_starts_;
+  std::set<std::pair<Instant, std::int64_t>> progress_times_;
+
+  Revision auth_revision_;                       // Of the latest pass over all watches.
+  std::optional<std::int64_t> next_to_authorize_;  // Set during such a pass.
+  Instant token_check_at_;
+
+  bool is_read_requested_ = false;  // The set is waiting for its turn, or for the replica.
+  bool needs_events_ = false;       // The stream is waiting for the first ready watch's events.
+  Read read_;
+  std::optional<Read> finished_read_;
+
+  bool is_running_ = false;
+  bool has_more_work_ = false;
+  bool is_scheduled_ = false;
+  std::optional<Instant> timer_;
+};
+
+}  // namespace graftd::api

@@ -1,0 +1,57 @@
+#include "net/etcd/shared_response.hpp"
+
+#include "net/etcd/json.hpp"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace graftd::etcd {
+
+namespace {
+
+void append_protobuf_varint(std::string& out, std::size_t number) {
+  for (; number >= 0x80; number >>= 7) {
+    out += static_cast<char>((number & 0x7f) | 0x80);
+  }
+  out += static_cast<char>(number);
+}
+
+}  // namespace
+
+void SharedResponse::add_encoded(api::EncodedEventId id,
+                                 const std::function<std::string()>& encode_value) {
+  const bool is_json = format_ == WireFormat::json;
+  if (is_json && !parts_.empty()) {
+    parts_.push_back(api::shared_comma());
+  }
+  id.encoding = is_json ? api::EventEncoding::etcd_json : api::EventEncoding::etcd_protobuf;
+  parts_.push_back(cache_.get(id, budget_, encode_value));
+}
+
+// A protobuf message is the concatenation of its fields, each with a tag and a length.
+std::string SharedResponse::encode(const ProtoMessage& value) const {
+  if (format_ == WireFormat::json) {
+    return to_json(value);
+  }
+  constexpr int length_delimited = 2;
+  const std::size_t size = value.ByteSizeLong();
+  std::string bytes;
+  append_protobuf_varint(bytes, static_cast<std::size_t>(field_.number << 3 | length_delimited));
+  append_protobuf_varint(bytes, size);
+  bytes.reserve(bytes.size() + size);
+  value.AppendToString(&bytes);
+  return bytes;
+}
+
+net::OutputParts SharedResponse::finish(const ProtoMessage& head) {
+  if (format_ == WireFormat::protobuf) {
+    return {.prefix = head.SerializeAsString(), .shared = std::move(parts_)};
+  }
+  std::string prefix = to_json(head);
+  prefix.pop_back();  // The closing brace.
+  prefix += fmt::format(",\"{}\":{}", field_.name, field_.is_repeated ? "[" : "");
+  return {std::move(prefix), std::move(parts_), field_.is_repeated ? "]}" : "}"};
+}
+
+}  // namespace graftd::etcd
