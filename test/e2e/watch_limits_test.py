@@ -1,0 +1,146 @@
+"""Tests that watches are cheap, that their memory is bounded, and that one user cannot take them all."""
+
+import asyncio
+import contextlib
+import os
+import socket
+import sys
+import unittest
+
+from harness import REPOSITORY, Cluster, http_connection, wait_until
+
+sys.path.append(os.path.join(REPOSITORY, "test", "hostile"))
+import wire  # noqa: E402
+from wire import field  # noqa: E402
+
+# The field numbers of WatchCreateRequest and WatchResponse.
+KEY, RANGE_END, START_REVISION, PREV_KV, WANTS_FRAGMENTS = 1, 2, 3, 6, 8
+WATCH_ID, CANCELED, CANCEL_REASON, FRAGMENT, EVENTS = 2, 4, 6, 7, 11
+
+
+def peak_mebibytes(node):
+    with open(f"/proc/{node.process.pid}/status", encoding="ascii") as status:
+        return next(int(line.split()[1]) for line in status if line.startswith("VmHWM")) >> 10
+
+
+def put(node, key, value):
+    response = node.request("PUT", "/v1/kv/" + key, value)
+    assert response.status == 200, response.body
+
+
+class WatchStream:
+    """An etcd Watch stream on its own connection, which is read only by receive()."""
+
+    def __init__(self, node, token=None):
+        self.loop = asyncio.new_event_loop()
+        self.connection = wire.Http2Connection(token)
+        tls = node.cluster.tls("anybody")
+        if tls:
+            tls.set_alpn_protocols(["h2"])
+        self.run(self.connection.open(node.http_port, tls, receive_buffer=1 << 16))
+        self.run(self.connection.start())
+        self.stream = self.run(self.connection.open_stream(wire.WATCH, keeps_messages=True))
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.connection.close()
+        self.loop.close()
+
+    def run(self, coroutine):
+        return self.loop.run_until_complete(asyncio.wait_for(coroutine, 30))
+
+    def create(self, requests):
+        """Sends the create requests, each given as its encoded fields, and returns their responses."""
+        data = b"".join(wire.grpc_message(field(1, request)) for request in requests)
+        self.run(self.connection.write(self.stream, data))
+        return self.receive(len(requests))
+
+    def receive(self, count):
+        async def read():
+            return [await self.connection.next_message(self.stream) for _ in range(count)]
+        responses = self.run(read())
+        assert None not in responses, f"the stream ended: {self.stream.outcome} {self.stream.detail}"
+        return responses
+
+
+class WatchLimits(unittest.TestCase):
+    def test_an_event_for_many_watchers_that_do_not_read_is_held_once(self):
+        with Cluster(1) as cluster, contextlib.ExitStack() as stack:
+            node = cluster.start().wait_leader()
+            stream = stack.enter_context(WatchStream(node))
+            stream.create([wire.prefix_range(b"routes/")] * 1000)
+            body = b'{"create_request":{"key":"cm91dGVzL3g="}}'
+            for request in (wire.http_request("GET", "/v1/watch?prefix=routes/"),
+                            wire.http_request("POST", "/v3/watch", body=body)) * 100:
+                watcher = stack.enter_context(socket.socket())
+                watcher.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+                watcher.settimeout(30)
+                watcher.connect(("127.0.0.1", node.http_port))
+                watcher.sendall(request)
+            wait_until("all watches", lambda: node.status()["watches"] == 1200)
+            before = peak_mebibytes(node)
+            put(node, "routes/x", "x" * 900_000)
+            self.assertTrue(all(EVENTS in response for response in stream.receive(20)))
+            self.assertLess(peak_mebibytes(node) - before, 64)
+            self.assertEqual(node.status()["watches"], 1200)
+
+    def test_watches_that_start_in_the_past_hold_no_events_until_they_are_read(self):
+        with Cluster(1) as cluster, WatchStream(node := cluster.start().wait_leader()) as stream:
+            put(node, "a", "x" * 900_000)
+            before = peak_mebibytes(node)
+            stream.create([field(KEY, b"a") + field(START_REVISION, 1)] * 250)
+            self.assertTrue(all(EVENTS in response for response in stream.receive(20)))
+            self.assertLess(peak_mebibytes(node) - before, 64)
+
+    def test_a_watch_with_an_oversized_key_is_rejected_alone(self):
+        with Cluster(1) as cluster, WatchStream(node := cluster.start().wait_leader()) as stream:
+            large = b"x" * 1_000_000
+            responses = stream.create([field(KEY, b"a"), field(KEY, large), field(KEY, b"a") + field(RANGE_END, large)])
+            self.assertNotIn(CANCELED, responses[0])
+            for response in responses[1:]:
+                self.assertIn(b"-key-bytes-max", response[CANCEL_REASON][0])
+            put(node, "a", "1")
+            self.assertIn(EVENTS, stream.receive(1)[0])
+
+    def test_one_stream_carries_30000_watches_and_releases_them_when_it_closes(self):
+        with Cluster(1) as cluster:
+            node = cluster.start().wait_leader()
+            with WatchStream(node) as stream:
+                for first in range(0, 30_000, 1000):
+                    responses = stream.create([field(KEY, b"k%d" % number) for number in range(first, first + 1000)])
+                    self.assertFalse(any(CANCELED in response for response in responses))
+                put(node, "k29999", "1")
+                self.assertEqual(stream.receive(1)[0][WATCH_ID], [29_999])
+            wait_until("the release of the watches", lambda: node.status()["watches"] == 0, deadline_s=5)
+
+    def test_a_reader_at_the_limit_keeps_its_watches_and_an_administrator_gets_one(self):
+        with Cluster(1, flags=["-client-memory", "67108864"], secure=True) as cluster:
+            node = cluster.start().wait_leader()
+            for command in ("user set admin admin", "role set reader read=app/", "token new reader -role reader"):
+                result = cluster.client(*command.split())
+                self.assertEqual(result.returncode, 0, result.stderr)
+            with WatchStream(node, result.stdout.decode().strip()) as stream:
+                stream.create([field(KEY, b"app/first")])
+                for _ in range(40):
+                    last = stream.create([field(KEY, b"app/a")] * 1000)[-1]
+                    if CANCELED in last:
+                        break
+                self.assertIn(b"-client-memory", last[CANCEL_REASON][0])
+                put(node, "app/first", "1")
+                self.assertIn(EVENTS, stream.receive(1)[0])
+                with contextlib.closing(http_connection(node.http_port, 8, cluster.tls())) as admin:
+                    admin.request("GET", "/v1/watch?prefix=other/")
+                    self.assertEqual(admin.getresponse().status, 200)
+
+    def test_a_large_revision_arrives_in_fragments(self):
+        with Cluster(1) as cluster, WatchStream(node := cluster.start().wait_leader()) as stream:
+            for number in range(8):
+                put(node, f"f/{number}", "x" * 900_000)
+            stream.create([wire.prefix_range(b"f/") + field(PREV_KV, 1) + field(WANTS_FRAGMENTS, 1)])
+            self.assertEqual(node.request("POST", "/v3/kv/deleterange", '{"key":"Zi8=","range_end":"ZjA="}').status, 200)
+            responses = stream.receive(1)
+            while FRAGMENT in responses[-1]:
+                responses += stream.receive(1)
+            self.assertEqual([len(response[EVENTS]) for response in responses], [1] * 8)
