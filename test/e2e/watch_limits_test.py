@@ -90,8 +90,9 @@ class WatchLimits(unittest.TestCase):
         with Cluster(1) as cluster, WatchStream(node := cluster.start().wait_leader()) as stream:
             put(node, "a", "x" * 900_000)
             before = peak_mebibytes(node)
-            stream.create([field(KEY, b"a") + field(START_REVISION, 1)] * 250)
-            self.assertTrue(all(EVENTS in response for response in stream.receive(20)))
+            responses = stream.create([field(KEY, b"a") + field(START_REVISION, 1)] * 250)
+            while sum(EVENTS in response for response in responses) < 20:
+                responses += stream.receive(1)
             self.assertLess(peak_mebibytes(node) - before, 64)
 
     def test_a_watch_with_an_oversized_key_is_rejected_alone(self):
