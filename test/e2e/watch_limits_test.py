@@ -51,10 +51,15 @@ class WatchStream:
     def run(self, coroutine):
         return self.loop.run_until_complete(asyncio.wait_for(coroutine, 30))
 
-    def create(self, requests):
-        """Sends the create requests, each given as its encoded fields, and returns their responses."""
+    def send(self, requests):
+        """Sends the create requests, each given as its encoded fields."""
         data = b"".join(wire.grpc_message(field(1, request)) for request in requests)
         self.run(self.connection.write(self.stream, data))
+        self.run(self.connection.flush())
+
+    def create(self, requests):
+        """Sends the create requests and returns their responses."""
+        self.send(requests)
         return self.receive(len(requests))
 
     def receive(self, count):
@@ -90,7 +95,9 @@ class WatchLimits(unittest.TestCase):
         with Cluster(1) as cluster, WatchStream(node := cluster.start().wait_leader()) as stream:
             put(node, "a", "x" * 900_000)
             before = peak_mebibytes(node)
-            responses = stream.create([field(KEY, b"a") + field(START_REVISION, 1)] * 250)
+            stream.send([field(KEY, b"a") + field(START_REVISION, 1)] * 250)
+            wait_until("all watches", lambda: node.status()["watches"] == 250)
+            responses = []
             while sum(EVENTS in response for response in responses) < 20:
                 responses += stream.receive(1)
             self.assertLess(peak_mebibytes(node) - before, 64)
