@@ -16,6 +16,8 @@ using Clock = std::chrono::steady_clock;
 
 constexpr Duration poll_interval = std::chrono::milliseconds(200);
 constexpr Duration keep_alive_timeout = std::chrono::seconds(2);
+// Below the gateway's limit on the requests in one body. Further leases wait for the next poll.
+constexpr std::size_t renewals_per_request_max = 5000;
 
 }  // namespace
 
@@ -58,8 +60,9 @@ void LeaseKeeper::run() {
 std::string LeaseKeeper::collect_due_renewals() {
   const std::lock_guard lock(mutex_);
   std::string requests;
+  std::size_t count = 0;
   for (auto& [lease, state] : leases_) {
-    if (state.next_renewal <= Clock::now()) {
+    if (state.next_renewal <= Clock::now() && ++count <= renewals_per_request_max) {
       state.next_renewal = Clock::now() + state.ttl / 3;
       requests += boost::json::serialize(boost::json::object{{"ID", lease}});
     }
