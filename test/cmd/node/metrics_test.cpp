@@ -31,6 +31,7 @@ std::string leader_metrics() {
       RequestKind::write, kv::Error{kv::ErrorCode::no_quorum, ""}, std::chrono::seconds(5));
   requests.record(RequestKind::read, kv::UnknownOutcome{}, std::chrono::seconds(5));
   const net::Histogram syncs;
+  const net::ClientBudget budget;
   http::LatencyMetrics latencies(api::list_routes().size());
   latencies.observe(1, 200, std::chrono::milliseconds(4));
   const MetricsInput stats{
@@ -42,6 +43,7 @@ std::string leader_metrics() {
                 .rejected_connections = 6},
       .dropped_messages = dropped,
       .http = {.latencies = latencies.snapshot()},
+      .budget = budget,
       .requests = requests,
       .log_write_latencies = syncs,
       .events = {}};
