@@ -21,7 +21,7 @@ endif()
 
 # The third-party libraries of each top-level directory and of individual modules.
 set(external_store graftd_fmt SQLite::SQLite3 Threads::Threads)
-set(external_net graftd_fmt graftd_asio Boost::json ZLIB::ZLIB OpenSSL::SSL)
+set(external_net graftd_fmt graftd_asio Boost::json OpenSSL::SSL)
 set(external_viz graftd_fmt graftd_asio Boost::json ZLIB::ZLIB)
 set(external_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
 set(external_graftd_store_etcd OpenSSL::Crypto graftd_messages)
@@ -40,7 +40,7 @@ function(graftd_library name directory)
   else()
     file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${directory}/*.cpp)
   endif()
-  list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
+  list(FILTER sources EXCLUDE REGEX "/(main|core/digest)\\.cpp$")
   string(REGEX REPLACE "/.*" "" top ${directory})
   if(NOT directory IN_LIST graftd_not_unity)
     # This file alone includes spdlog, which takes as long to compile as the rest of its module.
@@ -77,6 +77,13 @@ function(graftd_library name directory)
 endfunction()
 
 graftd_library(graftd_core_common core)
+# xxHash is used header-only, and is optimized in every build because every stored byte passes
+# through it.
+add_library(graftd_digest OBJECT ${PROJECT_SOURCE_DIR}/core/digest.cpp)
+target_link_libraries(graftd_digest PRIVATE graftd_settings)
+target_include_directories(graftd_digest SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
+target_compile_options(graftd_digest PRIVATE -O3)
+target_sources(graftd_core_common PRIVATE $<TARGET_OBJECTS:graftd_digest>)
 foreach(top store net viz cmd)
   graftd_library(graftd_${top}_common ${top} graftd_core_common)
 endforeach()

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "core/configuration.hpp"
+#include "core/digest.hpp"
+#include "core/shared_bytes.hpp"
 #include "core/types.hpp"
 
 #include <algorithm>
@@ -16,18 +18,15 @@
 namespace graftd {
 
 // An immutable, reference-counted byte string that holds the content of a log entry. Constructing a
-// Payload copies the bytes, and copies of a Payload share them. An entry is therefore in memory
-// only once, although the log, the messages to each follower, the disk write and the next snapshot
-// all refer to it.
+// Payload copies and hashes the bytes, and copies of a Payload share them. An entry is therefore in
+// memory only once, although the log, the messages to each follower, the disk write and the next
+// snapshot all refer to it.
 class Payload {
  public:
   Payload() = default;
 
   // Copies `bytes` into a new buffer, which copies of this Payload share.
-  Payload(std::string_view bytes)
-      : bytes_(std::make_shared_for_overwrite<char[]>(bytes.size())), size_(bytes.size()) {
-    std::copy(bytes.begin(), bytes.end(), bytes_.get());
-  }
+  Payload(std::string_view bytes) : bytes_(bytes) {}
 
   // Copies `bytes` into a new buffer, which copies of this Payload share.
   Payload(const std::string& bytes) : Payload(std::string_view(bytes)) {}
@@ -36,19 +35,21 @@ class Payload {
   Payload(const char* bytes) : Payload(std::string_view(bytes)) {}
 
   // Returns the bytes. The view is valid as long as this Payload or a copy of it holds them.
-  std::string_view view() const { return {bytes_.get(), size_}; }
+  std::string_view view() const { return bytes_.view(); }
 
   // Returns a view of the bytes, which is valid as long as this Payload or a copy holds them.
   operator std::string_view() const { return view(); }
 
-  std::size_t size() const { return size_; }
+  std::size_t size() const { return bytes_.size(); }
+
+  // Returns the hash_content() of the bytes in constant time.
+  Digest content_hash() const { return bytes_.content_hash(); }
 
   // Returns true if the bytes are equal, whether or not they are in the same buffer.
   bool operator==(const Payload& other) const { return view() == other.view(); }
 
  private:
-  std::shared_ptr<char[]> bytes_;
-  std::size_t size_ = 0;
+  SharedBytes bytes_;
 };
 
 // One entry of the Raft log. Its payload is encoded once, when the entry is proposed, and the same
@@ -79,13 +80,9 @@ inline Position position_of(const Entry& entry) {
 // Returns an estimate of the entry's size in memory, on disk and on the wire, for enforcing limits.
 inline std::size_t approximate_bytes(const Entry& entry) { return entry.payload.size() + 48; }
 
-// Returns a fast, non-cryptographic 64-bit hash of `bytes`. Pass an earlier result as `seed` to
-// chain hashes. The results are stored and compared between members, so the algorithm must not
-// change.
-Digest digest_of(std::string_view bytes, Digest seed = {});
 // Returns the cumulative log hash of an entry with this term and payload. `previous` is the log
 // hash of the preceding entry, or 0 for the first entry.
-Digest next_log_hash(Digest previous, Term term, std::string_view payload);
+Digest next_log_hash(Digest previous, Term term, const Payload& payload);
 
 // Encodes a position in the format used in snapshots and peer messages.
 void write_position(ByteWriter& out, const Position& position);

@@ -15,7 +15,9 @@ SharedBytes::Block* SharedBytes::allocate(std::string_view bytes) {
          "a value is smaller than 4 GiB");
   char* memory = static_cast<char*>(::operator new(sizeof(Block) + bytes.size()));
   bytes.copy(memory + sizeof(Block), bytes.size());
-  return new (memory) Block{.references{1}, .size = static_cast<std::uint32_t>(bytes.size())};
+  return new (memory) Block{.references{1},
+                            .size = static_cast<std::uint32_t>(bytes.size()),
+                            .hash = hash_content(bytes)};
 }
 
 void SharedBytes::release(Block* block) noexcept {

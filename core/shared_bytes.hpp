@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/digest.hpp"
+
 #include <atomic>
 #include <compare>
 #include <concepts>
@@ -18,14 +20,14 @@ concept StringLike = std::convertible_to<const T&, std::string_view>;
 // An immutable, reference-counted byte string. Copying one copies a pointer, so a value that is in
 // the key map, the history, a snapshot and many responses exists once in memory.
 //
-// The count, the size and the bytes are one allocation of exactly that size: a SharedBytes never
-// keeps a larger buffer alive. The empty string allocates nothing. Different threads may use and
-// destroy different copies.
+// The count, the size, the hash and the bytes are one allocation of exactly that size: a
+// SharedBytes never keeps a larger buffer alive. The empty string allocates nothing. Different
+// threads may use and destroy different copies.
 class SharedBytes {
  public:
   SharedBytes() = default;
 
-  // Copies `bytes`, which must be smaller than 4 GiB.
+  // Copies and hashes `bytes`, which must be smaller than 4 GiB.
   template <StringLike T>
   SharedBytes(const T& bytes) : block_(allocate(bytes)) {}
 
@@ -61,6 +63,9 @@ class SharedBytes {
 
   operator std::string_view() const { return view(); }
 
+  // Returns the hash_content() of the bytes in constant time.
+  Digest content_hash() const { return block_ != nullptr ? block_->hash : hash_content({}); }
+
   // Returns a copy of the bytes.
   std::string str() const { return std::string(view()); }
 
@@ -81,6 +86,7 @@ class SharedBytes {
   struct Block {
     std::atomic<std::uint32_t> references;
     std::uint32_t size;
+    Digest hash;
   };
 
   // Returns null if `bytes` is empty.

@@ -15,8 +15,9 @@
 //   core/replica  combines the two and tracks client requests; the entry point of the core
 //   core/event    the structured events that the web UI and the invariant checker consume
 //
-// The files directly in core/ depend only on the standard library, and every module may use them:
+// The files directly in core/ depend on no module, and every module may use them:
 //   types.hpp          terms, indexes, revisions, IDs and time (this file)
+//   digest.hpp         the hash behind checksums, the log hash and the state digest (xxHash)
 //   entry.hpp          log entries and the cumulative log hash
 //   keyed_hash.hpp     the hashes that a node may show to clients
 //   configuration.hpp  the cluster membership

@@ -7,6 +7,7 @@
 #include <openssl/crypto.h>
 #include <spdlog/version.h>
 #include <sqlite3.h>
+#include <xxhash.h>
 #include <zlib.h>
 
 #include <dlfcn.h>
@@ -54,7 +55,8 @@ std::vector<Library> linked_libraries() {
           {"Boost", decode_version(BOOST_VERSION, 100'000, 100)},
           {"CLI11", CLI11_VERSION},
           {"fmt", decode_version(FMT_VERSION, 10'000, 100)},
-          {"spdlog", decode_version(SPDLOG_VERSION, 10'000, 100)}};
+          {"spdlog", decode_version(SPDLOG_VERSION, 10'000, 100)},
+          {"xxHash", decode_version(XXH_VERSION_NUMBER, 10'000, 100)}};
 }
 
 }  // namespace

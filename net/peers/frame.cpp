@@ -1,9 +1,9 @@
 #include "net/peers/frame.hpp"
 
+#include "core/digest.hpp"
 #include "core/ensure.hpp"
 
 #include <fmt/core.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <cstring>
@@ -34,9 +34,8 @@ std::uint32_t get_u32(const char* in) {
 
 }  // namespace
 
-std::uint32_t compute_crc32(std::string_view bytes) {
-  const auto* data = reinterpret_cast<const Bytef*>(bytes.data());
-  return static_cast<std::uint32_t>(crc32_z(0, data, bytes.size()));
+std::uint32_t frame_checksum(std::string_view bytes) {
+  return static_cast<std::uint32_t>(hash_content(bytes).value);
 }
 
 std::size_t begin_frame(std::string& out) {
@@ -51,8 +50,8 @@ void finish_frame(std::string& out, std::size_t start) {
          "a frame's payload length fits in 32 bits");
   char* header = out.data() + start;
   put_u32(static_cast<std::uint32_t>(payload.size()), header);
-  put_u32(compute_crc32(payload), header + 4);
-  put_u32(compute_crc32({header, 8}), header + 8);
+  put_u32(frame_checksum(payload), header + 4);
+  put_u32(frame_checksum({header, 8}), header + 8);
 }
 
 void append_frame(std::string_view payload, std::string& out) {
@@ -87,7 +86,7 @@ void FrameDecoder::commit_input(std::size_t bytes) {
 
 bool FrameDecoder::check_header() {
   const char* header = buffer_.data() + begin_;
-  if (compute_crc32({header, 8}) != get_u32(header + 8)) {
+  if (frame_checksum({header, 8}) != get_u32(header + 8)) {
     error_ = "corrupt stream: frame header checksum mismatch";
   } else if (get_u32(header) > payload_bytes_max_) {
     error_ = fmt::format(
@@ -110,7 +109,7 @@ std::optional<std::string_view> FrameDecoder::next() {
     return std::nullopt;
   }
   const std::string_view payload(header + frame_header_bytes, length);
-  if (compute_crc32(payload) != get_u32(header + 4)) {
+  if (frame_checksum(payload) != get_u32(header + 4)) {
     error_ = "corrupt stream: frame payload checksum mismatch";
     return std::nullopt;
   }

@@ -13,7 +13,7 @@ namespace graftd::peers {
 
 // The size of a frame header. A peer connection carries a sequence of frames:
 //
-//   u32 payload length, u32 CRC-32 of the payload, u32 CRC-32 of these eight bytes, payload
+//   u32 payload length, u32 checksum of the payload, u32 checksum of these eight bytes, payload
 //
 // The integers are little-endian. The header has its own checksum so that a corrupt length is
 // detected immediately, rather than after waiting for gigabytes that never arrive.
@@ -23,8 +23,8 @@ constexpr std::size_t frame_header_bytes = 12;
 // error, which closes the connection.
 constexpr std::size_t frame_payload_bytes_max = std::size_t{32} << 20;
 
-// Returns the CRC-32 of `bytes`, as computed by zlib.
-std::uint32_t compute_crc32(std::string_view bytes);
+// Returns the low 32 bits of the 64-bit XXH3 hash of `bytes`.
+std::uint32_t frame_checksum(std::string_view bytes);
 
 // Starts a frame by appending a placeholder header to `out`, and returns the header's offset.
 // Append the payload to `out`, then pass the offset to finish_frame().

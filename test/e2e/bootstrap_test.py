@@ -7,10 +7,10 @@ import socket
 import threading
 import time
 import unittest
-import zlib
 
 from harness import Cluster, run_graftd, wait_until
 from identity_test import http_addresses
+from peer_frames import frame
 
 
 def encode_varint(value):
@@ -38,8 +38,7 @@ def hello_frame(cluster, recipient, address_book=(), sender="joker", storage_id=
     for name, incarnation, raft, http in address_book:
         payload += encode_string(name) + encode_varint(0) + encode_varint(incarnation)
         payload += encode_string(raft) + encode_string(http)
-    header = len(payload).to_bytes(4, "little") + zlib.crc32(payload).to_bytes(4, "little")
-    return header + zlib.crc32(header).to_bytes(4, "little") + payload
+    return frame(payload)
 
 
 def send_handshake(node, frame):

@@ -211,5 +211,5 @@ class Program(unittest.TestCase):
         lines = ["{name} {version} ({linkage})".format(**library) for library in version["libraries"]]
         self.assertEqual(run_graftd("version").stdout.decode().splitlines(),
                          ["graftd " + version["version"], *lines])
-        for name in ("OpenSSL", "nghttp2", "SQLite", "zlib", "protobuf", "Boost"):
+        for name in ("OpenSSL", "nghttp2", "SQLite", "zlib", "protobuf", "Boost", "xxHash"):
             self.assertRegex("\n".join(lines), rf"(?m)^{name} \d+\.\d+")

@@ -8,7 +8,7 @@ endfunction()
 
 graftd_add_fuzzer(http graftd_net_http graftd_net_api)
 graftd_add_fuzzer(etcd graftd_net_etcd graftd_core_replica)
-graftd_add_fuzzer(frames graftd_core graftd_fmt ZLIB::ZLIB)
+graftd_add_fuzzer(frames graftd_core graftd_fmt)
 target_sources(fuzz_frames PRIVATE ${PROJECT_SOURCE_DIR}/net/peers/frame.cpp)
 graftd_add_fuzzer(rows graftd_core)
 graftd_add_fuzzer(events graftd_viz_ingest graftd_viz_sources)

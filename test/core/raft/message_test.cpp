@@ -102,8 +102,8 @@ TEST_CASE("decoding a corrupted message never crashes or yields a huge entry lis
 }
 
 TEST_CASE("the hashes that are stored and sent are the same in every build") {
-  CHECK(digest_of("graftd").value == 181027124065927337U);
-  CHECK(next_log_hash({}, {1}, "graftd").value == 8087404543451357542U);
+  CHECK(digest_of("graftd").value == 13968745216713775666U);
+  CHECK(next_log_hash({}, {1}, "graftd").value == 3654568532321516205U);
 }
 
 }  // namespace graftd::raft

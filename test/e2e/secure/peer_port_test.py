@@ -6,9 +6,9 @@ import ssl
 import subprocess
 import time
 import unittest
-import zlib
 
 from harness import Cluster, run_graftd, wait_until
+from peer_frames import frame
 
 MAGIC = b"graftd peer "
 WIRE_VERSION = b"\7"
@@ -21,11 +21,6 @@ def encode_varint(value):
 
 def encode_string(value):
     return encode_varint(len(value)) + value.encode()
-
-
-def frame(payload):
-    header = len(payload).to_bytes(4, "little") + zlib.crc32(payload).to_bytes(4, "little")
-    return header + zlib.crc32(header).to_bytes(4, "little") + payload
 
 
 def impersonate(node, context, claimed):

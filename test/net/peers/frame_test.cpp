@@ -52,9 +52,9 @@ std::vector<std::string> decode_frames(std::string_view stream,
 
 }  // namespace
 
-TEST_CASE("the checksum is the standard CRC-32") {
-  CHECK(compute_crc32("123456789") == 0xcbf43926U);
-  CHECK(compute_crc32("") == 0);
+TEST_CASE("the checksum is the low half of XXH3") {
+  CHECK(frame_checksum("123456789") == 0x67a17dffU);
+  CHECK(frame_checksum("") == 0x38d394c2U);
 }
 
 TEST_CASE("frames are decoded unchanged however the stream is split") {
