@@ -34,9 +34,14 @@ target_link_libraries(graftd_main PRIVATE graftd_settings graftd_cmd)
 target_compile_options(graftd_main PRIVATE ${graftd_cold_options})
 
 # graftd_link(NAME [LIBRARY...])
-# Links the program as NAME. The given libraries come first on the linker's command line.
+# Links the program as NAME. The given libraries are linked before graftd's own.
 function(graftd_link name)
   add_executable(${name} $<TARGET_OBJECTS:graftd_main>)
+  if(NOT GRAFTD_SANITIZE)
+    # jemalloc replaces malloc and operator new (store/heap.hpp). Sanitizers have their own allocator.
+    target_link_libraries(${name} PRIVATE ${JEMALLOC_LIBRARY})
+    target_link_options(${name} PRIVATE -Wl,--undefined=mallctl)
+  endif()
   target_link_libraries(${name} PRIVATE ${ARGN} graftd_settings graftd_cmd)
   target_link_options(${name} PRIVATE -Wl,--as-needed)
   if(NOT GRAFTD_SANITIZE)

@@ -16,6 +16,7 @@ find_package(spdlog REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(doctest REQUIRED)
+find_library(JEMALLOC_LIBRARY NAMES jemalloc_pic jemalloc REQUIRED)
 find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 
 # Debian ships no static libraries of fmt and spdlog. fmt is compiled here from its headers. spdlog

@@ -7,6 +7,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,12 +18,17 @@ namespace graftd {
 template <class T>
 concept StringLike = std::convertible_to<const T&, std::string_view>;
 
+// Larger objects are not relocated to defragment the heap, because they have their own pages.
+inline constexpr std::size_t relocated_bytes_max = std::size_t{16} << 10;
+
+// Moves the characters of `text` to a new allocation, unless they exceed relocated_bytes_max.
+void relocate(std::string& text);
+
 // An immutable, reference-counted byte string. Copying one copies a pointer, so a value that is in
 // the key map, the history, a snapshot and many responses exists once in memory.
 //
-// The count, the size, the hash and the bytes are one allocation of exactly that size: a
-// SharedBytes never keeps a larger buffer alive. The empty string allocates nothing. Different
-// threads may use and destroy different copies.
+// A SharedBytes never keeps a larger buffer alive, and the empty string allocates nothing.
+// Different threads may use and destroy different copies.
 class SharedBytes {
  public:
   SharedBytes() = default;
@@ -50,9 +56,14 @@ class SharedBytes {
     }
   }
 
-  // Returns the bytes, which stay valid while any copy of this object exists. Never null.
+  // Returns the bytes, which stay valid while any copy of this object exists, or until relocate()
+  // moves them. Never null.
   const char* data() const {
-    return block_ != nullptr ? reinterpret_cast<const char*>(block_ + 1) : "";
+    if (block_ == nullptr) {
+      return "";
+    }
+    return block_->size < separate_bytes_min ? reinterpret_cast<const char*>(block_ + 1)
+                                             : static_cast<SeparateBlock*>(block_)->bytes.get();
   }
 
   std::size_t size() const { return block_ != nullptr ? block_->size : 0; }
@@ -69,6 +80,10 @@ class SharedBytes {
   // Returns a copy of the bytes.
   std::string str() const { return std::string(view()); }
 
+  // Moves the bytes to a new allocation, to defragment the heap. Does nothing if another object
+  // shares them or if they exceed relocated_bytes_max.
+  void relocate();
+
   bool operator==(const SharedBytes& other) const { return view() == other.view(); }
 
   std::strong_ordering operator<=>(const SharedBytes& other) const {
@@ -82,15 +97,24 @@ class SharedBytes {
   }
 
  private:
-  // The start of an allocation. The bytes follow it.
+  // From this size on, the bytes have an allocation of their own. Sizes that are powers of two are
+  // common, and a header would push them into the allocator's next size class, which is 25% larger.
+  static constexpr std::size_t separate_bytes_min = 1024;
+
+  // The header of a string. The bytes of a short string follow it in the same allocation.
   struct Block {
     std::atomic<std::uint32_t> references;
     std::uint32_t size;
     Digest hash;
   };
 
+  struct SeparateBlock : Block {
+    std::unique_ptr<char[]> bytes;
+  };
+
   // Returns null if `bytes` is empty.
   static Block* allocate(std::string_view bytes);
+  static Block* allocate(std::string_view bytes, Digest hash);
   static void release(Block* block) noexcept;
 
   Block* block_ = nullptr;

@@ -15,7 +15,7 @@ set -eu
 
 required=(g++ cmake ninja-build ccache libcli11-dev libboost1.81-dev libboost-json1.81-dev
   libsqlite3-dev libspdlog-dev libfmt-dev doctest-dev zlib1g-dev libprotobuf-dev protobuf-compiler
-  libnghttp2-dev libssl-dev libxxhash-dev esbuild zopfli)
+  libnghttp2-dev libssl-dev libxxhash-dev libjemalloc-dev esbuild zopfli)
 # If one of these cannot be installed, the tests that need it are skipped.
 optional=()
 for group in "$@"; do

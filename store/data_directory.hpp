@@ -23,7 +23,7 @@
 //   coalescing_vfs.hpp     combines the small writes of a log commit
 //   throttled_vfs.hpp      keeps snapshot writes from delaying the fsyncs of the log
 //   failed_write.hpp       aborts the process after a failed write
-//   heap_reservation.hpp   malloc tuning for a large state machine
+//   heap.hpp               settings and statistics of the memory allocator
 //
 // All storage code handles errors in the same way:
 //

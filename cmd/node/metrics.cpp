@@ -3,6 +3,7 @@
 #include "cmd/node/http.hpp"
 #include "cmd/node/node.hpp"
 #include "net/api/routes.hpp"
+#include "store/heap.hpp"
 
 #include <algorithm>
 #include <array>
@@ -239,6 +240,15 @@ void add_disk(metrics::TextWriter& out, const MetricsInput& input) {
             input.options.replica.disk_reserve);
 }
 
+void add_heap(metrics::TextWriter& out) {
+  out.gauge("graftd_heap_bytes", "Size of the heap according to the allocator, by kind.");
+  if (const std::optional<store::HeapStats> heap = store::read_heap_stats()) {
+    out.sample({{"kind", "allocated"}}, heap->allocated);
+    out.sample({{"kind", "active"}}, heap->active);
+    out.sample({{"kind", "resident"}}, heap->resident);
+  }
+}
+
 }  // namespace
 
 void add_metrics(metrics::TextWriter& out, const MetricsInput& input) {
@@ -251,6 +261,7 @@ void add_metrics(metrics::TextWriter& out, const MetricsInput& input) {
   add_client_budget(out, input.budget);
   add_queues(out, input);
   add_disk(out, input);
+  add_heap(out);
 }
 
 }  // namespace graftd::node

@@ -12,6 +12,7 @@
 #include "cmd/subcommands.hpp"
 #include "net/http/fd_limit.hpp"
 #include "net/tls/certificates.hpp"
+#include "store/heap.hpp"
 #include "store/state/wipe.hpp"
 
 #include <chrono>
@@ -124,6 +125,7 @@ int run_node(const Options& initial_options) {
 
 void add_node_command(cli::Command& graftd) {
   const auto run = [](const Options& options, const cli::Invocation&) {
+    store::configure_heap();
     cli::install_sighup_handler();
     return run_node(options);
   };

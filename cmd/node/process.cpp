@@ -4,7 +4,6 @@
 #include "cmd/node/clock.hpp"
 #include "cmd/node/http.hpp"
 #include "cmd/node/running_node.hpp"
-#include "store/heap_reservation.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -65,7 +64,7 @@ class Process::Impl {
 
   RunResult run(const std::function<OpenedStore()>& open) {
     node_.emplace(
-        options_, reject_requests_during(open), loop_, client_server_, requests_, liveness_, heap_);
+        options_, reject_requests_during(open), loop_, client_server_, requests_, liveness_);
     loop_.run();
     return node_->result();
   }
@@ -81,7 +80,6 @@ class Process::Impl {
   asio::io_context loop_{1};
   InFlightRequests requests_;
   ClientServer client_server_;
-  store::HugePageHeap heap_;  // Records where the heap ends before the store is loaded.
   std::optional<RunningNode> node_;
 };
 

@@ -81,13 +81,11 @@ RunningNode::RunningNode(const Options& options,
                          asio::io_context& loop,
                          ClientServer& client_server,
                          InFlightRequests& requests,
-                         Liveness& liveness,
-                         store::HugePageHeap& heap)
+                         Liveness& liveness)
     : loop_(loop),
       client_server_(client_server),
       requests_(requests),
       liveness_(liveness),
-      heap_(heap),
       options_(options_for_run(options, opened)),
       log_store_(std::move(opened.stores.log)),
       identity_(with_advertised_addresses(log_store_.identity(), options_)),
@@ -321,7 +319,7 @@ void RunningNode::on_tick() {
   auth_.on_tick(status);
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
-  heap_.update();
+  heap_.on_tick();
   tick_timer_.expires_after(StatsCollector::interval);
   tick_timer_.async_wait([this](error_code error) {
     if (!error && !shutdown_.in_progress()) {

@@ -19,6 +19,7 @@
 #include "cmd/node/bootstrap_driver.hpp"
 #include "cmd/node/clock.hpp"
 #include "cmd/node/disk_threads.hpp"
+#include "cmd/node/heap_maintainer.hpp"
 #include "cmd/node/http.hpp"
 #include "cmd/node/local_member.hpp"
 #include "cmd/node/process.hpp"
@@ -30,7 +31,6 @@
 #include "net/lazy_timer.hpp"
 #include "net/peers/network.hpp"
 #include "net/sinks/stream.hpp"
-#include "store/heap_reservation.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
@@ -61,8 +61,7 @@ class RunningNode {
               boost::asio::io_context& loop,
               ClientServer& client_server,
               InFlightRequests& requests,
-              Liveness& liveness,
-              store::HugePageHeap& heap);
+              Liveness& liveness);
   RunningNode(const RunningNode&) = delete;
   RunningNode& operator=(const RunningNode&) = delete;
 
@@ -111,7 +110,6 @@ class RunningNode {
   ClientServer& client_server_;
   InFlightRequests& requests_;
   Liveness& liveness_;
-  store::HugePageHeap& heap_;
 
   // A member may use those above it, and is destroyed before them. The signal set comes first so
   // that a signal does not kill the process while the threads below are being joined.
@@ -127,6 +125,7 @@ class RunningNode {
   sinks::EventStream events_;
   peers::Network peers_;
   replica::Replica replica_;
+  HeapMaintainer heap_{loop_, replica_};
   nodelog::OperatorLog operator_log_;
   StatsCollector stats_;
   AuthStateUpdater auth_;

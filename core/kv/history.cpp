@@ -152,6 +152,16 @@ bool History::discard_compacted(Revision keep_from) {
   return changes_.empty() || changes_.front().revision >= compacted_;
 }
 
+void History::relocate(std::size_t first, std::size_t count) {
+  for (std::size_t index = first; index < std::min(first + count, changes_.size()); ++index) {
+    KeyChange& change = changes_[index];
+    graftd::relocate(change.key);
+    if (change.old_value) {
+      change.old_value->value.relocate();
+    }
+  }
+}
+
 void History::restart_at(Revision revision) {
   compacted_ = retained_ = revision;
   discarded_count_ += changes_.size();

@@ -72,6 +72,14 @@ class History {
   // transfer still needs; the default means that none is needed. Returns true if all changes older
   // than compacted() are now freed.
   bool discard_compacted(Revision keep_from = {json_safe_limit});
+  // Returns true if discard_compacted() has stopped at discard_batch_max and can free more.
+  bool has_discard_backlog() const {
+    return !changes_.empty() && changes_.front().revision < retained_;
+  }
+
+  // Moves the keys and values of up to `count` changes, from index `first` on, to new allocations;
+  // see StateMachine::relocate().
+  void relocate(std::size_t first, std::size_t count);
   // Discards all changes and makes `revision` the compacted revision. Used when BumpRevision moves
   // the store to `revision`, which has no changes of its own.
   void restart_at(Revision revision);

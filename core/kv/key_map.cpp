@@ -75,6 +75,10 @@ VersionedValue& KeyMap::Leaf::insert(std::string_view key, std::uint16_t fingerp
 void KeyMap::Leaf::erase(std::size_t index) {
   fingerprints.erase(fingerprints.begin() + to_offset(index));
   items.erase(items.begin() + to_offset(index));
+  if (items.size() * 3 < items.capacity()) {
+    fingerprints.shrink_to_fit();
+    items.shrink_to_fit();
+  }
 }
 
 KeyMap::Leaf KeyMap::Leaf::split_off(std::size_t index) {
@@ -215,6 +219,13 @@ void KeyMap::remove_leaf(std::size_t leaf) {
   const std::size_t separator_index = leaf == 0 && !leaves_.empty() ? 1 : leaf;
   separators_.erase(separators_.begin() + to_offset(separator_index));
   abbreviations_.erase(abbreviations_.begin() + to_offset(separator_index));
+}
+
+void KeyMap::relocate(std::size_t leaf) {
+  for (Item& item : leaves_[leaf].items) {
+    graftd::relocate(item.key);
+    item.versioned.value.relocate();
+  }
 }
 
 // ---- Cursors ----

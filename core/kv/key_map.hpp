@@ -107,6 +107,10 @@ class KeyMap {
   // Returns the number of leaves in the tree.
   std::size_t leaf_count() const { return leaves_.size(); }
 
+  // Moves the keys and values of one leaf to new allocations; see StateMachine::relocate().
+  // Requires: `leaf` < leaf_count().
+  void relocate(std::size_t leaf);
+
   // Returns a cursor at the smallest key, or end() if the map is empty.
   Cursor first() const { return {*this, 0, 0}; }
 

@@ -60,6 +60,17 @@ TxnError StateMachine::compact(const CompactHistory& compaction) {
   return TxnError::none;
 }
 
+bool StateMachine::relocate(std::uint64_t part) {
+  if (part < keys_.leaf_count()) {
+    keys_.relocate(part);
+    return true;
+  }
+  constexpr std::size_t changes_per_part = 128;
+  const std::size_t first = (part - keys_.leaf_count()) * changes_per_part;
+  history_.relocate(first, changes_per_part);
+  return first < history_.size();
+}
+
 bool StateMachine::is_stale(const AuthGuard& guard) const {
   const VersionedValue* auth_state = keys_.find(auth_state_key);
   return auth_state != nullptr && auth_state->mod_revision > guard.auth_revision;

@@ -191,6 +191,12 @@ class StateMachine {
   // has a nested transaction, or a result depended on an intermediate state of the transaction.
   std::optional<TxnResult> replay_txn(const Txn& txn, const CachedResult& cached) const;
 
+  // Moves one small part of the keys and the history to new allocations, so that the allocator can
+  // release sparsely used pages. Call it with `part` = 0, 1, 2 and so on until it returns false.
+  // Writes in between can make it skip or repeat a part. The state does not change, but views of
+  // the bytes of keys and values become invalid.
+  bool relocate(std::uint64_t part);
+
   // Returns the number of keys that currently exist.
   std::uint64_t size() const { return keys_.size(); }
 

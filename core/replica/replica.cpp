@@ -58,6 +58,8 @@ class Replica::Impl {
 
   const kv::StateMachine& store() const { return state_.store(); }
 
+  bool relocate(std::uint64_t part) { return state_.store().relocate(part); }
+
   LeaderContact leader_contact() const { return leader_.contact(); }
 
   kv::MembersResponse members(Instant now) const { return membership_.member_list(now); }
@@ -113,6 +115,7 @@ class Replica::Impl {
   Lessor lessor_{options_, raft_, state_};
   ReadService reads_{raft_, state_, pending_, responder_, lessor_, proposer_};
   WatchHub watches_{state_.store()};
+  std::optional<Instant> next_discard_;  // When an idle member frees more compacted history.
   MembershipController membership_{identity_, options_, raft_, pending_, responder_};
   AutoCompactor compactor_{options_, raft_, state_};
   SnapshotSender snapshot_sender_{options_, raft_, state_};
@@ -168,6 +171,7 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
 Instant Replica::Impl::deadline() const {
   const Instant due = std::min(raft_.deadline(), snapshots_.next_deadline());
   return std::min({due,
+                   next_discard_.value_or(due),
                    pending_.next_deadline().value_or(due),
                    lessor_.next_deadline().value_or(due),
                    leader_.next_deadline().value_or(due)});
@@ -527,6 +531,9 @@ void Replica::Impl::advance(StepContext& ctx) {
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
   lessor_.advance(ctx);
   compactor_.advance(ctx, oldest_pinned_revision(now));
+  next_discard_ = state_.store().history().has_discard_backlog()
+                      ? std::optional(now + std::chrono::milliseconds(1))
+                      : std::nullopt;
   snapshots_.advance(ctx, snapshot_sender_.log_needed_after(now));
   snapshot_sender_.advance(ctx);
   reads_.serve_confirmed(ctx);
@@ -658,6 +665,8 @@ std::uint64_t Replica::estimate_response_bytes(const kv::Request& request) const
 const kv::VersionedValue* Replica::find(std::string_view key) const {
   return impl_->store().find(key);
 }
+
+bool Replica::relocate(std::uint64_t part) { return impl_->relocate(part); }
 
 std::optional<Position> Replica::position_at(Index index) const {
   return impl_->raft().log().position_at(index);

@@ -101,6 +101,9 @@ class Replica {
   // Returns the approximate size of what `request` would read from this member's applied state; see
   // kv::estimate_response_bytes().
   std::uint64_t estimate_response_bytes(const kv::Request& request) const;
+  // Moves one part of the store to new allocations; see kv::StateMachine::relocate(). Like a step,
+  // it invalidates the results of find().
+  bool relocate(std::uint64_t part);
   // Returns the term and cumulative hash of the log at `index`. Returns nullopt if `index` is after
   // the last entry or before the last compacted one.
   std::optional<Position> position_at(Index index) const;

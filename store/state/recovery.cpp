@@ -3,7 +3,6 @@
 #include "core/kv/snapshot.hpp"
 #include "store/data_directory.hpp"
 #include "store/database_file.hpp"
-#include "store/heap_reservation.hpp"
 #include "store/log/recovery.hpp"
 #include "store/log/tables.hpp"
 #include "store/state/sorted_runs.hpp"
@@ -86,11 +85,6 @@ std::size_t database_bytes(const DataDirectory& directory) {
 // Returns true if the database is too small to be worth a reader thread.
 bool is_small(const DataDirectory& directory) {
   return database_bytes(directory) <= KeyLoader::buffer_bytes / 2;
-}
-
-// In memory, each key also needs two allocator headers and the links of the tree.
-std::size_t estimate_heap_bytes(const DataDirectory& directory) {
-  return database_bytes(directory) * 3 / 2;
 }
 
 void read_records(VerifiedState& state) {
@@ -205,10 +199,6 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
                                  [&] { return read_rows(*state, loader); });
         if (small) {
           reader.wait();  // Cannot block: all rows fit into the loader's queue.
-        }
-        std::optional<HeapReservation> heap;
-        if (!small) {
-          heap.emplace(estimate_heap_bytes(directory));
         }
         state->state_machine = loader.load();
         const std::optional<std::string> page_error = reader.get();

@@ -19,6 +19,24 @@ TEST_CASE("a copy of SharedBytes shares the bytes and outlives the original") {
   CHECK(moved.str() == "other");
 }
 
+TEST_CASE("relocation moves unshared bytes and keeps their content and hash") {
+  for (const std::size_t size : {1U, 1023U, 1024U, 16384U}) {
+    const std::string text(size, 'x');
+    SharedBytes bytes = text;
+    const void* const address = bytes.data();
+    {
+      const SharedBytes copy = bytes;
+      bytes.relocate();
+      CHECK(static_cast<const void*>(copy.data()) == address);
+      CHECK(static_cast<const void*>(bytes.data()) == address);
+    }
+    bytes.relocate();
+    CHECK(static_cast<const void*>(bytes.data()) != address);
+    CHECK(bytes == text);
+    CHECK(bytes.content_hash() == hash_content(text));
+  }
+}
+
 TEST_CASE("SharedBytes compares as unsigned bytes") {
   CHECK(SharedBytes("") == SharedBytes());
   CHECK(SharedBytes("").empty());

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "core/replica/replica.hpp"
+#include "store/heap.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <cstdint>
+#include <optional>
+
+namespace graftd::node {
+
+// Keeps the node's resident memory close to the size of its data.
+//
+// The allocator can return a page only if all objects on it are free, so a few surviving values can
+// hold on to the memory of many compacted ones. When such gaps add up, this class defragments the
+// heap: it has the replica copy its keys and values into the gaps, in short slices between other
+// work. It also restricts transparent huge pages to the times when the heap grows.
+//
+// Does nothing in a program without jemalloc. Use it only on the loop's thread.
+class HeapMaintainer {
+ public:
+  // `loop` and `replica` must outlive this object.
+  HeapMaintainer(boost::asio::io_context& loop, replica::Replica& replica)
+      : replica_(replica), timer_(loop) {}
+
+  // Examines the heap, and starts a defragmentation if one is due. Call it about once per second.
+  void on_tick();
+
+ private:
+  // One defragmentation of the whole store.
+  struct Pass {
+    std::uint64_t allocated_at_start = 0;
+    std::uint64_t next_part = 0;
+  };
+
+  void schedule_slice();
+  void run_slice();
+  void finish_pass();
+
+  replica::Replica& replica_;
+  boost::asio::steady_timer timer_;
+  std::optional<Pass> pass_;
+  std::uint64_t allocated_ = 0;  // At the previous tick.
+  // The size of the gaps that the last pass left, because they are between other objects.
+  std::uint64_t unmovable_gap_bytes_ = 0;
+};
+
+}  // namespace graftd::node

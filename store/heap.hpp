@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+// Settings and statistics of the process's memory allocator.
+//
+// The graftd program is linked with jemalloc, which returns free pages to the operating system from
+// a background thread. glibc's malloc can do that only in one call of malloc_trim(), during which
+// no thread can allocate. Programs without jemalloc, such as the unit tests and sanitizer builds,
+// can use this header too: they get no statistics, and the settings have no effect.
+//
+// All functions are thread-safe.
+
+namespace graftd::store {
+
+// The allocator's view of the heap, in bytes.
+struct HeapStats {
+  std::uint64_t allocated = 0;  // Live allocations, rounded up to their size classes.
+  std::uint64_t active = 0;     // The pages of the slabs that hold live allocations.
+  std::uint64_t resident = 0;   // Also counts metadata, and free pages that are not returned yet.
+};
+
+// Prepares the heap for a node: starts the thread that returns free pages, requests transparent
+// huge pages for a large heap, and limits the address space that is reserved in advance, which
+// counts toward RLIMIT_DATA and RLIMIT_AS. Call it once, before starting other threads.
+void configure_heap();
+
+// Returns the current statistics, or nullopt without jemalloc.
+std::optional<HeapStats> read_heap_stats();
+
+// Allows or forbids new transparent huge pages in this process; existing ones remain. They make a
+// growing heap much cheaper to fault in. Forbid them at other times, or the kernel fills the gaps
+// of returned pages again in order to form huge pages.
+void allow_huge_pages(bool allowed);
+
+// Turns off the calling thread's allocation cache while it exists. New allocations then fill the
+// oldest slabs that have room, instead of reusing what the thread has just freed. Copying objects
+// and freeing the originals therefore empties the other slabs.
+class DenseAllocationScope {
+ public:
+  DenseAllocationScope();
+  ~DenseAllocationScope();
+  DenseAllocationScope(const DenseAllocationScope&) = delete;
+  DenseAllocationScope& operator=(const DenseAllocationScope&) = delete;
+};
+
+}  // namespace graftd::store

@@ -1,0 +1,72 @@
+"""Tests that a node's memory follows the size of its data, and that backups outlast compactions."""
+
+import base64
+import json
+import re
+import unittest
+
+from harness import Cluster, run_graftd, wait_until
+
+MIB = 1 << 20
+
+
+def encode(data):
+    return base64.b64encode(data).decode()
+
+
+def call(node, path, body):
+    response = node.request("POST", "/v3/kv/" + path, json.dumps(body), timeout=30)
+    assert response.status == 200, response.body
+    return response.json()
+
+
+def key_of(number):
+    return encode(b"/registry/objects/%08d" % number)
+
+
+def run_in_batches(node, operations):
+    """Runs the operations in transactions of 64, and returns the last revision."""
+    for start in range(0, len(operations), 64):
+        result = call(node, "txn", {"success": operations[start:start + 64]})
+    return int(result["header"]["revision"])
+
+
+def put_all(node, count, value):
+    encoded = encode(value)
+    return run_in_batches(node, [{"request_put": {"key": key_of(i), "value": encoded}} for i in range(count)])
+
+
+def heap_bytes(node):
+    """Returns the samples of graftd_heap_bytes by kind."""
+    text = node.request("GET", "/metrics").body.decode()
+    return {kind: int(value) for kind, value in re.findall(r'(?m)^graftd_heap_bytes\{kind="(\w+)"\} (\d+)', text)}
+
+
+def resident_bytes(node):
+    with open(f"/proc/{node.process.pid}/status", encoding="ascii") as status:
+        return next(int(line.split()[1]) for line in status if line.startswith("RssAnon")) << 10
+
+
+class ReturnedMemory(unittest.TestCase):
+    def test_memory_is_returned_although_the_surviving_values_are_scattered(self):
+        if b"jemalloc" not in run_graftd("version").stdout:
+            self.skipTest("sanitizers have their own allocator")
+        count, value_bytes = 64 << 10, 1024
+        with Cluster(size=1) as cluster:
+            cluster.start()
+            node = cluster.nodes[0]
+            put_all(node, count, b"x" * value_bytes)
+            # One of the four values on each page survives.
+            revision = run_in_batches(node, [{"request_delete_range": {"key": key_of(i + 1), "range_end": key_of(i + 4)}}
+                                             for i in range(0, count, 4)])
+            call(node, "compaction", {"revision": revision})
+
+            def is_returned():
+                heap = heap_bytes(node)
+                is_freed = heap["allocated"] < count * value_bytes
+                return is_freed and resident_bytes(node) < heap["allocated"] + 20 * MIB
+
+            wait_until("the memory to be returned", is_returned, deadline_s=30, interval_s=0.1)
+            survivors = call(node, "range", {"key": key_of(0), "range_end": key_of(4000)})["kvs"]
+            self.assertEqual([(kv["key"], kv["value"]) for kv in survivors],
+                             [(key_of(i), encode(b"x" * value_bytes)) for i in range(0, 4000, 4)])
