@@ -139,30 +139,22 @@ int get_prefix(Context& context, const std::string& prefix) {
   });
 }
 
-// Deletes in batches, because one request may delete at most txn_keys_max keys
-// (core/kv/transaction.hpp).
 int delete_prefix(Context& context, const std::string& prefix) {
-  constexpr std::int64_t keys_per_batch = 10'000;
-  const std::string query =
-      fmt::format("prefix={}&limit={}", http::percent_encode(prefix), keys_per_batch);
-  std::int64_t deleted = 0;
-  for (std::int64_t batch_deleted = keys_per_batch; batch_deleted == keys_per_batch;
-       deleted += batch_deleted) {
-    const std::optional<http::Response> response = response_or_report(
-        context,
-        context.cluster.call("DELETE", "/v1/kv", query, "", cli::RequestKind::idempotent_write));
-    if (!response) {
-      return exit_unavailable;
-    }
-    boost::system::error_code ec;
-    const json::value body = json::parse(response->body, ec);
-    const json::value* count =
-        !ec && is_success(*response) ? body.find_pointer("/results/0/deleted", ec) : nullptr;
-    if (count == nullptr || !count->is_int64()) {
-      return report_error(context, *response);
-    }
-    batch_deleted = count->get_int64();
+  const std::string query = fmt::format("prefix={}", http::percent_encode(prefix));
+  const std::optional<http::Response> response = response_or_report(
+      context,
+      context.cluster.call("DELETE", "/v1/kv", query, "", cli::RequestKind::idempotent_write));
+  if (!response) {
+    return exit_unavailable;
   }
+  boost::system::error_code ec;
+  const json::value body = json::parse(response->body, ec);
+  const json::value* count =
+      !ec && is_success(*response) ? body.find_pointer("/results/0/deleted", ec) : nullptr;
+  if (count == nullptr || !count->is_int64()) {
+    return report_error(context, *response);
+  }
+  const std::int64_t deleted = count->get_int64();
   if (context.options.output == OutputFormat::json) {
     context.streams.out << "{\"deleted\":" << deleted << "}\n";
   } else if (context.options.output == OutputFormat::text) {

@@ -97,7 +97,7 @@ std::string read_operand(Context& context, const std::string& operand);
 // one revision. Returns the exit code.
 int get_prefix(Context& context, const std::string& prefix);
 // Implements `del -prefix`: deletes every key that begins with `prefix`, and prints the count. The
-// keys are deleted in batches of 10,000, so a larger deletion is not atomic. Returns the exit code.
+// keys are deleted atomically, in one revision. Returns the exit code.
 int delete_prefix(Context& context, const std::string& prefix);
 
 // Returns a key or value from a JSON response: the string field `name` or, for data that is not

@@ -56,10 +56,6 @@ KeyChange read_change(ByteReader& in) {
 
 void History::add(KeyChange change) {
   ensure(change.revision > compacted_, "a new change is newer than the compacted revision");
-  if (changes_.empty() || changes_.back().revision != change.revision) {
-    next_order_ = 0;
-  }
-  change.order = next_order_++;
   if (change.old_value) {
     change.previous_revision = change.old_value->mod_revision;
   } else if (const auto tombstone = tombstones_.find(change.key); tombstone != tombstones_.end()) {
@@ -244,7 +240,7 @@ std::optional<std::vector<std::size_t>> History::changes_of(std::string_view key
 const VersionedValue* History::find(std::string_view key,
                                     const VersionedValue* current,
                                     Revision revision) const {
-  ensure(revision >= compacted_, "a read does not go back before the compacted revision");
+  ensure(revision >= retained_, "a read does not go back before the retained history");
   const Revision last = last_change_revision(key, current);
   if (last <= revision) {
     return current;
@@ -254,6 +250,23 @@ const VersionedValue* History::find(std::string_view key,
     change = &changes_[find_change(key, change->previous_revision)];
   }
   return change->old_value ? &*change->old_value : nullptr;
+}
+
+const VersionedValue* History::find_before(std::string_view key,
+                                           const VersionedValue* current,
+                                           Revision revision,
+                                           std::uint32_t order) const {
+  if (last_change_revision(key, current) < revision) {
+    return current;
+  }
+  for (std::size_t i = index_of(revision, key);
+       i < changes_.size() && changes_[i].revision == revision && changes_[i].key == key;
+       ++i) {
+    if (changes_[i].order >= order) {
+      return changes_[i].old_value ? &*changes_[i].old_value : nullptr;
+    }
+  }
+  return find(key, current, revision);
 }
 
 void History::close_page() {

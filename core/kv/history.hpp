@@ -24,7 +24,9 @@ struct KeyChange {
   Revision next_revision;      // The key's next change in a later revision, or 0 if there is none.
   std::optional<VersionedValue> old_value;  // The replaced value; nullopt if the key did not exist.
   bool deleted = false;                     // True for a delete, false for a put.
-  std::uint32_t order = 0;  // The position within its revision, in the order of the operations.
+  // The position, within the command, of the operation that made the change. All changes of one
+  // range delete have the same position.
+  std::uint32_t order = 0;
   bool operator==(const KeyChange&) const = default;
 };
 
@@ -45,12 +47,11 @@ struct KeyChange {
 // thread-safe.
 class History {
  public:
-  // Appends `change` and links it to the key's previous change. Fills in the fields
-  // `previous_revision` and `order` (its position within the revision). Requires: revisions are
-  // added in ascending order and are newer than compacted().
+  // Appends `change` and links it to the key's previous change. Fills in `previous_revision`.
+  // Requires: revisions are added in ascending order and are newer than compacted().
   void add(KeyChange change);
   // Sorts the changes of the newest revision by key. Call it after adding the changes of a
-  // revision, before any lookup.
+  // revision, before any lookup, unless they were added in key order.
   void end_revision();
 
   // Returns the oldest revision at which a new read or watch may start, or 0 if the history was
@@ -103,15 +104,23 @@ class History {
   // is none.
   std::size_t index_of(Revision revision) const { return index_of(revision, ""); }
 
+  // Returns the index of the first change at or after (revision, key), or size() if there is none.
+  std::size_t index_of(Revision revision, std::string_view key) const;
+
   // Returns the value that changes()[index] wrote, or null if that change is a delete. `current` is
   // the key's entry in the KeyMap, or null if the key does not exist now.
   const VersionedValue* value_after(std::size_t index, const VersionedValue* current) const;
   // Returns the value of `key` at `revision`, or null if the key did not exist then. `current` is
   // the key's entry in the KeyMap, or null if the key does not exist now. Requires: `revision` >=
-  // compacted().
+  // retained().
   const VersionedValue* find(std::string_view key,
                              const VersionedValue* current,
                              Revision revision) const;
+  // Like find(), but sees only those changes of `revision` whose order is below `order`.
+  const VersionedValue* find_before(std::string_view key,
+                                    const VersionedValue* current,
+                                    Revision revision,
+                                    std::uint32_t order) const;
 
   // Returns the indexes in changes() of the changes to `key` at or after `from`, oldest first,
   // without scanning other keys. Returns nullopt if there are more than about 1,000. `current` is
@@ -203,8 +212,6 @@ class History {
   // Appends and links `change`. Returns false if the key's previous change should be in memory but
   // is not.
   bool insert(KeyChange change);
-  // Returns the index of the first change at or after (revision, key), or size() if there is none.
-  std::size_t index_of(Revision revision, std::string_view key) const;
   // Returns the index of the first change of `key` at `revision`. Requires: that change exists.
   std::size_t find_change(std::string_view key, Revision revision) const;
   // Returns true if the change after `index` has the same key and revision, which nested
@@ -218,7 +225,6 @@ class History {
   std::map<std::string, Revision, std::less<>> tombstones_;
   Revision compacted_;
   Revision retained_;
-  std::uint32_t next_order_ = 0;
   std::uint64_t bytes_ = 0;
   std::uint64_t discarded_count_ = 0;  // The total number of changes freed so far.
 

@@ -11,10 +11,9 @@ namespace graftd::kv {
 
 RangeResult StateMachine::range(const RangeOp& op) const {
   std::uint64_t bytes_read = 0;
-  return range(op, bytes_read);
-}
-
-RangeResult StateMachine::range(const RangeOp& op, std::uint64_t& bytes_read) const {
+  if (op.revision == Revision{} && is_revision_open()) {
+    return range({op.range, op.limit, revision_, op.mode});
+  }
   RangeResult result;
   const auto collect = [&](const std::string& key, const VersionedValue& value) {
     result.more = (op.limit != 0 && result.kvs.size() >= op.limit) || bytes_read >= range_bytes_max;
@@ -128,7 +127,7 @@ WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const
   WatchEvent event{.key = change.key, .revision = change.revision, .current = {}, .previous = {}};
   event.current = current != nullptr ? std::optional(*current) : std::nullopt;
   event.previous = prev_kv ? change.old_value : std::nullopt;
-  event.order = change.order;
+  event.order = static_cast<std::uint32_t>(index - history_.index_of(change.revision));
   return event;
 }
 
@@ -154,6 +153,9 @@ std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& 
   std::uint64_t bytes = 0;
   for (const std::size_t index : *changes) {
     const Revision revision = history_.changes()[index].revision;
+    if (revision > revision_) {
+      break;
+    }
     if (bytes >= bytes_max && revision != result.events.back().revision) {
       result.next_revision = revision;
       break;
@@ -176,7 +178,7 @@ WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool
   WatchBatch result{.events = {}, .next_revision = std::max(from, revision_.next())};
   std::uint64_t bytes = 0;
   std::vector<std::size_t> matches;  // Indexes of the matching changes of one revision.
-  for (std::size_t index = begin; index < changes.size();) {
+  for (std::size_t index = begin; index < changes.size() && changes[index].revision <= revision_;) {
     const Revision revision = changes[index].revision;
     if (bytes >= bytes_max || index - begin >= scanned_max) {
       result.next_revision = revision;
@@ -188,7 +190,7 @@ WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool
         matches.push_back(index);
       }
     }
-    std::ranges::sort(matches, {}, [&](std::size_t match) { return changes[match].order; });
+    std::ranges::sort(matches, {}, [&](std::size_t match) { return std::pair(changes[match].order, match); });
     for (const std::size_t match : matches) {
       result.events.push_back(make_watch_event(match, prev_kv));
       bytes += approximate_bytes(result.events.back());

@@ -70,6 +70,9 @@ struct RangeRequest {
 struct TxnRequest {
   Txn txn;
   std::optional<SessionKey> session = std::nullopt;  // If set, retries are applied at most once.
+  // The reads are truncated once they have returned about this many bytes. It is not forwarded,
+  // because the member that receives the request executes all large reads.
+  std::uint64_t read_bytes_max = std::uint64_t{4} << 20;
 };
 
 // Compacts the MVCC history, so that revisions before `revision` cannot be read or watched. The
@@ -205,6 +208,8 @@ struct TxnResponse {
   Index index;        // The log entry that executed the transaction.
   Revision revision;  // The store's revision after the transaction.
   TxnResult result;
+  // The reads whose results are still empty. A response to a client has none.
+  std::vector<DeferredRead> deferred_reads{};
 };
 
 // The response to a WatchRequest: the next events, possibly none, and the revision to continue

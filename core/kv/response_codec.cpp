@@ -1,4 +1,5 @@
 #include "core/ensure.hpp"
+#include "core/kv/deferred_reads.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/request.hpp"
 #include "core/overloaded.hpp"
@@ -8,6 +9,34 @@
 namespace graftd::kv {
 
 namespace {
+
+void write_deferred_reads(ByteWriter& out, const std::vector<DeferredRead>& reads) {
+  out.varint(reads.size());
+  for (const DeferredRead& read : reads) {
+    out.varint(read.position);
+    write_range_op(out, read.op);
+    out.byte(read.is_within_revision ? 1 : 0);
+  }
+}
+
+// Fails the reader unless the reads fit the result and the revision of `txn`.
+std::vector<DeferredRead> read_deferred_reads(ByteReader& in, const TxnResponse& txn) {
+  std::vector<DeferredRead> reads;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    const std::uint64_t position = in.varint();
+    DeferredRead read{.position = static_cast<std::uint32_t>(position), .op = read_range_op(in)};
+    const std::uint8_t is_within_revision = in.byte();
+    read.is_within_revision = is_within_revision == 1;
+    if (read.position != position || is_within_revision > 1 || read.op.revision > txn.revision) {
+      in.fail();
+    }
+    reads.push_back(std::move(read));
+  }
+  if (in.ok() && !reads.empty() && !DeferredReads::is_valid(txn.result, reads)) {
+    in.fail();
+  }
+  return reads;
+}
 
 enum class ResponseKind : std::uint8_t {
   applied = 1,
@@ -143,6 +172,7 @@ void write_response(ByteWriter& out, const Response& response) {
             out.varint(txn.index.value);
             out.varint(txn.revision.value);
             write_txn_result(out, txn.result);
+            write_deferred_reads(out, txn.deferred_reads);
           },
           [&](const KeepAliveResponse& keep_alive) {
             write_kind(out, ResponseKind::keep_alive);
@@ -187,6 +217,7 @@ Response read_response(ByteReader& in) {
       txn.index = {in.varint()};
       txn.revision = {in.varint()};
       txn.result = read_txn_result(in);
+      txn.deferred_reads = read_deferred_reads(in, txn);
       return txn;
     }
     case ResponseKind::keep_alive: {

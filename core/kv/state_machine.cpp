@@ -3,6 +3,8 @@
 #include "core/ensure.hpp"
 #include "core/kv/auth_key.hpp"
 #include "core/kv/command.hpp"
+#include "core/kv/deferred_reads.hpp"
+#include "core/kv/txn_apply.hpp"
 
 #include <utility>
 
@@ -15,15 +17,17 @@ StateMachine::ApplyResult StateMachine::apply(Index index, const Payload& payloa
   }
   const Revision revision = revision_.next();
   bool changed = false;
+  std::uint32_t order = 0;
   const bool valid = for_each_write(
       payload,
       [&](std::string_view key, std::string_view value) {
-        put(revision, key, value);
+        put(revision, order++, key, value);
         changed = true;
       },
-      [&](std::string_view key) { changed = delete_key(revision, key) || changed; });
+      [&](std::string_view key) { changed = delete_key(revision, order++, key) || changed; });
   ensure(valid, "a committed entry is decodable");
   if (changed) {
+    revision_ = revision;
     record_applied(revision, payload);
     history_.end_revision();
   }
@@ -31,10 +35,18 @@ StateMachine::ApplyResult StateMachine::apply(Index index, const Payload& payloa
 }
 
 StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_view payload) {
-  const std::optional<Command> command = decode_command(payload);
+  std::optional<Command> command = decode_command(payload);
   ensure(command.has_value(), "a committed entry is decodable");
-  if (const Txn* txn = find_txn(*command)) {
-    return apply_txn(index, *txn, guard_of(payload).value_or(AuthGuard{}));
+  if (find_txn(*command) != nullptr) {
+    WorkBudget unlimited;
+    TxnExecution execution(
+        index, *std::move(command), guard_of(payload).value_or(AuthGuard{}), true);
+    ApplyResult result = execution.run(*this, unlimited).value();
+    result.txn_result = DeferredReads(*std::move(result.txn_result),
+                                      std::exchange(result.deferred_reads, {}),
+                                      range_bytes_max)
+                            .run(*this, unlimited);
+    return result;
   }
   if (const auto* compaction = std::get_if<CompactHistory>(&*command)) {
     return {.revision = revision_, .error = compact(*compaction)};
@@ -72,12 +84,11 @@ bool StateMachine::relocate(std::uint64_t part) {
 }
 
 bool StateMachine::is_stale(const AuthGuard& guard) const {
-  const VersionedValue* auth_state = keys_.find(auth_state_key);
+  const VersionedValue* auth_state = find(auth_state_key);
   return auth_state != nullptr && auth_state->mod_revision > guard.auth_revision;
 }
 
 void StateMachine::record_applied(Revision revision, const Payload& payload) {
-  revision_ = revision;
   unsaved_.commands.push_back({.revision = revision, .payload = payload});
 }
 
@@ -102,12 +113,14 @@ Digest StateMachine::digest_of(const Revisions& revisions) {
 
 // The overwritten value is moved into the history, not copied.
 void StateMachine::put(Revision revision,
+                       std::uint32_t order,
                        std::string_view key,
                        std::string_view value,
                        LeaseId lease) {
   const auto [stored, inserted] = keys_.find_or_insert(key);
   preserve_for_views(key, inserted ? nullptr : &stored);
   KeyChange change{.key = std::string(key), .revision = revision};
+  change.order = order;
   KeyMetadata metadata{.create_revision = revision, .version = 1, .lease = lease};
   if (!inserted) {
     digest_ -= digest_of_key(key, stored).value;
@@ -123,7 +136,7 @@ void StateMachine::put(Revision revision,
   digest_ += digest_of_key(key, stored).value;
 }
 
-bool StateMachine::delete_key(Revision revision, std::string_view key) {
+bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::string_view key) {
   const VersionedValue* found = keys_.find(key);
   if (found == nullptr) {
     return false;
@@ -135,6 +148,7 @@ bool StateMachine::delete_key(Revision revision, std::string_view key) {
   KeyChange change{.key = std::string(key), .revision = revision};
   change.old_value = std::move(old_value);
   change.deleted = true;
+  change.order = order;
   history_.add(std::move(change));
   return true;
 }

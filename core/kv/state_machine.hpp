@@ -39,9 +39,9 @@
 // This is unrelated to compaction of the Raft log.
 //
 // Transactions (transaction.hpp). A Txn is "if all comparisons are true, run these operations, else
-// those". Every member executes it when its entry is applied, in three phases: evaluate all
-// comparisons, including nested ones; validate the selected operations; run them. Only validation
-// can fail, so a transaction is atomic without rollback. Put and Delete are fast paths.
+// those". Every member executes it when its entry is applied. It can compare or delete any number
+// of keys, so TxnExecution (txn_apply.hpp) applies it in slices, between which reads see the
+// previous revision. Put and Delete are fast paths.
 //
 // Leases (leases.hpp). A lease has a TTL and a set of attached keys. Transactions grant and revoke
 // leases, and revoking deletes the keys in one revision. Only the leader counts down
@@ -138,16 +138,27 @@ class StateMachine {
     TxnError error = TxnError::none;        // Why a transaction or a compaction had no effect.
     LeaseId granted_lease{};                // The lease that was granted, or 0.
     LeaseId revoked_lease{};                // The lease that was revoked or expired, or 0.
+    std::vector<DeferredRead> deferred_reads{};  // The reads that txn_result still lacks.
   };
 
   // Applies the command in the committed log entry at `index`. Entries must be applied in log
   // order, and `payload` must be decodable. The caller must first filter out commands whose
-  // authorization is outdated (is_stale()) and retried writes (Sessions::register_write()).
+  // authorization is outdated (is_stale()) and retried writes (Sessions::register_write()). A
+  // transaction runs to its end, including its reads; TxnExecution applies one in slices.
   ApplyResult apply(Index index, const Payload& payload);
+
+  // Returns true while a TxnExecution is interrupted in its write phase. The key map and the history
+  // then hold changes of the revision after revisions().current, which every read must undo through
+  // the history. The keys of leases and digest() are in an intermediate state, and no snapshot may
+  // be saved or view opened.
+  bool is_revision_open() const { return size_before_open_revision_.has_value(); }
 
   // Returns the current value of `key`, or null if the key does not exist. The pointer is valid
   // until the store is modified.
-  const VersionedValue* find(std::string_view key) const { return keys_.find(key); }
+  const VersionedValue* find(std::string_view key) const {
+    const VersionedValue* latest = keys_.find(key);
+    return is_revision_open() ? history_.find(key, latest, revision_) : latest;
+  }
 
   // Returns the current revision and the compacted revision.
   Revisions revisions() const { return {revision_, history_.compacted()}; }
@@ -167,9 +178,7 @@ class StateMachine {
   // saving a snapshot.
   Unsaved drain_unsaved() { return std::exchange(unsaved_, {}); }
 
-  // A range read stops once it has returned this many bytes, whatever its limit. All reads of one
-  // transaction share this budget, because every member executes them, and a tiny transaction could
-  // otherwise read the same megabytes 100 times.
+  // A range read stops once it has returned this many bytes, whatever its limit.
   static constexpr std::uint64_t range_bytes_max = std::uint64_t{4} << 20;
 
   // Returns the keys or the count that `op` selects, at op.revision, or at the current revision if
@@ -186,10 +195,9 @@ class StateMachine {
   // batch's next_revision. Requires: `from` >= history().retained(), `from` > 0, `bytes_max` > 0.
   WatchBatch watch_events(const KeyRange& range, Revision from, bool prev_kv, std::uint64_t bytes_max = watch_batch_bytes_max) const;
   // Reconstructs the result of an already applied transaction for a retry in a session, without
-  // changing the store. `cached` lacks the results of reads and deletes, so they are recomputed
-  // from the history. Returns nullopt if that is impossible: the revision is compacted, the branch
-  // has a nested transaction, or a result depended on an intermediate state of the transaction.
-  std::optional<TxnResult> replay_txn(const Txn& txn, const CachedResult& cached) const;
+  // changing the store. Its reads are deferred. Returns nullopt if a revision that its reads or
+  // deletes need is compacted, or if the branch has a nested transaction.
+  std::optional<ApplyResult> replay_txn(const Txn& txn, const CachedResult& cached) const;
 
   // Moves one small part of the keys and the history to new allocations, so that the allocator can
   // release sparsely used pages. Call it with `part` = 0, 1, 2 and so on until it returns false.
@@ -198,7 +206,7 @@ class StateMachine {
   bool relocate(std::uint64_t part);
 
   // Returns the number of keys that currently exist.
-  std::uint64_t size() const { return keys_.size(); }
+  std::uint64_t size() const { return size_before_open_revision_.value_or(keys_.size()); }
 
   // Returns a hash of the current keys, the leases and the current revision; the history is not
   // included. It is a sum over the keys, so each write updates it incrementally.
@@ -267,68 +275,39 @@ class StateMachine {
   bool discard_batch(std::uint64_t count);
 
  private:
+  friend class DeferredReads;
+  friend class TxnExecution;
+
   WatchEvent make_watch_event(std::size_t index, bool prev_kv) const;
   // Returns nullopt if the key has too many changes to follow one by one.
   std::optional<WatchBatch> watch_events_for_key(const std::string& key,
                                                  Revision from,
                                                  bool prev_kv, std::uint64_t bytes_max) const;
-  void put(Revision revision, std::string_view key, std::string_view value, LeaseId lease = {});
-  bool delete_key(Revision revision, std::string_view key);
+  // `order` is the position of the operation within its command.
+  void put(Revision revision, std::uint32_t order, std::string_view key, std::string_view value, LeaseId lease = {});
+  bool delete_key(Revision revision, std::uint32_t order, std::string_view key);
   // Stores a key while a snapshot is loaded. Updates the digest, but not the history or the leases.
   void set(std::string_view key, VersionedValue versioned);
   void preserve_for_views(std::string_view key, const VersionedValue* old);
-  bool evaluate(const Comparison& comparison) const;
   ApplyResult apply_decoded(Index index, std::string_view payload);
   TxnError compact(const CompactHistory& compaction);
 
-  // The branches that a transaction and its nested transactions select, and the resulting
-  // operations.
-  struct TxnPath {
-    std::vector<bool> branches;                // True for then_ops; in preorder.
-    std::vector<const Operation*> operations;  // In execution order, with nesting flattened.
-    std::uint64_t keys_compared = 0;
-  };
-
-  // The state of a transaction while it executes.
-  struct TxnContext {
-    Index index;
-    Revision revision;  // The revision that its writes get.
-    std::vector<bool>::const_iterator next_branch;
-    LeaseId new_lease_id;
-    OwnerId owner;  // The owner of a granted lease.
-    LeaseId granted_lease{};
-    LeaseId revoked_lease{};
-    std::uint64_t bytes_read = 0;
-  };
-
-  // Reads a range within a shared byte budget. `bytes_read` is the amount used so far and is
-  // increased.
-  RangeResult range(const RangeOp& op, std::uint64_t& bytes_read) const;
   template <class Visitor>
   void for_each_current(const KeyRange& range, Visitor visit) const;
   template <class Visitor>
   void for_each_at(const KeyRange& range, Revision revision, Visitor visit) const;
   std::uint64_t count(const RangeOp& op) const;
-  // Evaluates the comparisons of `txn` and its selected nested transactions, without writing.
-  void resolve_path(const Txn& txn, TxnPath& path) const;
   TxnError validate(const std::vector<const Operation*>& operations, const AuthGuard& guard) const;
   TxnError validate(LeaseId lease_id, const GrantLeaseOp* grant, const AuthGuard& guard) const;
   TxnError validate(const RevokeLeaseOp& revoke, const AuthGuard& guard) const;
-  ApplyResult apply_txn(Index index, const Txn& txn, const AuthGuard& guard);
-  TxnResult execute(const Txn& txn, TxnContext& ctx);
-  OperationResult execute(const Operation& operation, TxnContext& ctx);
-  void update_key(const UpdateOp& op, const TxnContext& ctx);
-  void put_in_txn(std::string_view key, std::string value, LeaseId lease, Revision revision);
   LeaseId unused_lease_id(LeaseId preferred) const;
-  std::uint64_t revoke_lease(Revision revision, LeaseId id);
-  std::uint64_t count(const DeleteRangeOp& op) const;
-  std::uint64_t delete_range(Revision revision, const DeleteRangeOp& op);
-  // Advances the store to `revision` and queues a put or delete for the next snapshot.
+  // Queues a put or delete for the next snapshot.
   void record_applied(Revision revision, const Payload& payload);
 
   KeyMap keys_;
   std::uint64_t digest_ = 0;  // The sum of digest_of_key() over all keys.
   Revision revision_{1};
+  std::optional<std::uint64_t> size_before_open_revision_;
   History history_;
   Leases leases_;
   Unsaved unsaved_;

@@ -55,13 +55,7 @@ struct Comparison {
   bool operator==(const Comparison&) const = default;
 };
 
-// The maximum number of keys that one transaction may compare, that it may delete, and that may be
-// attached to one lease. Each key blocks the replica for some microseconds. The limit affects the
-// result of applying an entry, so all members must use the same value.
-constexpr std::uint64_t txn_keys_max = 10'000;
-
-// An operation that deletes the keys in a range. The transaction fails with too_many_keys if it
-// would delete more than txn_keys_max keys.
+// An operation that deletes the keys in a range.
 struct DeleteRangeOp {
   KeyRange range;
   std::uint64_t limit = 0;  // Delete only the first `limit` keys; 0 for all.
@@ -201,7 +195,6 @@ enum class TxnError : std::uint8_t {
   none,
   lease_not_found,  // A lease does not exist, or a revocation is not the only operation.
   lease_exists,     // A lease ID is in use, or a grant is not the first operation.
-  too_many_keys,    // The transaction exceeds txn_keys_max.
   key_not_found,    // The key of an UpdateOp does not exist.
   future_revision,  // A revision is newer than the current one.
   compacted,        // A revision has been compacted.
@@ -220,6 +213,26 @@ struct TxnResult {
 
 inline bool NestedTxnResult::operator==(const NestedTxnResult& other) const {
   return result == other.result;
+}
+
+// A read in a write transaction that was not executed when the transaction was applied. The member
+// that responds to the client executes it later from its history (deferred_reads.hpp).
+struct DeferredRead {
+  std::uint32_t position = 0;  // Among the executed operations, with nesting flattened.
+  RangeOp op;                  // Its revision is not 0.
+  // True if op.revision is the transaction's own, of which the read sees only the changes that the
+  // operations before `position` made.
+  bool is_within_revision = false;
+  bool operator==(const DeferredRead&) const = default;
+};
+
+// Makes a read of the current state refer to the history. `revision` is the store's revision after
+// the transaction, and `changed` is true if the transaction created that revision.
+inline void bind_to_revision(DeferredRead& read, Revision revision, bool changed) {
+  if (read.op.revision == Revision{}) {
+    read.op.revision = revision;
+    read.is_within_revision = changed;
+  }
 }
 
 // The result of a write in a session, kept so that a retry gets the same response. A write that is

@@ -1,13 +1,12 @@
-#include "core/ensure.hpp"
-#include "core/kv/command.hpp"
-#include "core/kv/state_machine.hpp"
+#include "core/kv/txn_apply.hpp"
+
 #include "core/overloaded.hpp"
 
 #include <algorithm>
-#include <set>
+#include <tuple>
 #include <utility>
 
-// The StateMachine methods that evaluate, validate and execute a transaction.
+// TxnExecution, and the StateMachine methods that validate a transaction.
 
 namespace graftd::kv {
 
@@ -51,37 +50,13 @@ bool compare(const VersionedValue* versioned, const Comparison& comparison) {
   return compare(actual, comparison.relation, comparison.number);
 }
 
-}  // namespace
+// The size up to which reads of single keys are served while the transaction is applied.
+constexpr std::uint64_t immediate_read_bytes_max = 64 << 10;
 
-bool StateMachine::evaluate(const Comparison& comparison) const {
-  auto cursor = keys_.lower_bound(comparison.range.from);
-  if (cursor.item() == nullptr || !comparison.range.contains(cursor.item()->key)) {
-    return compare(nullptr, comparison);
-  }
-  while (cursor.item() != nullptr && comparison.range.contains(cursor.item()->key)) {
-    if (!compare(&cursor.item()->versioned, comparison)) {
-      return false;
-    }
-    cursor.advance();
-  }
-  return true;
+bool is_one_key(const KeyRange& range) {
+  return range.to && range.to->size() == range.from.size() + 1 && range.to->back() == '\0' &&
+         range.to->starts_with(range.from);
 }
-
-// Counts the keys that `op` would delete, but stops at txn_keys_max + 1, which is enough to reject
-// it.
-std::uint64_t StateMachine::count(const DeleteRangeOp& op) const {
-  const std::uint64_t limit = op.limit == 0 ? txn_keys_max + 1 : op.limit;
-  std::uint64_t keys = 0;
-  for (auto cursor = keys_.lower_bound(op.range.from);
-       keys < limit && keys <= txn_keys_max && cursor.item() != nullptr &&
-       op.range.contains(cursor.item()->key);
-       cursor.advance()) {
-    ++keys;
-  }
-  return keys;
-}
-
-namespace {
 
 bool may_use(const Lease& lease, const AuthGuard& guard) {
   return !guard.lease_key_ranges || has_only_keys_in(lease, *guard.lease_key_ranges);
@@ -99,10 +74,7 @@ TxnError StateMachine::validate(LeaseId lease_id,
         grant != nullptr && (lease_id == lease_granted_in_txn || lease_id == grant->id);
     return lease_id == LeaseId{} || is_new ? TxnError::none : TxnError::lease_not_found;
   }
-  if (!may_use(*lease, guard)) {
-    return TxnError::forbidden;
-  }
-  return lease->keys.size() >= txn_keys_max ? TxnError::too_many_keys : TxnError::none;
+  return may_use(*lease, guard) ? TxnError::none : TxnError::forbidden;
 }
 
 TxnError StateMachine::validate(const RevokeLeaseOp& revoke, const AuthGuard& guard) const {
@@ -126,7 +98,6 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
   if (grant != nullptr && !leases_.has_room_for(guard.owner)) {
     return TxnError::too_many_leases;
   }
-  std::uint64_t deleted = 0;
   for (const Operation* operation : operations) {
     const TxnError error = std::visit(
         Overloaded{
@@ -143,10 +114,7 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
                      : is_compacted          ? TxnError::compacted
                                              : TxnError::none;
             },
-            [&](const DeleteRangeOp& op) {
-              deleted += count(op);
-              return deleted > txn_keys_max ? TxnError::too_many_keys : TxnError::none;
-            },
+            [](const DeleteRangeOp&) { return TxnError::none; },
             [&](const RevokeLeaseOp& op) {
               return operations.size() > 1 ? TxnError::lease_not_found : validate(op, guard);
             },
@@ -163,120 +131,6 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
   return TxnError::none;
 }
 
-void StateMachine::resolve_path(const Txn& txn, TxnPath& path) const {
-  for (const Comparison& comparison : txn.comparisons) {
-    if (path.keys_compared <= txn_keys_max) {
-      path.keys_compared += count(DeleteRangeOp{.range = comparison.range});
-    }
-  }
-  const bool succeeded = path.keys_compared <= txn_keys_max &&
-                         std::ranges::all_of(txn.comparisons, [this](const Comparison& comparison) {
-                           return evaluate(comparison);
-                         });
-  path.branches.push_back(succeeded);
-  for (const Operation& operation : succeeded ? txn.then_ops : txn.else_ops) {
-    if (const auto* nested = std::get_if<NestedTxn>(&operation)) {
-      resolve_path(nested->nested.front(), path);
-    } else {
-      path.operations.push_back(&operation);
-    }
-  }
-}
-
-StateMachine::ApplyResult StateMachine::apply_txn(Index index,
-                                                  const Txn& txn,
-                                                  const AuthGuard& guard) {
-  TxnPath path;
-  resolve_path(txn, path);
-  const TxnError error = path.keys_compared > txn_keys_max ? TxnError::too_many_keys
-                                                           : validate(path.operations, guard);
-  if (error != TxnError::none) {
-    const bool succeeded = path.keys_compared <= txn_keys_max && path.branches.front();
-    return {.revision = revision_,
-            .txn_result = TxnResult{.succeeded = succeeded, .results = {}, .error = error},
-            .error = error};
-  }
-  const LeaseId proposed_id = txn.new_lease_id;
-  TxnContext ctx{.index = index,
-                 .revision = revision_.next(),
-                 .next_branch = path.branches.begin(),
-                 .new_lease_id = proposed_id != LeaseId{} ? proposed_id : LeaseId{index.value},
-                 .owner = guard.owner};
-  TxnResult result = execute(txn, ctx);
-  history_.end_revision();
-  return {.revision = revision_,
-          .txn_result = std::move(result),
-          .granted_lease = ctx.granted_lease,
-          .revoked_lease = ctx.revoked_lease};
-}
-
-TxnResult StateMachine::execute(const Txn& txn, TxnContext& ctx) {
-  TxnResult result{.succeeded = *ctx.next_branch++, .results = {}};
-  for (const Operation& operation : result.succeeded ? txn.then_ops : txn.else_ops) {
-    result.results.push_back(execute(operation, ctx));
-  }
-  return result;
-}
-
-OperationResult StateMachine::execute(const Operation& operation, TxnContext& ctx) {
-  return std::visit(
-      Overloaded{
-          [&](const PutOp& op) {
-            put_in_txn(op.key,
-                       op.value,
-                       op.lease == lease_granted_in_txn ? ctx.granted_lease : op.lease,
-                       ctx.revision);
-            return OperationResult{};
-          },
-          [&](const UpdateOp& op) {
-            update_key(op, ctx);
-            return OperationResult{};
-          },
-          [&](const DeleteRangeOp& op) -> OperationResult {
-            return DeleteResult{delete_range(ctx.revision, op)};
-          },
-          [&](const RangeOp& op) -> OperationResult {
-            // A read at a past revision searches the history, which must be sorted including the
-            // changes that this transaction has made so far.
-            if (op.revision != Revision{}) {
-              history_.end_revision();
-            }
-            return range(op, ctx.bytes_read);
-          },
-          [&](const GrantLeaseOp& op) -> OperationResult {
-            ctx.granted_lease = op.id == LeaseId{} ? unused_lease_id(ctx.new_lease_id) : op.id;
-            leases_.grant(ctx.granted_lease, op.ttl, ctx.index, ctx.owner);
-            return GrantLeaseResult{ctx.granted_lease, op.ttl};
-          },
-          [&](const RevokeLeaseOp& op) -> OperationResult {
-            ctx.revoked_lease = op.id;
-            return DeleteResult{revoke_lease(ctx.revision, op.id)};
-          },
-          [&](const NestedTxn& op) -> OperationResult {
-            return NestedTxnResult{vector_of(execute(op.nested.front(), ctx))};
-          },
-      },
-      operation);
-}
-
-void StateMachine::put_in_txn(std::string_view key,
-                              std::string value,
-                              LeaseId lease,
-                              Revision revision) {
-  put(revision, key, value, lease);
-  record_applied(revision, encode_command(Put{{{std::string(key), std::move(value)}}}));
-}
-
-void StateMachine::update_key(const UpdateOp& op, const TxnContext& ctx) {
-  const VersionedValue* old = keys_.find(op.key);
-  const VersionedValue old_value = old != nullptr ? *old : VersionedValue{};
-  const LeaseId lease = op.lease.value_or(old_value.metadata.lease);
-  put_in_txn(op.key,
-             op.value ? *op.value : old_value.value.str(),
-             lease == lease_granted_in_txn ? ctx.granted_lease : lease,
-             ctx.revision);
-}
-
 // Returns the first unused ID at or after `preferred`. IDs run from 1 to json_safe_limit - 1 and
 // wrap around.
 LeaseId StateMachine::unused_lease_id(LeaseId preferred) const {
@@ -287,27 +141,276 @@ LeaseId StateMachine::unused_lease_id(LeaseId preferred) const {
   return id;
 }
 
-std::uint64_t StateMachine::revoke_lease(Revision revision, LeaseId id) {
-  const std::set<std::string, std::less<>> keys = leases_.find(id)->keys;
-  for (const std::string& key : keys) {
-    delete_key(revision, key);
-    record_applied(revision, encode_command(Delete{key}));
+// ---- TxnExecution ----
+
+TxnExecution::TxnExecution(Index index, Command command, AuthGuard guard, bool wants_reads)
+    : index_(index),
+      command_(std::move(command)),
+      guard_(std::move(guard)),
+      wants_reads_(wants_reads),
+      result_{.succeeded = true, .results = {}},
+      frame_{.txn = find_txn(command_), .result = &result_} {}
+
+std::optional<StateMachine::ApplyResult> TxnExecution::run(StateMachine& store,
+                                                           WorkBudget& budget) {
+  if (!is_writing_) {
+    if (!select_operations(store, budget)) {
+      return std::nullopt;
+    }
+    if (const TxnError error = store.validate(operations_, guard_); error != TxnError::none) {
+      return StateMachine::ApplyResult{
+          .revision = store.revision_,
+          .txn_result = TxnResult{.succeeded = result_.succeeded, .results = {}, .error = error},
+          .error = error};
+    }
+    prepare_writes(store);
   }
-  leases_.revoke(id);
-  return keys.size();
+  if (revoked_lease_ != LeaseId{} ? revoke_lease(store, revoked_lease_, budget)
+                                  : write(store, budget)) {
+    return finish(store);
+  }
+  store.size_before_open_revision_ = size_before_;
+  return std::nullopt;
 }
 
-std::uint64_t StateMachine::delete_range(Revision revision, const DeleteRangeOp& op) {
-  std::uint64_t deleted = 0;
-  const KeyMap::Item* item = keys_.lower_bound(op.range.from).item();
-  while (item != nullptr && op.range.contains(item->key) && (op.limit == 0 || deleted < op.limit)) {
-    const std::string key = item->key;
-    delete_key(revision, key);
-    record_applied(revision, encode_command(Delete{key}));
-    ++deleted;
-    item = keys_.lower_bound(key).item();
+// Walks the nested transactions in preorder and builds the tree of results on the way. The results
+// of a branch are reserved at once, so pointers to them stay valid.
+bool TxnExecution::select_operations(const StateMachine& store, WorkBudget& budget) {
+  for (;;) {
+    const Txn& txn = *frame_.txn;
+    TxnResult& result = *frame_.result;
+    for (; result.succeeded && frame_.next_comparison < txn.comparisons.size();
+         ++frame_.next_comparison) {
+      const std::optional<bool> is_true =
+          evaluate(store.keys_, txn.comparisons[frame_.next_comparison], budget);
+      if (!is_true) {
+        return false;
+      }
+      result.succeeded = *is_true;
+    }
+    const std::vector<Operation>& branch = result.succeeded ? txn.then_ops : txn.else_ops;
+    if (result.results.size() == branch.size()) {
+      if (outer_frames_.empty()) {
+        return true;
+      }
+      frame_ = outer_frames_.back();
+      outer_frames_.pop_back();
+      continue;
+    }
+    result.results.reserve(branch.size());
+    const Operation& operation = branch[result.results.size()];
+    OperationResult& operation_result = result.results.emplace_back();
+    if (const auto* nested = std::get_if<NestedTxn>(&operation)) {
+      std::vector<TxnResult>& inner = operation_result.emplace<NestedTxnResult>().result;
+      inner.push_back({.succeeded = true, .results = {}});
+      outer_frames_.push_back(frame_);
+      frame_ = {.txn = &nested->nested.front(), .result = &inner.front()};
+    } else {
+      steps_.push_back({.first_key = {},
+                        .position = static_cast<std::uint32_t>(operations_.size()),
+                        .operation = &operation,
+                        .result = &operation_result});
+      operations_.push_back(&operation);
+    }
   }
-  return deleted;
+}
+
+std::optional<bool> TxnExecution::evaluate(const KeyMap& keys,
+                                           const Comparison& comparison,
+                                           WorkBudget& budget) {
+  if (budget.is_spent()) {
+    return std::nullopt;
+  }
+  budget.charge_lookup();
+  auto cursor = keys.lower_bound(next_compared_key_ ? *next_compared_key_ : comparison.range.from);
+  next_compared_key_.reset();
+  const auto is_in_range = [&] {
+    return cursor.item() != nullptr && comparison.range.contains(cursor.item()->key);
+  };
+  if (!is_in_range()) {
+    return compare(nullptr, comparison);
+  }
+  while (compare(&cursor.item()->versioned, comparison)) {
+    budget.charge_scan(comparison.value.size());
+    cursor.advance();
+    if (!is_in_range()) {
+      return true;
+    }
+    if (budget.is_spent()) {
+      next_compared_key_ = cursor.item()->key;
+      return std::nullopt;
+    }
+  }
+  return false;
+}
+
+void TxnExecution::prepare_writes(StateMachine& store) {
+  is_writing_ = true;
+  size_before_ = store.size();
+  std::size_t kept = 0;
+  for (Step step : steps_) {
+    const std::string* first_key = key_written_by(*step.operation);
+    if (const auto* del = std::get_if<DeleteRangeOp>(step.operation)) {
+      *step.result = DeleteResult{};
+      first_key = &del->range.from;
+    } else if (const auto* read = std::get_if<RangeOp>(step.operation)) {
+      *step.result = RangeResult{};
+      if (wants_reads_ && read->revision == Revision{} && is_one_key(read->range)) {
+        first_key = &read->range.from;
+      } else if (wants_reads_) {
+        deferred_reads_.push_back({.position = step.position, .op = *read});
+      }
+    } else if (const auto* grant = std::get_if<GrantLeaseOp>(step.operation)) {
+      const LeaseId proposed = frame_.txn->new_lease_id;
+      granted_lease_ =
+          grant->id != LeaseId{}
+              ? grant->id
+              : store.unused_lease_id(proposed != LeaseId{} ? proposed : LeaseId{index_.value});
+      store.leases_.grant(granted_lease_, grant->ttl, index_, guard_.owner);
+      *step.result = GrantLeaseResult{granted_lease_, grant->ttl};
+    } else if (const auto* revoke = std::get_if<RevokeLeaseOp>(step.operation)) {
+      *step.result = DeleteResult{};
+      revoked_lease_ = revoke->id;
+      return;  // It is the only step.
+    }
+    if (first_key != nullptr) {
+      step.first_key = *first_key;
+      steps_[kept++] = step;
+    }
+  }
+  steps_.resize(kept);
+  std::ranges::sort(steps_, [](const Step& a, const Step& b) {
+    return std::tie(a.first_key, a.position) < std::tie(b.first_key, b.position);
+  });
+}
+
+bool TxnExecution::revoke_lease(StateMachine& store, LeaseId id, WorkBudget& budget) {
+  const Lease& lease = *store.leases_.find(id);
+  while (!lease.keys.empty()) {
+    if (budget.is_spent()) {
+      return false;
+    }
+    key_ = *lease.keys.begin();
+    delete_key(store, steps_.front(), budget);
+  }
+  store.leases_.revoke(id);
+  return true;
+}
+
+bool TxnExecution::write(StateMachine& store, WorkBudget& budget) {
+  while (next_active_ < active_.size() || advance_key(store.keys_)) {
+    if (budget.is_spent()) {
+      return false;
+    }
+    if (apply_to_key(store, *active_[next_active_], budget)) {
+      // A delete has removed the key, so further deletes have no effect unless a put is among them.
+      next_active_ = has_single_key_step_ ? next_active_ + 1 : active_.size();
+    } else {
+      active_.erase(active_.begin() + static_cast<std::ptrdiff_t>(next_active_));
+    }
+  }
+  return true;
+}
+
+bool TxnExecution::advance_key(const KeyMap& keys) {
+  const KeyMap::Item* existing = active_.empty() ? nullptr : keys.upper_bound(key_).item();
+  const bool starts_step = next_step_ < steps_.size() &&
+                           (existing == nullptr || steps_[next_step_].first_key <= existing->key);
+  if (!starts_step && existing == nullptr) {
+    return false;
+  }
+  key_ = starts_step ? steps_[next_step_].first_key : std::string_view(existing->key);
+  next_active_ = 0;
+  has_single_key_step_ = false;
+  for (; next_step_ < steps_.size() && steps_[next_step_].first_key == key_; ++next_step_) {
+    const Step& step = steps_[next_step_];
+    active_.insert(std::ranges::upper_bound(active_, step.position, {}, &Step::position), &step);
+    has_single_key_step_ |= !std::holds_alternative<DeleteRangeOp>(*step.operation);
+  }
+  return true;
+}
+
+bool TxnExecution::apply_to_key(StateMachine& store, const Step& step, WorkBudget& budget) {
+  budget.charge_scan();
+  if (const auto* del = std::get_if<DeleteRangeOp>(step.operation)) {
+    if (!del->range.contains(key_) ||
+        (del->limit != 0 && std::get<DeleteResult>(*step.result).deleted == del->limit)) {
+      return false;
+    }
+    delete_key(store, step, budget);
+    return true;
+  }
+  if (const auto* put = std::get_if<PutOp>(step.operation)) {
+    put_key(store, step, put->value, put->lease, budget);
+  } else if (const auto* update = std::get_if<UpdateOp>(step.operation)) {
+    const VersionedValue* found = store.keys_.find(key_);
+    const VersionedValue old = found != nullptr ? *found : VersionedValue{};
+    put_key(store,
+            step,
+            update->value ? std::string_view(*update->value) : old.value.view(),
+            update->lease.value_or(old.metadata.lease),
+            budget);
+  } else {
+    read_key(store, step);
+  }
+  return false;
+}
+
+void TxnExecution::put_key(StateMachine& store,
+                           const Step& step,
+                           std::string_view value,
+                           LeaseId lease,
+                           WorkBudget& budget) {
+  const Revision revision = store.revision_.next();
+  budget.charge_write(key_.size() + value.size());
+  store.put(
+      revision, step.position, key_, value, lease == lease_granted_in_txn ? granted_lease_ : lease);
+  store.record_applied(revision, encode_command(Put{{{key_, std::string(value)}}}));
+  has_changes_ = true;
+}
+
+void TxnExecution::delete_key(StateMachine& store, const Step& step, WorkBudget& budget) {
+  const Revision revision = store.revision_.next();
+  budget.charge_write(key_.size());
+  if (store.delete_key(revision, step.position, key_)) {
+    store.record_applied(revision, encode_command(Delete{key_}));
+    ++std::get<DeleteResult>(*step.result).deleted;
+    has_changes_ = true;
+  }
+}
+
+void TxnExecution::read_key(const StateMachine& store, const Step& step) {
+  const VersionedValue* found = store.keys_.find(key_);
+  if (found == nullptr) {
+    return;
+  }
+  const auto& op = std::get<RangeOp>(*step.operation);
+  auto& result = std::get<RangeResult>(*step.result);
+  if (op.mode != RangeMode::count) {
+    bytes_read_ += approximate_bytes(key_, *found);
+    if (bytes_read_ > immediate_read_bytes_max) {
+      deferred_reads_.push_back({.position = step.position, .op = op});
+      return;
+    }
+    result.kvs.push_back({key_, *found});
+  }
+  result.count = op.mode == RangeMode::keys ? 0 : 1;
+}
+
+StateMachine::ApplyResult TxnExecution::finish(StateMachine& store) {
+  store.size_before_open_revision_.reset();
+  if (has_changes_) {
+    store.revision_ = store.revision_.next();
+  }
+  std::ranges::sort(deferred_reads_, {}, &DeferredRead::position);
+  for (DeferredRead& read : deferred_reads_) {
+    bind_to_revision(read, store.revision_, has_changes_);
+  }
+  return {.revision = store.revision_,
+          .txn_result = std::move(result_),
+          .granted_lease = granted_lease_,
+          .revoked_lease = revoked_lease_,
+          .deferred_reads = std::move(deferred_reads_)};
 }
 
 }  // namespace graftd::kv

@@ -2,104 +2,75 @@
 #include "core/overloaded.hpp"
 
 #include <algorithm>
-#include <span>
 
 // Reconstructs the original response for a transaction that is retried in a session. The results of
-// its reads were not stored, so the reads are repeated at the revision just before or just after
-// the transaction, never at a later one.
+// its reads and deletes were not stored, but each change in the history has the position of the
+// operation that made it.
 
 namespace graftd::kv {
 
 namespace {
 
-using Operations = std::span<const Operation>;
-
-bool overlaps(const KeyRange& a, const KeyRange& b) {
-  return (!a.to || b.from < *a.to) && (!b.to || a.from < *b.to);
-}
-
-bool writes_to_range(const KeyRange& range, Operations operations) {
-  return std::ranges::any_of(operations, [&](const Operation& operation) {
-    const std::string* key = key_written_by(operation);
-    const auto* del = std::get_if<DeleteRangeOp>(&operation);
-    return (key != nullptr && range.contains(*key)) ||
-           (del != nullptr && overlaps(range, del->range));
-  });
-}
-
-// Returns the revision at which `range` looks as the operation at `position` saw it. Returns
-// nullopt if operations both before and after it wrote to the range, because no revision shows that
-// state.
-std::optional<Revision> revision_seen_by(const KeyRange& range,
-                                         Operations operations,
-                                         std::size_t position,
-                                         const CachedResult& cached) {
-  if (!cached.changed || !writes_to_range(range, operations.subspan(position + 1))) {
-    return cached.revision;
+// Returns the number of changes that the operation at each position made in `revision`.
+std::vector<std::uint64_t> count_changes(const History& history,
+                                         Revision revision,
+                                         std::size_t operations) {
+  std::vector<std::uint64_t> counts(operations);
+  const std::size_t begin = history.index_of(revision);
+  const std::size_t end = history.index_of(revision.next());
+  if (operations == 1) {
+    return {end - begin};
   }
-  return writes_to_range(range, operations.first(position)) ? std::nullopt
-                                                            : std::optional(cached.revision.prev());
-}
-
-std::uint64_t count_deleted_at(const History& history, Revision revision, const KeyRange& range) {
-  std::uint64_t deleted = 0;
-  for (std::size_t i = history.index_of(revision);
-       i < history.size() && history.changes()[i].revision == revision;
-       ++i) {
-    const KeyChange& change = history.changes()[i];
-    deleted += change.deleted && range.contains(change.key) ? 1U : 0U;
+  for (std::size_t i = begin; i < end; ++i) {
+    if (const std::uint32_t position = history.changes()[i].order; position < operations) {
+      ++counts[position];
+    }
   }
-  return deleted;
+  return counts;
 }
 
 }  // namespace
 
-std::optional<TxnResult> StateMachine::replay_txn(const Txn& txn,
-                                                  const CachedResult& cached) const {
+std::optional<StateMachine::ApplyResult> StateMachine::replay_txn(
+    const Txn& txn, const CachedResult& cached) const {
   const std::vector<Operation>& operations = cached.succeeded ? txn.then_ops : txn.else_ops;
-  TxnResult txn_result{.succeeded = cached.succeeded, .results = {}, .error = cached.error};
-  std::uint64_t bytes_read = 0;
-  const auto replay_range = [&](const RangeOp& op,
-                                std::size_t position) -> std::optional<OperationResult> {
-    const std::optional<Revision> revision =
-        op.revision != Revision{} ? op.revision
-                                  : revision_seen_by(op.range, operations, position, cached);
-    return revision && *revision >= history_.compacted()
-               ? std::optional<OperationResult>(
-                     this->range({op.range, op.limit, *revision, op.mode}, bytes_read))
-               : std::nullopt;
-  };
-  const auto replay_delete = [&](const KeyRange& range,
-                                 std::size_t position) -> std::optional<OperationResult> {
-    const Operations all = operations;
-    const bool is_only_writer = !writes_to_range(range, all.first(position)) &&
-                                !writes_to_range(range, all.subspan(position + 1));
-    if (cached.changed && (!is_only_writer || cached.revision < history_.compacted())) {
-      return std::nullopt;
-    }
-    return DeleteResult{cached.changed ? count_deleted_at(history_, cached.revision, range) : 0};
-  };
-  for (std::size_t position = 0; position < operations.size(); ++position) {
-    std::optional<OperationResult> result = std::visit(
+  const bool is_compacted = cached.revision < history_.compacted();
+  const std::vector<std::uint64_t> changes =
+      cached.changed && !is_compacted ? count_changes(history_, cached.revision, operations.size())
+                                      : std::vector<std::uint64_t>(operations.size());
+  ApplyResult replayed{
+      .revision = cached.revision,
+      .txn_result = TxnResult{.succeeded = cached.succeeded, .results = {}, .error = cached.error}};
+  using Result = std::optional<OperationResult>;
+  for (std::uint32_t position = 0; position < operations.size(); ++position) {
+    const auto replay_delete = [&] {
+      return cached.changed && is_compacted ? Result() : Result(DeleteResult{changes[position]});
+    };
+    Result result = std::visit(
         Overloaded{
-            [&](const PutOp&) { return std::optional(OperationResult{}); },
-            [&](const UpdateOp&) { return std::optional(OperationResult{}); },
+            [](const PutOp&) { return Result(OperationResult{}); },
+            [](const UpdateOp&) { return Result(OperationResult{}); },
             // The branch that a nested transaction selected is not cached.
-            [](const NestedTxn&) { return std::optional<OperationResult>(); },
+            [](const NestedTxn&) { return Result(); },
             [&](const GrantLeaseOp& op) {
-              return std::optional<OperationResult>(GrantLeaseResult{cached.granted_lease, op.ttl});
+              return Result(GrantLeaseResult{cached.granted_lease, op.ttl});
             },
-            [&](const RangeOp& op) { return replay_range(op, position); },
-            [&](const DeleteRangeOp& op) { return replay_delete(op.range, position); },
-            [&](const RevokeLeaseOp&) { return replay_delete({}, position); },
+            [&](const RangeOp& op) {
+              DeferredRead read{.position = position, .op = op};
+              bind_to_revision(read, cached.revision, cached.changed);
+              replayed.deferred_reads.push_back(read);
+              return read.op.revision < history_.compacted() ? Result() : Result(RangeResult{});
+            },
+            [&](const DeleteRangeOp&) { return replay_delete(); },
+            [&](const RevokeLeaseOp&) { return replay_delete(); },
         },
         operations[position]);
     if (!result) {
       return std::nullopt;
     }
-    txn_result.results.push_back(std::move(*result));
+    replayed.txn_result->results.push_back(std::move(*result));
   }
-  return txn_result;
+  return replayed;
 }
 
 }  // namespace graftd::kv

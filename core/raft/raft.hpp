@@ -305,6 +305,12 @@ class Raft {
   // Returns the metadata for a snapshot of the state after entry `applied`. Requires: `applied` is
   // in the log or is its base, and is not before the latest committed configuration entry.
   SnapshotMetadata snapshot_metadata_at(Index applied) const;
+
+  // Returns false if a configuration after the entry at `applied` is committed, in which case
+  // snapshot_metadata_at(applied) must not be called.
+  bool knows_configuration_at(Index applied) const {
+    return !configurations_.empty() && configurations_.front().index <= applied;
+  }
   // Reports that a snapshot up to `position` is durable, which allows compact() to remove the
   // entries that it includes. Ignored if a newer snapshot was reported before.
   void on_snapshot_written(Position position);

@@ -38,41 +38,90 @@ AppliedState::AppliedState(kv::Snapshot& snapshot, Instant now)
   sync_session_clock(now);
 }
 
-AppliedState::Result AppliedState::apply(const Entry& entry, const HashKey& hash_key) {
-  index_ = entry.index;
-  // A stale auth guard is rejected before the session sees the entry, so that the retry is not
-  // mistaken for a duplicate.
-  if (const std::optional<kv::AuthGuard> guard = kv::guard_of(entry.payload);
-      guard && store_.is_stale(*guard)) {
-    return {stale_auth_error()};
+std::optional<AppliedState::Result> AppliedState::apply(const Entry& entry,
+                                                        const HashKey& hash_key,
+                                                        kv::WorkBudget& budget,
+                                                        bool wants_response) {
+  if (!is_applying()) {
+    if (std::optional<Result> result = start(entry, hash_key, wants_response)) {
+      budget.charge_write(entry.payload.size());
+      index_ = entry.index;
+      return result;
+    }
   }
-  return kv::is_session_write(entry.payload) ? apply_session_write(entry, hash_key)
-                                             : execute(entry, nullptr);
+  const Revision old_revision = store_.revisions().current;
+  std::optional<kv::StateMachine::ApplyResult> result = txn_->execution.run(store_, budget);
+  if (!result) {
+    return std::nullopt;
+  }
+  budget.charge_lookup();
+  const std::unique_ptr<RunningTxn> txn = std::move(txn_);
+  index_ = entry.index;
+  return finish(index_, old_revision, *std::move(result), txn->session ? &*txn->session : nullptr);
 }
 
-AppliedState::Result AppliedState::apply_session_write(const Entry& entry,
-                                                       const HashKey& hash_key) {
-  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+std::optional<AppliedState::Result> AppliedState::start(const Entry& entry,
+                                                        const HashKey& hash_key,
+                                                        bool wants_response) {
+  // A stale auth guard is rejected before the session sees the entry, so that the retry is not
+  // mistaken for a duplicate.
+  std::optional<kv::AuthGuard> guard = kv::guard_of(entry.payload);
+  if (guard && store_.is_stale(*guard)) {
+    return Result{stale_auth_error()};
+  }
+  const Revision old_revision = store_.revisions().current;
+  const bool is_in_session = kv::is_session_write(entry.payload);
+  if (!is_in_session && !kv::needs_decoding(entry.payload)) {
+    return finish(entry.index, old_revision, store_.apply(entry.index, entry.payload), nullptr);
+  }
+  std::optional<kv::Command> command = kv::decode_command(entry.payload);
   ensure(command.has_value(), "a committed entry is decodable");
-  const auto& session_write = std::get<kv::SessionWrite>(*command);
+  const bool is_txn = kv::find_txn(*command) != nullptr;
+  const Digest old_state_hash = is_txn ? state_hash() : Digest{};
+  std::optional<kv::SessionKey> session;
+  if (is_in_session) {
+    if (auto response = check_session(entry, *command, hash_key, wants_response)) {
+      return Result{*std::move(response)};
+    }
+    session = std::get<kv::SessionWrite>(*command).key;
+  }
+  if (!is_txn) {
+    return finish(entry.index,
+                  old_revision,
+                  store_.apply(entry.index, entry.payload),
+                  session ? &*session : nullptr);
+  }
+  txn_ = std::make_unique<RunningTxn>(
+      entry.index, *std::move(command), std::move(guard).value_or(kv::AuthGuard{}), wants_response);
+  txn_->old_state_hash = old_state_hash;
+  txn_->session = std::move(session);
+  return std::nullopt;
+}
+
+std::optional<kv::Response> AppliedState::check_session(const Entry& entry,
+                                                        const kv::Command& command,
+                                                        const HashKey& hash_key,
+                                                        bool wants_response) {
+  const auto& session_write = std::get<kv::SessionWrite>(command);
   const kv::OwnerId owner = kv::guard_of(entry.payload).value_or(kv::AuthGuard{}).owner;
   const kv::Sessions::CheckResult check =
       sessions_.register_write(entry.index, session_write, hash_key, owner);
   if (const auto* duplicate = std::get_if<kv::Sessions::Duplicate>(&check)) {
-    if (const kv::Txn* txn = kv::find_txn(*command)) {
-      return {replay(*txn, *duplicate)};
+    if (const kv::Txn* txn = kv::find_txn(command); txn != nullptr && wants_response) {
+      return replay(*txn, *duplicate);
     }
-    return {kv::AppliedResponse{duplicate->index, duplicate->result.value().revision}};
+    return kv::AppliedResponse{duplicate->index, duplicate->result.value().revision};
   }
   if (const auto* rejected = std::get_if<kv::Sessions::Rejected>(&check)) {
-    return {kv::Error{kv::ErrorCode::conflict, rejected->message}};
+    return kv::Error{kv::ErrorCode::conflict, rejected->message};
   }
-  return execute(entry, &session_write.key);
+  return std::nullopt;
 }
 
-AppliedState::Result AppliedState::execute(const Entry& entry, const kv::SessionKey* session) {
-  const Revision old_revision = store_.revisions().current;
-  kv::StateMachine::ApplyResult result = store_.apply(entry.index, entry.payload);
+AppliedState::Result AppliedState::finish(Index index,
+                                          Revision old_revision,
+                                          kv::StateMachine::ApplyResult&& result,
+                                          const kv::SessionKey* session) {
   if (session != nullptr) {
     sessions_.cache_result(
         *session,
@@ -84,11 +133,11 @@ AppliedState::Result AppliedState::execute(const Entry& entry, const kv::Session
     return {command_error(result.error, store_.revisions())};
   }
   if (result.txn_result) {
-    return {kv::TxnResponse{entry.index, result.revision, std::move(*result.txn_result)},
+    return {kv::TxnResponse{index, result.revision, std::move(*result.txn_result), std::move(result.deferred_reads)},
             result.granted_lease,
             result.revoked_lease};
   }
-  return {kv::AppliedResponse{entry.index, result.revision},
+  return {kv::AppliedResponse{index, result.revision},
           result.granted_lease,
           result.revoked_lease};
 }
@@ -99,8 +148,8 @@ kv::Response AppliedState::replay(const kv::Txn& txn,
   if (cached.error != kv::TxnError::none) {
     return command_error(cached.error, store_.revisions());
   }
-  std::optional<kv::TxnResult> txn_result = store_.replay_txn(txn, cached);
-  if (!txn_result) {
+  std::optional<kv::StateMachine::ApplyResult> replayed = store_.replay_txn(txn, cached);
+  if (!replayed) {
     return kv::Error{kv::ErrorCode::compacted,
                      "the transaction was already applied: its comparisons " +
                          std::string(cached.succeeded ? "succeeded" : "failed") +
@@ -108,7 +157,7 @@ kv::Response AppliedState::replay(const kv::Txn& txn,
                          std::to_string(cached.revision.value) +
                          "; the results of its reads and deletes are no longer available"};
   }
-  return kv::TxnResponse{duplicate.index, cached.revision, *std::move(txn_result)};
+  return kv::TxnResponse{duplicate.index, cached.revision, *std::move(replayed->txn_result), std::move(replayed->deferred_reads)};
 }
 
 kv::StateMachine AppliedState::restore(Index index,
@@ -116,6 +165,7 @@ kv::StateMachine AppliedState::restore(Index index,
                                        kv::Sessions sessions,
                                        Instant now) {
   index_ = index;
+  txn_.reset();
   sessions_ = std::move(sessions);
   sync_session_clock(now);
   return std::exchange(store_, std::move(store));
@@ -128,6 +178,7 @@ void AppliedState::rebase_unsaved(const kv::StateMachine& store, const kv::Sessi
 }
 
 kv::SnapshotDelta AppliedState::drain_unsaved(kv::SnapshotMetadata metadata) {
+  ensure(!is_applying(), "a snapshot is saved between two entries");
   kv::StateMachine::Unsaved unsaved = store_.drain_unsaved();
   return {.metadata = std::move(metadata),
           .commands = std::move(unsaved.commands),

@@ -5,8 +5,12 @@
 #include "core/kv/sessions.hpp"
 #include "core/kv/snapshot.hpp"
 #include "core/kv/state_machine.hpp"
+#include "core/kv/txn_apply.hpp"
+#include "core/kv/work_budget.hpp"
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 
 namespace graftd::replica {
 
@@ -29,10 +33,22 @@ class AppliedState {
   // Applies the committed entry that follows index(). A write that its session has already executed
   // changes nothing and returns the result of the first execution. See thesis §6.3 and failure
   // cases K1 and K4 (docs/internals/reliability.md). `hash_key` is the cluster's key.
-  Result apply(const Entry& entry, const HashKey& hash_key);
+  //
+  // Returns nullopt if `budget` was spent before a transaction was complete. The caller must then
+  // pass the same entry again. Until it is complete, index(), state_hash() and reads of the store
+  // show the state before it. With `wants_response` false, the response may lack the results of
+  // reads.
+  std::optional<Result> apply(const Entry& entry,
+                              const HashKey& hash_key,
+                              kv::WorkBudget& budget,
+                              bool wants_response);
 
-  // Replaces the state with a snapshot at `index`. Returns the old store, which the caller should
-  // free incrementally.
+  // Returns true while the entry after index() is partly applied. The state must then not be saved
+  // or sent as a snapshot.
+  bool is_applying() const { return txn_ != nullptr; }
+
+  // Replaces the state with a snapshot at `index`. Abandons a partly applied entry. Returns the old
+  // store, which the caller should free incrementally.
   kv::StateMachine restore(Index index, kv::StateMachine store, kv::Sessions sessions, Instant now);
 
   // Declares that the snapshot on disk now holds `store` and `sessions`, so that the next
@@ -56,7 +72,9 @@ class AppliedState {
   Index index() const { return index_; }
 
   // Returns the hash of the store and the sessions, in constant time.
-  Digest state_hash() const { return kv::compute_state_hash(store_, sessions_); }
+  Digest state_hash() const {
+    return is_applying() ? txn_->old_state_hash : kv::compute_state_hash(store_, sessions_);
+  }
 
   const kv::StateMachine& store() const { return store_; }
 
@@ -68,11 +86,29 @@ class AppliedState {
   const kv::Sessions& sessions() const { return sessions_; }
 
  private:
-  // Executes a write in a session, unless the session rejects it or has already executed it.
-  Result apply_session_write(const Entry& entry, const HashKey& hash_key);
-  // Applies `entry` to the store and caches the result in `session`, which is null for an entry
-  // outside a session.
-  Result execute(const Entry& entry, const kv::SessionKey* session);
+  // A transaction that is being applied.
+  struct RunningTxn {
+    RunningTxn(Index index, kv::Command command, kv::AuthGuard guard, bool wants_reads)
+        : execution(index, std::move(command), std::move(guard), wants_reads) {}
+
+    kv::TxnExecution execution;
+    Digest old_state_hash;
+    std::optional<kv::SessionKey> session;
+  };
+
+  // Applies `entry`, except that a transaction is only stored in txn_ and yields nullopt.
+  std::optional<Result> start(const Entry& entry, const HashKey& hash_key, bool wants_response);
+  // Registers a write with its session. Returns the response if the session rejects the write or
+  // has already executed it.
+  std::optional<kv::Response> check_session(const Entry& entry,
+                                            const kv::Command& command,
+                                            const HashKey& hash_key,
+                                            bool wants_response);
+  // Converts the store's result, and caches it in `session` unless that is null.
+  Result finish(Index index,
+                Revision old_revision,
+                kv::StateMachine::ApplyResult&& result,
+                const kv::SessionKey* session);
   // Reconstructs the response to a transaction that was executed before.
   kv::Response replay(const kv::Txn& txn, const kv::Sessions::Duplicate& duplicate) const;
 
@@ -80,6 +116,7 @@ class AppliedState {
   kv::Sessions sessions_;
   kv::SessionClock session_clock_;
   Index index_;
+  std::unique_ptr<RunningTxn> txn_;
 };
 
 }  // namespace graftd::replica

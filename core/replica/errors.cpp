@@ -45,14 +45,10 @@ kv::Error command_error(kv::TxnError error, const Revisions& revisions) {
     case kv::TxnError::forbidden:
       return {kv::ErrorCode::forbidden,
               "the lease has keys that this user has no permission for; use a lease of your own"};
-    case kv::TxnError::too_many_keys:
     case kv::TxnError::none:
       break;
   }
-  return {kv::ErrorCode::bad_request,
-          "no more than " + std::to_string(kv::txn_keys_max) +
-              " keys can be deleted at once, compared by a transaction or attached to one lease; "
-              "nothing was written. Delete large ranges in batches, with a limit"};
+  return {kv::ErrorCode::bad_request, "the command was rejected; nothing was written"};
 }
 
 kv::Error stale_auth_error() {

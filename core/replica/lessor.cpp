@@ -21,13 +21,16 @@ void Lessor::on_applied(const AppliedState::Result& result) {
 
 void Lessor::advance(StepContext& ctx) {
   constexpr std::size_t revoke_batch_max = 100;
-  // Only a leader times leases, and only once it has committed an entry in its term. Until then its
+  // Only a leader times leases, and only once it has applied an entry of its term. Until then its
   // state may lack grants and checkpoints of earlier terms.
   if (!raft_.has_committed_in_term()) {
     countdown_.stop();
     return;
   }
   if (!countdown_.is_started()) {
+    if (raft_.log().position_at(state_.index())->term != raft_.term()) {
+      return;
+    }
     countdown_.start(state_.store().leases(), ctx.now.mono);
   }
   // Restart the timers of leases whose keep-alive was waiting for an entry that is now applied.

@@ -33,6 +33,9 @@ class Lessor {
   // leadership transfer or while disk space is short.
   void advance(StepContext& ctx);
 
+  // Returns true if this member is the leader and runs the lease timers.
+  bool is_started() const { return countdown_.is_started(); }
+
   // Returns when advance() must run next to expire a lease or write a checkpoint, or nullopt if no
   // timer is running.
   std::optional<Instant> next_deadline() const { return countdown_.next_deadline(); }

@@ -47,6 +47,13 @@ struct Options : raft::Options {
   std::uint64_t value_bytes_max = 1 << 20;
   std::uint64_t txn_ops_max = 1000;  // Pairs of a put; comparisons and operations of a transaction.
 
+  // The work that one step may spend on applying entries, in the units of kv::WorkBudget. The
+  // default takes a millisecond or two. Members may use different values.
+  std::uint64_t apply_slice_work = 32'768;
+  // The time after which unfinished work continues. Other inputs get their turn even if it is 0,
+  // except in the simulator, where a step takes no time.
+  Duration apply_slice_pause{};
+
   // Selects the events that the replica emits.
   event::TraceLevel trace = event::TraceLevel::core;
 };

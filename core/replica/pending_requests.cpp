@@ -130,6 +130,15 @@ std::optional<PendingId> PendingRequests::find_applying(Index index) const {
   return is_due ? std::optional(by_applying_.begin()->second) : std::nullopt;
 }
 
+PendingId PendingRequests::find_local_txn(PendingId from) const {
+  for (auto it = requests_.lower_bound(from); it != requests_.end(); ++it) {
+    if (!it->second.origin && std::holds_alternative<kv::TxnRequest>(it->second.request)) {
+      return it->first;
+    }
+  }
+  return last_id_ + 1;
+}
+
 std::vector<PendingId> PendingRequests::expired(Instant now) const {
   std::vector<PendingId> pending_ids;
   for (const auto& [deadline, pending_id] : by_deadline_) {

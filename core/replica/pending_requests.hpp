@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/kv/deferred_reads.hpp"
 #include "core/kv/request.hpp"
 #include "core/types.hpp"
 
@@ -64,6 +65,23 @@ struct Applying {
   std::shared_ptr<kv::Response> response;
 };
 
+// The phase of a read of leases that waits for a partly applied transaction to complete. Unlike the
+// keys, the leases have no history from which their previous state could be read.
+struct AwaitingRevision {};
+
+// The phase of a local client's transaction that was applied, and whose deferred reads the
+// TxnResultReader executes.
+struct Collecting {
+  struct State {
+    Index index;        // As in kv::TxnResponse.
+    Revision revision;  // As in kv::TxnResponse.
+    kv::DeferredReads reads;
+    bool is_started = false;
+  };
+
+  std::shared_ptr<State> state;
+};
+
 }  // namespace phase
 
 // The current phase of a pending request, which says what the request is waiting for.
@@ -74,7 +92,9 @@ using Phase = std::variant<phase::Queued,
                            phase::Reconfiguring,
                            phase::Transferring,
                            phase::Watching,
-                           phase::Applying>;
+                           phase::Applying,
+                           phase::AwaitingRevision,
+                           phase::Collecting>;
 
 // The follower that forwarded a request, and the message that carried it.
 struct Origin {
@@ -150,6 +170,13 @@ class PendingRequests {
   // to `index` (phase::Applying), or nullopt if there is none. Of several, returns the one that
   // waits for the lowest index.
   std::optional<PendingId> find_applying(Index index) const;
+
+  // Returns the ID of the latest request, which may no longer be pending.
+  PendingId last_id() const { return last_id_; }
+
+  // Returns the lowest ID, at or after `from`, of a transaction of a local client, or last_id() + 1
+  // if there is none.
+  PendingId find_local_txn(PendingId from) const;
 
   // Returns the requests whose deadline is at or before `now`, earliest first.
   std::vector<PendingId> expired(Instant now) const;

@@ -1,8 +1,8 @@
 #include "core/replica/read_service.hpp"
 
-#include "core/ensure.hpp"
 #include "core/kv/response_size.hpp"
 #include "core/replica/errors.hpp"
+#include "core/replica/request_traits.hpp"
 
 #include <utility>
 #include <variant>
@@ -11,7 +11,16 @@ namespace graftd::replica {
 
 void ReadService::serve(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& pending = pending_.at(pending_id);
-  if (std::optional<kv::Error> error = check_guard(pending)) {
+  const bool needs_timers = std::holds_alternative<kv::KeepAliveRequest>(pending.request) ||
+                            (std::holds_alternative<kv::LeasesRequest>(pending.request) &&
+                             !is_local_read(pending.request));
+  if (needs_timers && !raft_.is_leader()) {
+    // This member lost its leadership while the request waited for entries to be applied.
+    pending_.set_phase(pending_id, phase::Queued{});
+  } else if (state_.store().is_revision_open() &&
+             std::holds_alternative<kv::LeasesRequest>(pending.request)) {
+    pending_.set_phase(pending_id, phase::AwaitingRevision{});
+  } else if (std::optional<kv::Error> error = check_guard(pending)) {
     responder_.respond(ctx, pending_id, *std::move(error));
   } else if (responder_.is_batch_full() &&
              kv::estimate_response_bytes(state_.store(), pending.request) >
@@ -39,10 +48,17 @@ void ReadService::start_linearizable(StepContext& ctx, PendingId pending_id) {
 
 void ReadService::serve_confirmed(StepContext& ctx) {
   for (const raft::Raft::ConfirmedRead& read : raft_.drain_confirmed_reads()) {
-    ensure(state_.index() >= read.index,
-           "the leader has applied the read index before it serves a read");
-    if (const std::optional<PendingId> pending_id = pending_.find_read(read.id)) {
+    confirmed_.push_back(read);
+  }
+  for (; !confirmed_.empty() && confirmed_.front().index <= state_.index();
+       confirmed_.pop_front()) {
+    if (const std::optional<PendingId> pending_id = pending_.find_read(confirmed_.front().id)) {
       serve(ctx, *pending_id);
+    }
+  }
+  if (!state_.store().is_revision_open() && pending_.any_in_phase<phase::AwaitingRevision>()) {
+    for (const PendingId pending_id : pending_.in_phase<phase::AwaitingRevision>()) {
+      serve(ctx, pending_id);
     }
   }
 }

@@ -8,6 +8,7 @@
 #include "core/replica/proposer.hpp"
 #include "core/replica/responder.hpp"
 
+#include <deque>
 #include <optional>
 
 namespace graftd::replica {
@@ -44,7 +45,7 @@ class ReadService {
   // Raft::end_batch() or when the current round completes. Leader only.
   void start_linearizable(StepContext& ctx, PendingId pending_id);
 
-  // Serves the reads that Raft has confirmed. All committed entries must have been applied.
+  // Serves the reads that Raft has confirmed, once their read index is applied.
   void serve_confirmed(StepContext& ctx);
 
  private:
@@ -62,6 +63,7 @@ class ReadService {
   Responder& responder_;
   Lessor& lessor_;
   Proposer& proposer_;
+  std::deque<raft::Raft::ConfirmedRead> confirmed_;  // Waiting for their index to be applied.
 };
 
 }  // namespace graftd::replica

@@ -21,6 +21,7 @@
 #include "core/replica/responder.hpp"
 #include "core/replica/snapshot_manager.hpp"
 #include "core/replica/snapshot_sender.hpp"
+#include "core/replica/txn_result_reader.hpp"
 #include "core/replica/watch_hub.hpp"
 
 #include <algorithm>
@@ -91,9 +92,14 @@ class Replica::Impl {
   void respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results);
 
   // The work that follows every input.
-  void advance(StepContext& ctx);
+  void advance(StepContext& ctx, bool is_tick);
+  // Applies one slice of the committed entries.
   void apply_committed(StepContext& ctx);
-  void apply_entry(StepContext& ctx, const Entry& entry);
+  // Returns false if `entry` is only partly applied.
+  bool apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBudget& budget);
+  // Returns true if this member has all that the leader has committed, and has applied it now or at
+  // an earlier time. A long transaction therefore does not make a member unready.
+  bool is_caught_up() const;
   // Returns the oldest revision that watches and snapshot transfers still need in memory.
   Revision oldest_pinned_revision(Instant now);
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
@@ -112,6 +118,7 @@ class Replica::Impl {
   Responder responder_{identity_.cluster, raft_, state_, pending_, tracer_, options_};
   Forwarder forwarder_{identity_.node, raft_, state_, pending_, responder_};
   Proposer proposer_{options_, raft_, state_, pending_, responder_};
+  TxnResultReader txn_results_{state_.store(), pending_, responder_};
   Lessor lessor_{options_, raft_, state_};
   ReadService reads_{raft_, state_, pending_, responder_, lessor_, proposer_};
   WatchHub watches_{state_.store()};
@@ -121,6 +128,9 @@ class Replica::Impl {
   SnapshotSender snapshot_sender_{options_, raft_, state_};
   SnapshotManager snapshots_;
   LeaderTracker leader_;
+  Index sliced_commit_index_;           // The commit index at the last apply_committed().
+  std::optional<Instant> next_slice_;   // When unfinished work continues.
+  bool has_caught_up_ = false;          // is_caught_up() has been true.
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
 };
 
@@ -161,7 +171,7 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
           [&](ExternalEvent& external) { on_external_event(ctx, std::move(external.body)); },
       },
       input);
-  advance(ctx);
+  advance(ctx, std::holds_alternative<Tick>(input));
   // The key is set last, because a joining server receives it together with its first entries.
   for (std::size_t i = earlier_events; i < ctx.events.size(); ++i) {
     ctx.events[i].hash_key = hash_key();
@@ -169,7 +179,8 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
 }
 
 Instant Replica::Impl::deadline() const {
-  const Instant due = std::min(raft_.deadline(), snapshots_.next_deadline());
+  // The snapshot check waits for a partly applied entry, so its time may have passed.
+  const Instant due = std::min(raft_.deadline(), next_slice_.value_or(snapshots_.next_deadline()));
   return std::min({due,
                    next_discard_.value_or(due),
                    pending_.next_deadline().value_or(due),
@@ -229,11 +240,18 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   const std::optional<Index> leader_commit =
       raft_.is_leader() ? raft_.commit_index() : raft_.recent_leader_commit();
   response.recent_leader_commit = leader_commit.value_or(Index{});
-  response.caught_up =
-      state_.index() == raft_.commit_index() && state_.index().value > 0 && leader_commit &&
-      state_.index() >= *leader_commit &&
-      (raft_.is_leader() ? raft_.has_committed_in_term() : raft_.last_leader_contact().has_value());
+  response.caught_up = is_caught_up();
   return response;
+}
+
+bool Replica::Impl::is_caught_up() const {
+  const Index commit = raft_.commit_index();
+  const std::optional<Index> leader_commit =
+      raft_.is_leader() ? commit : raft_.recent_leader_commit();
+  return (has_caught_up_ || state_.index() == commit) && commit.value > 0 && leader_commit &&
+         commit >= *leader_commit &&
+         (raft_.is_leader() ? raft_.has_committed_in_term()
+                            : raft_.last_leader_contact().has_value());
 }
 
 // ---- Inputs ----
@@ -524,10 +542,15 @@ void Replica::Impl::respond_to_watches(StepContext& ctx, std::vector<WatchHub::R
 
 // The order matters. Everything runs after committed entries are applied, watches read the history
 // before the compactor frees it, and requests time out only after their last chance to complete.
-void Replica::Impl::advance(StepContext& ctx) {
+void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   const Instant now = ctx.now.mono;
   leader_.update_last_contact();
-  apply_committed(ctx);
+  // A backlog continues only on ticks and commits. If every input ran a slice, a burst of requests
+  // would delay a heartbeat by as many slices.
+  if (is_tick || raft_.commit_index() != sliced_commit_index_) {
+    apply_committed(ctx);
+  }
+  has_caught_up_ = has_caught_up_ || is_caught_up();
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
   lessor_.advance(ctx);
   compactor_.advance(ctx, oldest_pinned_revision(now));
@@ -545,39 +568,59 @@ void Replica::Impl::advance(StepContext& ctx) {
   }
   forwarder_.release_responses(
       ctx, leader_.contact() == LeaderContact::present && !snapshots_.is_receiving());
+  txn_results_.advance(ctx, options_.apply_slice_work, is_tick);
   membership_.advance(ctx);
   expire_requests(ctx);
+  if (state_.index() >= raft_.commit_index() && !txn_results_.has_work()) {
+    next_slice_.reset();
+  } else if (is_tick || !next_slice_) {
+    next_slice_ = now + options_.apply_slice_pause;
+  }
 }
 
 void Replica::Impl::apply_committed(StepContext& ctx) {
+  sliced_commit_index_ = raft_.commit_index();
   if (state_.index() >= raft_.commit_index()) {
     return;
   }
-  while (state_.index() < raft_.commit_index()) {
+  kv::WorkBudget budget(options_.apply_slice_work);
+  const Index last = state_.is_applying() ? state_.index().next() : raft_.commit_index();
+  const auto has_work = [&] { return state_.index() < last && !budget.is_spent(); };
+  while (has_work()) {
     event::Apply event{.first = state_.index().next(),
                        .last = {},
                        .log_hashes = {},
                        .revisions = {},
                        .state_hash = {}};
-    while (state_.index() < raft_.commit_index() &&
-           event.log_hashes.size() < entries_per_apply_event_max) {
+    while (has_work() && event.log_hashes.size() < entries_per_apply_event_max) {
       const Entry& entry = raft_.log().at(state_.index().next());
-      apply_entry(ctx, entry);
+      if (!apply_entry(ctx, entry, budget)) {
+        break;
+      }
       event.log_hashes.push_back(entry.log_hash);
       if (recorder_.is_full_trace()) {
         event.revisions.push_back(state_.store().revisions().current);
       }
     }
-    event.last = state_.index();
-    event.state_hash = state_.state_hash();
-    recorder_.record(ctx, std::move(event));
+    if (!event.log_hashes.empty()) {
+      event.last = state_.index();
+      event.state_hash = state_.state_hash();
+      recorder_.record(ctx, std::move(event));
+    }
   }
   state_.sync_session_clock(ctx.now.mono);
 }
 
-void Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry) {
+bool Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBudget& budget) {
   const Revision old_revision = state_.store().revisions().current;
-  const AppliedState::Result result = state_.apply(entry, hash_key());
+  const bool wants_response =
+      kv::needs_decoding(entry.payload) && pending_.find_proposed(entry.index).has_value();
+  const std::optional<AppliedState::Result> applied =
+      state_.apply(entry, hash_key(), budget, wants_response);
+  if (!applied) {
+    return false;
+  }
+  const AppliedState::Result& result = *applied;
   lessor_.on_applied(result);
   snapshots_.on_applied(entry);
   // A duplicate in a session carries the index of its first execution, which was traced then.
@@ -586,12 +629,13 @@ void Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry) {
     tracer_.trace_txn(ctx, entry, old_revision, *txn_response, state_.store());
   }
   proposer_.on_applied(ctx, entry, result.response);
+  return true;
 }
 
 // Except for the watch feeds, watches pin compacted history only while it is within its hard limit.
 Revision Replica::Impl::oldest_pinned_revision(Instant now) {
   const Revision required =
-      std::min(snapshot_sender_.oldest_pinned(now), watches_.oldest_needed_by_feeds());
+      std::min({snapshot_sender_.oldest_pinned(now), watches_.oldest_needed_by_feeds(), txn_results_.oldest_pinned()});
   return compactor_.exceeds_hard_limit() ? required
                                          : std::min(required, watches_.oldest_pinned(now));
 }

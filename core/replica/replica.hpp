@@ -23,6 +23,7 @@
 //   AdmissionControl      rejects invalid requests, and requests under overload
 //   Forwarder             sends a follower's requests to the leader; drops duplicates there
 //   Proposer              the write path: from request to log entry to response
+//   TxnResultReader       executes the large reads of applied write transactions
 //   ReadService           the read path: local reads, ReadIndex and keep-alives
 //   WatchHub              serves watches from the MVCC history
 //   Lessor                expires and renews leases on the leader
@@ -48,7 +49,10 @@
 //   * A kv::Error means that the request had no effect and never will. If that is not certain, the
 //     response is kv::UnknownOutcome.
 //   * The replica retries a request only if it had no effect or is safe to execute twice.
-//   * At the end of each step, all committed entries are applied.
+//   * A step applies a bounded amount of work (Options::apply_slice_work), so the applied index can
+//     lag behind the commit index, and a transaction can be partly applied. Reads see the state at
+//     the applied index. A step that completes a partly applied entry starts no other one, so work
+//     that needs the state between two entries, such as a snapshot, never starves.
 //   * Only a leader that a quorum has confirmed serves a linearizable read or renews a lease.
 //
 // Authentication, permission checks, wire protocols and storage are outside this module. The

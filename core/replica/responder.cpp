@@ -29,6 +29,10 @@ void Responder::begin_step(const Effects& out) {
 }
 
 void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response response) {
+  if (auto* txn = std::get_if<kv::TxnResponse>(&response);
+      txn != nullptr && !txn->deferred_reads.empty() && !pending_.at(pending_id).origin) {
+    return defer(pending_id, std::move(*txn));
+  }
   const PendingRequest request = pending_.remove(pending_id);
   const std::uint64_t bytes = kv::approximate_read_bytes(response);
   if (is_batch_full() && bytes > small_response_bytes_max &&
@@ -62,6 +66,16 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
   respond_to_client(ctx, request.id, std::move(response));
 }
 
+void Responder::defer(PendingId pending_id, kv::TxnResponse&& response) {
+  const auto* request = std::get_if<kv::TxnRequest>(&pending_.at(pending_id).request);
+  kv::DeferredReads reads(std::move(response.result),
+                          std::move(response.deferred_reads),
+                          request != nullptr ? request->read_bytes_max : 0);
+  pending_.set_phase(pending_id,
+                     phase::Collecting{std::make_shared<phase::Collecting::State>(
+                         phase::Collecting::State{response.index, response.revision, std::move(reads)})});
+}
+
 void Responder::respond_to_client(StepContext& ctx, kv::RequestId id, kv::Response response) {
   ctx.out.responses.push_back({.id = id,
                                .body = std::move(response),
@@ -77,7 +91,16 @@ void Responder::respond_timed_out(StepContext& ctx, PendingId pending_id, bool h
 }
 
 kv::Response Responder::timeout_response(const PendingRequest& request, bool has_leader) const {
-  if (const auto* applying = std::get_if<phase::Applying>(&request.phase)) {
+  const auto* applying = std::get_if<phase::Applying>(&request.phase);
+  const auto* txn =
+      applying != nullptr ? std::get_if<kv::TxnResponse>(applying->response.get()) : nullptr;
+  if (std::holds_alternative<phase::Collecting>(request.phase) ||
+      (txn != nullptr && !txn->deferred_reads.empty())) {
+    return kv::UnknownOutcome{
+        "the transaction was applied, but reading its results timed out; read large ranges in "
+        "separate requests"};
+  }
+  if (applying != nullptr) {
     return *applying->response;
   }
   const bool maybe_applied = std::holds_alternative<phase::Proposed>(request.phase) ||

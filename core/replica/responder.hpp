@@ -49,6 +49,8 @@ class Responder {
   void respond_timed_out(StepContext& ctx, PendingId pending_id, bool has_leader);
 
  private:
+  // Moves a request whose response lacks the results of some reads to phase::Collecting.
+  void defer(PendingId pending_id, kv::TxnResponse&& response);
   kv::Response timeout_response(const PendingRequest& request, bool has_leader) const;
 
   const Digest cluster_hash_;

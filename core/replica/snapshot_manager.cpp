@@ -17,6 +17,10 @@ constexpr std::uint64_t keys_freed_per_step = 500;
 
 }  // namespace
 
+bool can_take_snapshot(const raft::Raft& raft, const AppliedState& state) {
+  return !state.is_applying() && raft.knows_configuration_at(state.index());
+}
+
 kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state) {
   raft::SnapshotMetadata raft_metadata = raft.snapshot_metadata_at(state.index());
   return {.position = raft_metadata.position,
@@ -45,7 +49,10 @@ void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_af
   if (incoming_ && incoming_->term < raft_.term() && !incoming_->metadata) {
     incoming_.reset();
   }
-  if (check_save_due(ctx.now) && !in_flight_) {
+  if (superseded_) {
+    adopt_superseded(ctx);
+  }
+  if (!superseded_ && can_take_snapshot(raft_, state_) && check_save_due(ctx.now) && !in_flight_) {
     save(ctx);
   }
   raft_.compact(ctx, keep_log_after);
@@ -127,7 +134,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
     raft_.reject_message(ctx, message, "snapshot conflicts with a committed log entry");
     return;
   }
-  if (incoming_ && incoming_->metadata) {
+  if (superseded_ || (incoming_ && incoming_->metadata)) {
     // The last chunk has been received (`metadata` is set), and its write must not be interrupted.
     // See failure case S14 (docs/internals/reliability.md).
     return;
@@ -253,20 +260,33 @@ void SnapshotManager::install(StepContext& ctx,
   const kv::SnapshotMetadata& metadata = *snapshot.metadata;
   // The log may have caught up during the write. This call can advance the commit index.
   if (raft_.try_skip_snapshot(ctx, metadata.position)) {
-    raft_.on_snapshot_written(metadata.position);
-    state_.rebase_unsaved(snapshot.store, snapshot.sessions);
-  } else {
-    raft_.on_snapshot_installed(
-        ctx, to_raft_metadata(metadata), metadata.state_hash, snapshot.from);
-    replaced_stores_.push_back(state_.restore(metadata.position.index,
-                                              std::move(snapshot.store),
-                                              std::move(snapshot.sessions),
-                                              ctx.now.mono));
-    unsaved_bytes_ = 0;
-    on_restored();
+    superseded_ = std::move(snapshot);
+    return adopt_superseded(ctx);
   }
+  raft_.on_snapshot_installed(ctx, to_raft_metadata(metadata), metadata.state_hash, snapshot.from);
+  replaced_stores_.push_back(state_.restore(metadata.position.index,
+                                            std::move(snapshot.store),
+                                            std::move(snapshot.sessions),
+                                            ctx.now.mono));
+  unsaved_bytes_ = 0;
+  on_restored();
   raft_.send_snapshot_reply(
       ctx, snapshot.from, {.transfer_id = snapshot.transfer_id, .match = metadata.position.index});
+}
+
+// Until the log is applied up to the snapshot, those entries must not be compacted, and a save would
+// write an older state over the snapshot.
+void SnapshotManager::adopt_superseded(StepContext& ctx) {
+  const Position position = superseded_->metadata->position;
+  if (state_.index() < position.index || state_.is_applying()) {
+    return;
+  }
+  raft_.on_snapshot_written(position);
+  state_.rebase_unsaved(superseded_->store, superseded_->sessions);
+  raft_.send_snapshot_reply(
+      ctx, superseded_->from, {.transfer_id = superseded_->transfer_id, .match = position.index});
+  replaced_stores_.push_back(std::move(superseded_->store));
+  superseded_.reset();
 }
 
 }  // namespace graftd::replica

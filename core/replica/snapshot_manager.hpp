@@ -14,6 +14,10 @@
 
 namespace graftd::replica {
 
+// Returns true if `state` can be saved or sent as a snapshot now: no entry is partly applied, and
+// every committed membership change is applied.
+bool can_take_snapshot(const raft::Raft& raft, const AppliedState& state);
+
 // Returns the metadata for a snapshot of `state` as it is now: its log position, configuration,
 // state hash and revisions.
 kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state);
@@ -117,6 +121,8 @@ class SnapshotManager {
   void install(StepContext& ctx,
                IncomingSnapshot snapshot,
                const std::function<void()>& on_restored);
+  // Makes superseded_ the base of the next save, once the applied state has reached it.
+  void adopt_superseded(StepContext& ctx);
 
   const NodeId self_;
   const Options& options_;
@@ -128,6 +134,8 @@ class SnapshotManager {
   std::uint64_t unsaved_bytes_ = 0;
   std::optional<DiskWrite> in_flight_;
   std::optional<IncomingSnapshot> incoming_;
+  // A received snapshot that is on disk but is not installed, because the log has all its entries.
+  std::optional<IncomingSnapshot> superseded_;
   std::uint64_t last_incoming_id_ = 0;
   std::vector<kv::StateMachine> replaced_stores_;  // Freed a few keys per step.
 };

@@ -37,6 +37,9 @@ void SnapshotSender::advance(StepContext& ctx) {
     }
   }
   for (const NodeId& peer : awaiting) {
+    if (!transfers_.contains(peer) && !can_take_snapshot(raft_, state_)) {
+      continue;
+    }
     Transfer& transfer = transfers_[peer];
     if (transfer.id == 0) {
       start(ctx, peer, transfer);

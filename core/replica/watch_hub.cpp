@@ -68,6 +68,7 @@ std::vector<WatchHub::Result> WatchHub::notify(Instant now, bool leader_lost) {
   }
   const kv::History& history = store_.history();
   const Revision first = std::exchange(notified_revision_, current).next();
+  const std::size_t end = history.index_of(current.next());
   std::set<PendingId> affected;
   if (first < history.retained()) {
     // A snapshot replaced the store or the revision was bumped, so any key may have changed.
@@ -75,7 +76,7 @@ std::vector<WatchHub::Result> WatchHub::notify(Instant now, bool leader_lost) {
       affected.insert(affected.end(), pending_id);
     }
   } else {
-    for (std::size_t i = history.index_of(first); i < history.size(); ++i) {
+    for (std::size_t i = history.index_of(first); i < end; ++i) {
       index_.find(history.changes()[i].key, affected);
     }
   }

@@ -14,7 +14,7 @@ namespace {
 
 grpc::Status response_too_large_error() {
   return {grpc::StatusCode::resource_exhausted,
-          "graftd: the request was applied, but the data it read is larger than 4 MiB; read large "
+          "graftd: the request was applied, but the data it read is larger than 2 GiB; read large "
           "ranges in separate requests"};
 }
 

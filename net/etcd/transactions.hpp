@@ -12,13 +12,13 @@ void handle_put(ServiceContext& context,
                 const etcdserverpb::PutRequest& request,
                 const Responder<etcdserverpb::PutResponse>& respond);
 // Handles KV.DeleteRange: deletes a key or key range and responds with the number of deleted keys.
-// If prev_kv is set and the previous values exceed 4 MiB, the keys are deleted but the call fails
+// If prev_kv is set and the previous values exceed 2 GiB, the keys are deleted but the call fails
 // with RESOURCE_EXHAUSTED.
 void handle_delete_range(ServiceContext& context,
                          const etcdserverpb::DeleteRangeRequest& request,
                          const Responder<etcdserverpb::DeleteRangeResponse>& respond);
 // Handles KV.Txn: atomically evaluates the comparisons and executes the success or failure branch.
-// If its reads exceed 4 MiB, the transaction is applied but the call fails with RESOURCE_EXHAUSTED.
+// If its reads exceed 2 GiB, the transaction is applied but the call fails with RESOURCE_EXHAUSTED.
 void handle_txn(ServiceContext& context,
                 const etcdserverpb::TxnRequest& request,
                 const Responder<etcdserverpb::TxnResponse>& respond);

@@ -180,7 +180,7 @@ ValidationError convert_txn(kv::Txn& out,
   return add_operations(out.else_ops, request.failure(), options, depth);
 }
 
-// The store truncates reads at a size limit (4 MiB), regardless of the requested number of keys.
+// The store truncates reads at a size limit (2 GiB), regardless of the requested number of keys.
 const kv::RangeResult& ResultCursor::next_range(std::uint64_t limit) {
   const kv::RangeResult& range = next<kv::RangeResult>();
   if (range.more && (limit == 0 || range.kvs.size() < limit)) {

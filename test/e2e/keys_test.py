@@ -114,13 +114,10 @@ class Keys(unittest.TestCase):
             watcher.kill()
             watcher.wait()
 
-    def test_an_oversized_range_delete_is_rejected_and_the_client_splits_it(self):
+    def test_a_range_delete_removes_any_number_of_keys(self):
         for first in range(0, 12_000, 1000):
             pairs = {f"k{number:05}": "" for number in range(first, first + 1000)}
             self.nodes[0].request("POST", "/key", json.dumps(pairs))
-        rejected = self.nodes[0].request("DELETE", "/v1/kv?prefix=k")
-        self.assertEqual(rejected.status, 400, rejected.body)
-        self.assertIn(b"10000 keys can be deleted at once", rejected.body)
         self.assertEqual(self.nodes[1].request("DELETE", "/v1/kv?prefix=k&limit=5").json()["results"],
                          [{"deleted": 5}])
         self.assertEqual(self.cluster.client("del", "-prefix", "k").stdout, b"11995 deleted\n")

@@ -76,11 +76,6 @@ TEST_CASE("the reads of a transaction share one size limit, which does not affec
   CHECK(std::get<RangeResult>(result.results.at(3)) ==
         RangeResult{});  // The range is empty, so `more` is false.
   CHECK(store.value_of("c") == "1");
-
-  const Txn three_reads{.comparisons = {}, .then_ops = {read, read, read}, .else_ops = {}};
-  const TxnResult first = store.execute(three_reads);
-  CHECK(store.state.replay_txn(three_reads,
-                               {.revision = store.current_revision(), .succeeded = true}) == first);
 }
 
 TEST_CASE("an update keeps the omitted value or lease, and requires the key to exist") {

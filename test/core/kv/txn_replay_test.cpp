@@ -1,4 +1,5 @@
 #include "core/kv/command.hpp"
+#include "core/kv/deferred_reads.hpp"
 #include "core/kv/state_machine.hpp"
 #include "core/random.hpp"
 
@@ -44,7 +45,13 @@ class ReplayStore {
   }
 
   std::optional<TxnResult> replay(const ExecutedTxn& original) const {
-    return state.replay_txn(original.txn, original.cached);
+    const auto replayed = state.replay_txn(original.txn, original.cached);
+    if (!replayed) {
+      return std::nullopt;
+    }
+    WorkBudget unlimited;
+    return DeferredReads(*replayed->txn_result, replayed->deferred_reads, 1 << 20)
+        .run(state, unlimited);
   }
 
   StateMachine state;
@@ -59,7 +66,7 @@ Txn make_txn(std::vector<Operation> operations) {
 
 }  // namespace
 
-TEST_CASE("K7: a replay reconstructs reads before or after the writes, but not between them") {
+TEST_CASE("K7: a replay reconstructs reads before, between and after the writes") {
   ReplayStore store;
   store.put("a", "1");
   const ExecutedTxn before =
@@ -73,7 +80,7 @@ TEST_CASE("K7: a replay reconstructs reads before or after the writes, but not b
   CHECK(store.replay(before) == before.result);
   CHECK(store.replay(after) == after.result);
   CHECK(store.replay(deleted) == deleted.result);
-  CHECK(store.replay(between) == std::nullopt);
+  CHECK(store.replay(between) == between.result);
 }
 
 TEST_CASE("K7: after compaction a replay fails for a read but succeeds for a put") {
@@ -119,7 +126,7 @@ TEST_CASE("K7: a replay never returns a result that differs from the original") 
     CHECK((!replayed || *replayed == original.result));
     return replayed.has_value();
   });
-  CHECK(replayable > 1000);
+  CHECK(replayable == 2000);
 }
 
 }  // namespace graftd::test

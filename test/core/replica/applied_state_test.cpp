@@ -14,7 +14,9 @@ namespace {
 struct AppliedStateFixture : MemberFixture {
   AppliedState::Result apply(const kv::Command& command,
                              const std::optional<kv::AuthGuard>& guard = {}) {
-    return state.apply({state.index().next(), {1}, {}, kv::encode_command(command, guard)}, {1, 2});
+    const Entry entry{state.index().next(), {1}, {}, kv::encode_command(command, guard)};
+    kv::WorkBudget unlimited;
+    return state.apply(entry, {1, 2}, unlimited, true).value();
   }
 
   const kv::SessionWrite write{{"client", 1}, {1, 1'000'000, 10}, kv::Put{{{"k", "v"}}}};

@@ -64,7 +64,8 @@ struct MemberFixture {
     AppliedState::Result result{kv::NotFound{}};
     while (state.index() < raft.commit_index()) {
       const Entry& entry = raft.log().at(state.index().next());
-      result = state.apply(entry, raft.configuration().hash_key);
+      kv::WorkBudget unlimited;
+      result = state.apply(entry, raft.configuration().hash_key, unlimited, true).value();
       proposer.on_applied(ctx, entry, result.response);
     }
     return result;

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+
+namespace graftd::kv {
+
+// Bounds the work of one slice of a long operation without reading a clock. A unit is the cost of
+// visiting one key in a scan, about 30 ns. An operation checks is_spent() before each indivisible
+// piece of work, so any budget above 0 makes progress.
+class WorkBudget {
+ public:
+  // Creates a budget that is never spent.
+  WorkBudget() = default;
+
+  explicit WorkBudget(std::uint64_t units) : units_(units) {}
+
+  bool is_spent() const { return units_ == 0; }
+
+  // Accounts for visiting a key and examining `bytes` of its value.
+  void charge_scan(std::size_t bytes = 0) { charge(1 + bytes / 512); }
+
+  // Accounts for a search in the keys or the history, or for copying a key into a result.
+  void charge_lookup() { charge(8); }
+
+  // Accounts for putting or deleting a key, which copies or hashes `bytes`.
+  void charge_write(std::size_t bytes) { charge(32 + bytes / 128); }
+
+ private:
+  void charge(std::uint64_t units) { units_ -= std::min(units, units_); }
+
+  std::uint64_t units_ = std::numeric_limits<std::uint64_t>::max();
+};
+
+}  // namespace graftd::kv
