@@ -128,6 +128,7 @@ WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const
   event.current = current != nullptr ? std::optional(*current) : std::nullopt;
   event.previous = prev_kv ? change.old_value : std::nullopt;
   event.order = static_cast<std::uint32_t>(index - history_.index_of(change.revision));
+  event.operation = change.order;
   return event;
 }
 
@@ -138,13 +139,24 @@ std::uint64_t approximate_bytes(const WatchEvent& event) {
          (event.previous ? event.previous->value.size() : 0);
 }
 
+// Returns the indexes [first, second) of the changes that `revision` made in `range`.
+std::pair<std::size_t, std::size_t> find_changes(const History& history,
+                                                 Revision revision,
+                                                 const KeyRange& range) {
+  const std::size_t begin = history.index_of(revision, range.from);
+  const std::size_t end =
+      range.to ? history.index_of(revision, *range.to) : history.index_of(revision.next());
+  return {begin, std::max(begin, end)};
+}
+
 }  // namespace
 
 // The fast path for a single key, which most watches have. It follows the key's own changes and
 // skips the writes to all other keys.
 std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& key,
                                                              Revision from,
-                                                             bool prev_kv, std::uint64_t bytes_max) const {
+                                                             bool prev_kv,
+                                                             std::uint64_t bytes_max) const {
   const auto changes = history_.changes_of(key, keys_.find(key), from);
   if (!changes) {
     return std::nullopt;
@@ -166,10 +178,15 @@ std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& 
   return result;
 }
 
-WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool prev_kv, std::uint64_t bytes_max) const {
+WatchBatch StateMachine::watch_events(const KeyRange& range,
+                                      Revision from,
+                                      bool prev_kv,
+                                      std::uint64_t bytes_max) const {
   constexpr std::size_t scanned_max = 20'000;  // Takes a millisecond or two.
+  constexpr std::size_t searched_min = 64;
   if (range == single_key_range(range.from)) {
-    if (std::optional<WatchBatch> result = watch_events_for_key(range.from, from, prev_kv, bytes_max)) {
+    if (std::optional<WatchBatch> result =
+            watch_events_for_key(range.from, from, prev_kv, bytes_max)) {
       return *std::move(result);
     }
   }
@@ -177,26 +194,60 @@ WatchBatch StateMachine::watch_events(const KeyRange& range, Revision from, bool
   const std::size_t begin = history_.index_of(from);
   WatchBatch result{.events = {}, .next_revision = std::max(from, revision_.next())};
   std::uint64_t bytes = 0;
+  std::size_t scanned = 0;
   std::vector<std::size_t> matches;  // Indexes of the matching changes of one revision.
   for (std::size_t index = begin; index < changes.size() && changes[index].revision <= revision_;) {
     const Revision revision = changes[index].revision;
-    if (bytes >= bytes_max || index - begin >= scanned_max) {
+    // A large revision is searched instead of scanned.
+    const bool is_large =
+        index + searched_min < changes.size() && changes[index + searched_min].revision == revision;
+    auto [next, end] =
+        is_large ? find_changes(history_, revision, range) : std::pair(index, changes.size());
+    const bool needs_own_batch = is_large && index != begin && end - next > watch_part_events_max;
+    if (bytes >= bytes_max || scanned >= scanned_max || needs_own_batch) {
       result.next_revision = revision;
       break;
     }
     matches.clear();
-    for (; index < changes.size() && changes[index].revision == revision; ++index) {
-      if (range.contains(changes[index].key)) {
-        matches.push_back(index);
+    for (; next < end && changes[next].revision == revision; ++next, ++scanned) {
+      if (range.contains(changes[next].key)) {
+        matches.push_back(next);
       }
     }
-    std::ranges::sort(matches, {}, [&](std::size_t match) { return std::pair(changes[match].order, match); });
+    index = is_large ? history_.index_of(revision.next()) : next;
+    scanned += is_large ? searched_min : 0;
+    std::ranges::sort(
+        matches, {}, [&](std::size_t match) { return std::pair(changes[match].order, match); });
     for (const std::size_t match : matches) {
       result.events.push_back(make_watch_event(match, prev_kv));
       bytes += approximate_bytes(result.events.back());
     }
   }
   return result;
+}
+
+std::optional<WatchBatch> StateMachine::watch_events_part(const KeyRange& range,
+                                                          Revision revision,
+                                                          bool prev_kv,
+                                                          std::uint64_t resume_at) const {
+  if (history_.size() - history_.index_of(revision) <= watch_part_events_max) {
+    return std::nullopt;
+  }
+  const auto [begin, end] = find_changes(history_, revision, range);
+  if (end - begin <= watch_part_events_max) {
+    return std::nullopt;
+  }
+  const std::size_t first = begin + std::min<std::size_t>(resume_at, end - begin);
+  const std::size_t last = std::min(end, first + watch_part_events_max);
+  WatchBatch part{.events = {},
+                  .next_revision = last == end ? revision.next() : revision,
+                  .is_part = true,
+                  .resume_at = last == end ? 0 : last - begin};
+  part.events.reserve(last - first);
+  for (std::size_t index = first; index < last; ++index) {
+    part.events.push_back(make_watch_event(index, prev_kv));
+  }
+  return part;
 }
 
 }  // namespace graftd::kv

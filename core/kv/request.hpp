@@ -106,6 +106,10 @@ struct WatchRequest {
   // series has yet to read stays in memory, even between two requests. A request without a start
   // revision ends the series.
   std::uint64_t feed_id = 0;
+  // If true, a revision with very many events is returned in several batches (WatchBatch::is_part),
+  // so that no step takes long. The caller must join them before it delivers any event.
+  bool accepts_parts = false;
+  std::uint64_t resume_at = 0;  // Where the previous part of `start_revision` ended, or 0.
 };
 
 // Renews a lease for its full TTL. The response is a KeepAliveResponse, or NotFound if the lease

@@ -83,6 +83,11 @@ bool StateMachine::relocate(std::uint64_t part) {
   return first < history_.size();
 }
 
+const VersionedValue* StateMachine::find(std::string_view key) const {
+  const VersionedValue* latest = keys_.find(key);
+  return is_revision_open() ? history_.find(key, latest, revision_) : latest;
+}
+
 bool StateMachine::is_stale(const AuthGuard& guard) const {
   const VersionedValue* auth_state = find(auth_state_key);
   return auth_state != nullptr && auth_state->mod_revision > guard.auth_revision;

@@ -133,11 +133,11 @@ class StateMachine {
  public:
   // The outcome of applying one log entry.
   struct ApplyResult {
-    Revision revision;                      // The store's revision afterward.
-    std::optional<TxnResult> txn_result{};  // Set if the command was a transaction.
-    TxnError error = TxnError::none;        // Why a transaction or a compaction had no effect.
-    LeaseId granted_lease{};                // The lease that was granted, or 0.
-    LeaseId revoked_lease{};                // The lease that was revoked or expired, or 0.
+    Revision revision;                           // The store's revision afterward.
+    std::optional<TxnResult> txn_result{};       // Set if the command was a transaction.
+    TxnError error = TxnError::none;             // Why a transaction or a compaction had no effect.
+    LeaseId granted_lease{};                     // The lease that was granted, or 0.
+    LeaseId revoked_lease{};                     // The lease that was revoked or expired, or 0.
     std::vector<DeferredRead> deferred_reads{};  // The reads that txn_result still lacks.
   };
 
@@ -147,18 +147,15 @@ class StateMachine {
   // transaction runs to its end, including its reads; TxnExecution applies one in slices.
   ApplyResult apply(Index index, const Payload& payload);
 
-  // Returns true while a TxnExecution is interrupted in its write phase. The key map and the history
-  // then hold changes of the revision after revisions().current, which every read must undo through
-  // the history. The keys of leases and digest() are in an intermediate state, and no snapshot may
-  // be saved or view opened.
+  // Returns true while a TxnExecution is interrupted in its write phase. The key map and the
+  // history then hold changes of the revision after revisions().current, which every read must undo
+  // through the history. The keys of leases and digest() are in an intermediate state, and no
+  // snapshot may be saved or view opened.
   bool is_revision_open() const { return size_before_open_revision_.has_value(); }
 
   // Returns the current value of `key`, or null if the key does not exist. The pointer is valid
   // until the store is modified.
-  const VersionedValue* find(std::string_view key) const {
-    const VersionedValue* latest = keys_.find(key);
-    return is_revision_open() ? history_.find(key, latest, revision_) : latest;
-  }
+  const VersionedValue* find(std::string_view key) const;
 
   // Returns the current revision and the compacted revision.
   Revisions revisions() const { return {revision_, history_.compacted()}; }
@@ -186,14 +183,24 @@ class StateMachine {
   // is neither compacted nor in the future.
   RangeResult range(const RangeOp& op) const;
   // Returns the approximate size of the result of `op`, without building it. Examines at most
-  // `keys_left` keys and subtracts their number. Returns range_bytes_max if `op` would examine more,
-  // even if it only counts them. op.revision may be compacted or in the future.
+  // `keys_left` keys and subtracts their number. Returns range_bytes_max if `op` would examine
+  // more, even if it only counts them. op.revision may be compacted or in the future.
   std::uint64_t estimate_range_bytes(const RangeOp& op, std::uint64_t& keys_left) const;
   // Returns the changes to keys in `range` from revision `from` on, ordered by revision and then by
   // operation. With `prev_kv`, each event includes the replaced value. Stops after about
   // `bytes_max` of events or 20,000 scanned changes, but never within a revision; continue from the
   // batch's next_revision. Requires: `from` >= history().retained(), `from` > 0, `bytes_max` > 0.
-  WatchBatch watch_events(const KeyRange& range, Revision from, bool prev_kv, std::uint64_t bytes_max = watch_batch_bytes_max) const;
+  WatchBatch watch_events(const KeyRange& range,
+                          Revision from,
+                          bool prev_kv,
+                          std::uint64_t bytes_max = watch_batch_bytes_max) const;
+  // Returns the part of the events of `revision` that starts at `resume_at`, which is 0 for the
+  // first part. Returns nullopt if the revision has at most watch_part_events_max events in
+  // `range`. Requires: `revision` is retained and not in the future.
+  std::optional<WatchBatch> watch_events_part(const KeyRange& range,
+                                              Revision revision,
+                                              bool prev_kv,
+                                              std::uint64_t resume_at) const;
   // Reconstructs the result of an already applied transaction for a retry in a session, without
   // changing the store. Its reads are deferred. Returns nullopt if a revision that its reads or
   // deletes need is compacted, or if the branch has a nested transaction.
@@ -282,9 +289,14 @@ class StateMachine {
   // Returns nullopt if the key has too many changes to follow one by one.
   std::optional<WatchBatch> watch_events_for_key(const std::string& key,
                                                  Revision from,
-                                                 bool prev_kv, std::uint64_t bytes_max) const;
+                                                 bool prev_kv,
+                                                 std::uint64_t bytes_max) const;
   // `order` is the position of the operation within its command.
-  void put(Revision revision, std::uint32_t order, std::string_view key, std::string_view value, LeaseId lease = {});
+  void put(Revision revision,
+           std::uint32_t order,
+           std::string_view key,
+           std::string_view value,
+           LeaseId lease = {});
   bool delete_key(Revision revision, std::uint32_t order, std::string_view key);
   // Stores a key while a snapshot is loaded. Updates the digest, but not the history or the leases.
   void set(std::string_view key, VersionedValue versioned);

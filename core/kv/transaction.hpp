@@ -258,10 +258,12 @@ struct WatchEvent {
   Revision revision;                       // The revision of the change.
   std::optional<VersionedValue> current;   // The value written; nullopt for a delete.
   std::optional<VersionedValue> previous;  // The replaced value; nullopt if none or not requested.
-  // The position of the change within its revision. With `revision`, it identifies the change.
+  // The position of the change within its revision, in key order. With `revision`, it identifies
+  // the change.
   std::uint32_t order = 0;
+  std::uint32_t operation = 0;  // The position of the operation that made the change.
 
-  // Compares the contents, without `order`.
+  // Compares the contents, without `order` and `operation`.
   bool operator==(const WatchEvent& other) const {
     return key == other.key && revision == other.revision && current == other.current &&
            previous == other.previous;
@@ -271,11 +273,18 @@ struct WatchEvent {
 // The default size after which a WatchBatch ends with the current revision.
 constexpr std::uint64_t watch_batch_bytes_max = 1 << 20;
 
+// The number of events beyond which a revision is returned in parts to a watch that accepts them.
+constexpr std::size_t watch_part_events_max = 4096;
+
 // A batch of watch events in revision order. It holds all matching events of the revisions that it
 // covers, and may be empty.
 struct WatchBatch {
   std::vector<WatchEvent> events;
   Revision next_revision;  // The first revision not covered; continue the watch from here.
+  // True if `events` are instead one part of a large revision, in key order. See
+  // WatchRequest::accepts_parts.
+  bool is_part = false;
+  std::uint64_t resume_at = 0;  // For WatchRequest::resume_at; 0 if this part is the last.
   bool operator==(const WatchBatch&) const = default;
 };
 

@@ -94,9 +94,11 @@ void RequestTracer::trace_txn(event::Context& ctx,
                          .succeeded = response.result.succeeded};
   add_lease_changes(traced, entry, response.result);
   if (response.revision > old_revision) {
-    const kv::WatchBatch changes =
-        store.watch_events(kv::prefix_range(""), response.revision, false);
-    traced.keys_changed = changes.events.size();
+    const kv::History& history = store.history();
+    traced.keys_changed = history.size() - history.index_of(response.revision);
+    const std::optional<kv::WatchBatch> part =
+        store.watch_events_part({}, response.revision, false, 0);
+    const kv::WatchBatch changes = part ? *part : store.watch_events({}, response.revision, false);
     for (const kv::WatchEvent& event : traced_events(changes.events)) {
       traced.keys.push_back(to_written_key(event));
     }

@@ -48,7 +48,14 @@ std::optional<kv::Response> WatchHub::poll(ParkedWatch& watch,
     return compacted_error(watch.next_revision, store_.revisions());
   }
   if (batch.next_revision <= current) {
-    batch = store_.watch_events(request.range, batch.next_revision, request.prev_kv, request.bytes_max);
+    std::optional<kv::WatchBatch> part =
+        request.accepts_parts
+            ? store_.watch_events_part(
+                  request.range, batch.next_revision, request.prev_kv, request.resume_at)
+            : std::nullopt;
+    batch = part ? *std::move(part)
+                 : store_.watch_events(
+                       request.range, batch.next_revision, request.prev_kv, request.bytes_max);
   }
   const bool is_truncated = batch.next_revision <= current;
   if (!batch.events.empty() || is_truncated || starts_now || request.respond_immediately) {
@@ -70,8 +77,10 @@ std::vector<WatchHub::Result> WatchHub::notify(Instant now, bool leader_lost) {
   const Revision first = std::exchange(notified_revision_, current).next();
   const std::size_t end = history.index_of(current.next());
   std::set<PendingId> affected;
-  if (first < history.retained()) {
-    // A snapshot replaced the store or the revision was bumped, so any key may have changed.
+  const bool is_large = end - history.index_of(first) > kv::watch_part_events_max + parked_.size();
+  if (first < history.retained() || is_large) {
+    // A snapshot replaced the store or the revision was bumped, so any key may have changed. After
+    // a large revision, it is cheaper to search it for each watch than to look up each of its keys.
     for (const auto& [pending_id, watch] : parked_) {
       affected.insert(affected.end(), pending_id);
     }

@@ -27,6 +27,8 @@ constexpr std::size_t recent_events_max = 4096;
 constexpr std::size_t recent_bytes_max = 4 << 20;
 // The number of recent events that one read examines, unless a single revision has more.
 constexpr std::ptrdiff_t scanned_events_max = 2048;
+// The number of events beyond which the watches read a revision from the replica.
+constexpr std::ptrdiff_t large_revision_events = kv::watch_part_events_max;
 constexpr std::size_t woken_per_lookup_max = 256;
 // A read can occupy the Raft thread for a millisecond or two.
 constexpr std::size_t reads_in_flight_max = 4;
@@ -101,10 +103,12 @@ std::optional<SharedBatch> WatchFeed::read_recent(const WatchCursor& watch, std:
   const WatchOptions& wanted = watch.options;
   const auto first = std::ranges::partition_point(
       recent_, [&](const SharedEvent& event) { return event->revision < watch.next_revision; });
-  // The replica follows a single key through a large revision without scanning the other keys.
-  if (recent_.end() - first > scanned_events_max &&
-      first[scanned_events_max]->revision == (*first)->revision &&
-      wanted.range == kv::single_key_range(wanted.range.from)) {
+  // The replica searches a large revision instead of scanning it, and returns it in parts.
+  const auto is_large = [&](auto start) {
+    return recent_.end() - start > large_revision_events &&
+           start[large_revision_events]->revision == (*start)->revision;
+  };
+  if (is_large(first)) {
     return std::nullopt;
   }
   SharedBatch batch{.events = {}, .next_revision = std::max(end_revision_, watch.next_revision)};
@@ -113,7 +117,7 @@ std::optional<SharedBatch> WatchFeed::read_recent(const WatchCursor& watch, std:
   for (; it != recent_.end(); ++it) {
     const kv::WatchEvent& event = **it;
     const bool is_full = bytes >= bytes_max || it - first >= scanned_events_max;
-    if (is_full && it != first && event.revision != it[-1]->revision) {
+    if (it != first && event.revision != it[-1]->revision && (is_full || is_large(it))) {
       batch.next_revision = event.revision;
       break;
     }
@@ -133,20 +137,23 @@ void WatchFeed::poll() {
   const auth::Callbacks& callbacks = authorizer_.callbacks();
   const bool has_lost_leader = options_.leader_contact() == replica::LeaderContact::lost;
   is_polling_ = true;
-  callbacks.submit(kv::WatchRequest{.range = {},
-                                    .start_revision = end_revision_,
-                                    .prev_kv = true,
-                                    .is_continuation = true,
-                                    .require_leader = !has_lost_leader,
-                                    .bytes_max = std::numeric_limits<std::uint64_t>::max(),
-                                    .feed_id = feed_id_},
-                   callbacks.now() + (has_lost_leader ? leaderless_poll_timeout : feed_poll_timeout),
-                   {},
-                   [weak = weak_from_this()](const replica::ClientResponse& result) {
-                     if (const auto self = weak.lock()) {
-                       self->on_poll_result(result);
-                     }
-                   });
+  callbacks.submit(
+      kv::WatchRequest{.range = {},
+                       .start_revision = end_revision_,
+                       .prev_kv = true,
+                       .is_continuation = true,
+                       .require_leader = !has_lost_leader,
+                       .bytes_max = std::numeric_limits<std::uint64_t>::max(),
+                       .feed_id = feed_id_,
+                       .accepts_parts = true,
+                       .resume_at = resume_at_},
+      callbacks.now() + (has_lost_leader ? leaderless_poll_timeout : feed_poll_timeout),
+      {},
+      [weak = weak_from_this()](const replica::ClientResponse& result) {
+        if (const auto self = weak.lock()) {
+          self->on_poll_result(result);
+        }
+      });
 }
 
 void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
@@ -165,36 +172,54 @@ void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
   if (response->batch.events.empty()) {
     encoded_events_.release_unused();
   }
-  bool has_auth_change = false;
-  for (const kv::WatchEvent& event : response->batch.events) {
-    if (event.key == kv::auth_state_key) {
-      has_auth_change = true;
-      continue;
+  const kv::WatchBatch& batch = response->batch;
+  for (const kv::WatchEvent& event : batch.events) {
+    SharedEvent shared = std::make_shared<const kv::WatchEvent>(event);
+    batch.is_part ? assembler_.add(std::move(shared)) : add_recent(std::move(shared));
+  }
+  resume_at_ = batch.resume_at;
+  if (batch.is_part && resume_at_ == 0) {
+    for (SharedEvent& event : assembler_.take()) {
+      add_recent(std::move(event));
     }
-    recent_.push_back(std::make_shared<const kv::WatchEvent>(event));
-    recent_bytes_ += event_size(event, true);
-    ++undispatched_;
   }
-  end_revision_ = response->batch.next_revision;
-  if (has_auth_change) {
-    schedule_all();
+  end_revision_ = batch.next_revision;
+}
+
+void WatchFeed::add_recent(SharedEvent event) {
+  if (event->key == kv::auth_state_key) {
+    return schedule_all();
   }
+  recent_bytes_ += event_size(*event, true);
+  recent_.push_back(std::move(event));
+  ++undispatched_;
 }
 
 void WatchFeed::trim_recent() {
-  while (!recent_.empty() &&
-         (recent_.size() > recent_events_max || recent_bytes_ > recent_bytes_max ||
-          recent_.front()->revision < start_revision_)) {
+  while (free_dropped() && !recent_.empty() &&
+         (recent_.size() > recent_events_max || recent_bytes_ > recent_bytes_max)) {
     start_revision_ = recent_.front()->revision.next();
+  }
+}
+
+bool WatchFeed::free_dropped() {
+  for (std::size_t freed = 0; !recent_.empty() && recent_.front()->revision < start_revision_;
+       ++freed) {
+    if (freed == recent_events_max) {
+      return false;
+    }
     recent_bytes_ -= event_size(*recent_.front(), true);
     recent_.pop_front();
   }
+  return true;
 }
 
 void WatchFeed::stop() {
   is_running_ = false;
   recent_.clear();
   recent_bytes_ = 0;
+  assembler_ = {};
+  resume_at_ = 0;
   encoded_events_.release_unused();
   index_ = {};
   const auto resume = [this](const auto& waiting) {
@@ -298,6 +323,7 @@ void WatchFeed::request_slice() {
 
 void WatchFeed::run_slice() {
   work_left_ = slice_work;
+  const bool is_freed = free_dropped();
   dispatch();
   const Instant now = authorizer_.callbacks().now();
   while (!timers_.empty() && timers_.begin()->first <= now) {
@@ -314,7 +340,7 @@ void WatchFeed::run_slice() {
   start_reads();
   arm_timer();
   is_slice_requested_ = false;
-  if (!runnable_.empty() || (is_running_ && !is_polling_)) {
+  if (!is_freed || !runnable_.empty() || (is_running_ && !is_polling_)) {
     request_slice();
   }
 }

@@ -3,6 +3,7 @@
 #include "core/replica/effects.hpp"
 #include "core/replica/watch_index.hpp"
 #include "net/api/encoded_events.hpp"
+#include "net/api/revision_assembler.hpp"
 #include "net/api/round_robin_queue.hpp"
 #include "net/api/watch_cursor.hpp"
 #include "net/auth/authorizer.hpp"
@@ -90,7 +91,12 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
   void poll();
   void on_poll_result(const replica::ClientResponse& result);
+  // Appends an event to recent_, unless it is a change of the auth state.
+  void add_recent(SharedEvent event);
+  // Advances start_revision_ until the recent events are within their limits.
   void trim_recent();
+  // Frees a bounded number of events that are before start_revision_. Returns true if none remain.
+  bool free_dropped();
   // Stops polling, and makes the waiting watches search the history themselves.
   void stop();
   // Wakes the watches that match new events, for at most half a slice, and polls again when done.
@@ -125,18 +131,23 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
   bool is_running_ = false;
   bool is_polling_ = false;
-  // All events of the revisions from start_revision_ up to, but not including, end_revision_.
+  // All events of the revisions from start_revision_ up to, but not including, end_revision_. Older
+  // events may precede them until they are freed.
   std::deque<SharedEvent> recent_;
   std::size_t recent_bytes_ = 0;
+  // The parts of the revision end_revision_ that have arrived, and where the next one starts.
+  RevisionAssembler assembler_;
+  std::uint64_t resume_at_ = 0;
   Revision start_revision_;
   Revision end_revision_;
-  std::size_t undispatched_ = 0;          // The number of such events at the end of recent_.
+  std::size_t undispatched_ = 0;           // The number of such events at the end of recent_.
   std::set<WatchSet*> awaiting_dispatch_;  // Scheduled when dispatched_revision() has advanced.
 
   std::int64_t work_left_ = 0;  // In the current slice, in units of about 0.2 µs.
   bool is_slice_requested_ = false;
   RoundRobinQueue<std::weak_ptr<WatchSet>> runnable_;
-  RoundRobinQueue<std::weak_ptr<WatchSet>> readers_;  // The sets that wait to read from the replica.
+  RoundRobinQueue<std::weak_ptr<WatchSet>>
+      readers_;  // The sets that wait to read from the replica.
   std::size_t reads_in_flight_ = 0;
   std::set<std::pair<Instant, WatchSet*>> timers_;
   std::set<Instant> alarms_;  // The pending calls of WatchFeedOptions::call_at.

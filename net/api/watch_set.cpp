@@ -363,6 +363,10 @@ std::optional<WatchOutput> WatchSet::next_events() {
                      .allows_fragments = watch.options.allows_fragments};
 }
 
+void WatchSet::count_encoded(std::size_t events) {
+  feed_->work_left_ -= event_work * static_cast<std::int64_t>(events);
+}
+
 bool WatchSet::defer_if_throttled() {
   const bool is_throttled = account_->is_throttled();
   if (is_throttled) {
@@ -413,16 +417,22 @@ void WatchSet::request_read() {
 }
 
 std::optional<kv::WatchRequest> WatchSet::start_read() {
-  const bool reads_events = std::exchange(needs_events_, false) && !ready_.empty();
-  if (!reads_events && behind_.empty()) {
-    is_read_requested_ = false;
-    return std::nullopt;
+  if (read_.resume_at == 0 || watch_of(read_) == nullptr) {
+    const bool needs_events = std::exchange(needs_events_, false) && !ready_.empty();
+    if (!needs_events && behind_.empty()) {
+      is_read_requested_ = false;
+      read_ = {};
+      return std::nullopt;
+    }
+    const WatchCursor& next = needs_events ? ready_.front() : behind_.front();
+    read_ = {.id = next.id,
+             .serial = next.serial,
+             .state = next.state,
+             .start_revision = next.next_revision,
+             .reads_events = needs_events};
   }
-  const WatchCursor& watch = reads_events ? ready_.front() : behind_.front();
-  read_ = {.id = watch.id,
-           .serial = watch.serial,
-           .state = watch.state,
-           .start_revision = watch.next_revision};
+  const WatchCursor& watch = *watch_of(read_);
+  const bool reads_events = read_.reads_events;
   // A search needs only the first event, but a filter may reject many before that one.
   const bool has_filter = watch.options.skips_puts || watch.options.skips_deletes;
   return kv::WatchRequest{.range = watch.options.range,
@@ -430,7 +440,9 @@ std::optional<kv::WatchRequest> WatchSet::start_read() {
                           .prev_kv = reads_events && watch.options.prev_kv,
                           .respond_immediately = true,
                           .is_continuation = true,
-                          .bytes_max = reads_events || has_filter ? output_bytes_max : 1};
+                          .bytes_max = reads_events || has_filter ? output_bytes_max : 1,
+                          .accepts_parts = true,
+                          .resume_at = read_.resume_at};
 }
 
 void WatchSet::finish_read(const replica::ClientResponse& result) {
@@ -438,10 +450,12 @@ void WatchSet::finish_read(const replica::ClientResponse& result) {
   feed_->schedule(*this);
   WatchCursor* watch = watch_of(read_);
   if (watch == nullptr) {
+    read_ = {};
     return;
   }
   const auto* response = std::get_if<kv::WatchResponse>(&result.body);
   if (response == nullptr) {
+    read_ = {};
     return fail(*watch, std::get<kv::Error>(result.body));
   }
   const bool is_search = watch->state == WatchCursor::State::behind;
@@ -451,10 +465,21 @@ void WatchSet::finish_read(const replica::ClientResponse& result) {
       batch.events.push_back(std::make_shared<const kv::WatchEvent>(event));
     }
   }
-  if (is_search) {
+  read_.resume_at = response->batch.resume_at;
+  if (is_search && (read_.resume_at == 0 || !batch.events.empty())) {
+    read_ = {};
     return skip_to_event(*watch, batch);
   }
-  read_.charges = charge_for(batch.events);
+  read_.charges.push_back(charge_for(batch.events));
+  if (response->batch.is_part) {
+    for (SharedEvent& event : batch.events) {
+      read_.assembler.add(std::move(event));
+    }
+    if (read_.resume_at != 0) {
+      return request_read();
+    }
+    batch.events = read_.assembler.take();
+  }
   read_.batch = std::move(batch);
   finished_read_ = std::exchange(read_, {});
   needs_events_ = false;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/api/revision_assembler.hpp"
 #include "net/api/watch_cursor.hpp"
 #include "net/api/watch_feed.hpp"
 #include "net/auth/auth_context.hpp"
@@ -86,6 +87,9 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   // Returns true if the connection must not produce output now. The set then runs again later.
   bool defer_if_throttled();
 
+  // Counts the encoding of `events` events toward the current slice of the feed.
+  void count_encoded(std::size_t events);
+
   // Returns the charges for keeping `events` while the client is not reading.
   std::pair<net::Charge, net::Charge> charge_for(const std::vector<SharedEvent>& events) const;
 
@@ -111,7 +115,11 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
     WatchCursor::State state = WatchCursor::State::behind;
     Revision start_revision{};
     SharedBatch batch{};
-    std::pair<net::Charge, net::Charge> charges{};
+    std::vector<std::pair<net::Charge, net::Charge>> charges{};
+    bool reads_events = false;  // Otherwise it searches for the next event.
+    // The parts of a large revision that have arrived, and where the next one starts.
+    RevisionAssembler assembler{};
+    std::uint64_t resume_at = 0;
   };
 
   std::optional<kv::Error> insert(std::int64_t id,
@@ -163,7 +171,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::multiset<Revision> future_starts_;
   std::set<std::pair<Instant, std::int64_t>> progress_times_;
 
-  Revision auth_revision_;                       // Of the latest pass over all watches.
+  Revision auth_revision_;                         // Of the latest pass over all watches.
   std::optional<std::int64_t> next_to_authorize_;  // Set during such a pass.
   Instant token_check_at_;
 

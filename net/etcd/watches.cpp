@@ -84,6 +84,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     api::WatchOutput output;
     std::size_t sent = 0;
     std::pair<net::Charge, net::Charge> charges{};
+    std::unique_ptr<SharedResponse> response{};  // A large one that is only partly encoded.
+    std::size_t response_bytes = 0;
   };
 
   void on_request(const pb::WatchRequest& request) override {
@@ -289,10 +291,25 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   // other response may come between them. Returns true.
   bool send_events() {
     const api::WatchOutput& output = sending_->output;
-    SharedResponse response(
-        events_field, wire_format(), context().watch_feed()->encoded_events(), account().budget());
-    std::size_t bytes = 0;
+    constexpr std::size_t encoded_per_step_max = 1024;
+    SharedResponse response = sending_->response != nullptr
+                                  ? std::move(*std::exchange(sending_->response, nullptr))
+                                  : SharedResponse(events_field,
+                                                   wire_format(),
+                                                   context().watch_feed()->encoded_events(),
+                                                   account().budget());
+    std::size_t bytes = std::exchange(sending_->response_bytes, 0);
+    const std::size_t first = sending_->sent;
     for (std::size_t& index = sending_->sent; index < output.events.size(); ++index) {
+      if (index - first == encoded_per_step_max) {
+        watches_->count_encoded(encoded_per_step_max);
+        sending_->response = std::make_unique<SharedResponse>(std::move(response));
+        sending_->response_bytes = bytes;
+        if (!sending_->charges.first) {
+          sending_->charges = watches_->charge_for(output.events);
+        }
+        return true;
+      }
       const kv::WatchEvent& event = *output.events[index];
       const std::size_t size = api::event_size(event, output.prev_kv);
       if (output.allows_fragments && bytes > 0 && bytes + size > fragment_bytes_max) {
