@@ -5,9 +5,9 @@
 
 #include <utility>
 
-// The lease holders of Clients. Each holds a lease with one key of its own. From the simulated time
-// at which it sent its last successful grant or keep-alive, a holder knows how long the key must
-// continue to exist, regardless of leader changes and clock drift.
+// The lease holders of Clients. Each holds a lease with three keys of its own. From the simulated
+// time at which it sent its last successful grant or keep-alive, a holder knows how long the keys
+// must continue to exist, regardless of leader changes and clock drift.
 
 namespace graftd::sim {
 
@@ -37,16 +37,19 @@ void Clients::submit_lease_request(Node& node, LeaseHolder holder) {
   if (holder.lease == LeaseId{}) {
     // Use a new key for each grant. An earlier grant with an unknown outcome may still be applied,
     // and would attach a reused key to its own lease.
-    holder.key = "l" + new_value(0);
+    holder.key = "l" + new_value(0) + "/";
     holder.ttl = rng_.duration(lease_ttl_min, lease_ttl_max);
     kv::TxnRequest grant;
     grant.txn.then_ops.emplace_back(kv::GrantLeaseOp{{}, holder.ttl});
-    grant.txn.then_ops.emplace_back(kv::PutOp{holder.key, new_value(0), kv::lease_granted_in_txn});
+    for (const char* suffix : {"", "/a", "/b"}) {
+      grant.txn.then_ops.emplace_back(
+          kv::PutOp{holder.key + suffix, new_value(0), kv::lease_granted_in_txn});
+    }
     request = std::move(grant);
   } else if (rng_.chance(600'000)) {
     request = kv::KeepAliveRequest{holder.lease};
   } else {
-    request = kv::RangeRequest{.range = kv::single_key_range(holder.key)};
+    request = kv::RangeRequest{.range = {holder.key, holder.key + "/c"}};
   }
   const std::size_t operation = history_.record_invoke(request);
   const Duration sent_at = scheduler_.now();

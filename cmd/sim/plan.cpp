@@ -117,6 +117,17 @@ void randomize_history(Plan& plan) {
   plan.options.history_retention = rng.skewed_duration(milliseconds(0), milliseconds(10'000));
 }
 
+// Transactions and the revocation of leases then take several steps, between which other inputs
+// arrive.
+void randomize_apply_slices(Plan& plan) {
+  Rng rng(plan.seed * 0xc2b2ae3d27d4eb4fU + 29);
+  plan.options.apply_slice_pause = Duration(20);
+  if (rng.chance(plan.clients.mvcc_ppm > 0 ? 700'000 : 150'000)) {
+    plan.options.apply_slice_work = rng.skewed(8, 200);
+    plan.options.apply_slice_pause = rng.skewed_duration(Duration(20), milliseconds(1));
+  }
+}
+
 void randomize_full_disks(Plan& plan) {
   Rng rng(plan.seed * 0x9fb21c651e98df25U + 11);
   if (rng.chance(350'000)) {
@@ -180,6 +191,7 @@ Plan random_plan(std::uint64_t seed, Duration duration) {
   plan.duration = duration;
   randomize_sessions(plan);
   randomize_history(plan);
+  randomize_apply_slices(plan);
   randomize_full_disks(plan);
   randomize_disk_corruption(plan);
   randomize_disk_rollbacks(plan);

@@ -240,6 +240,12 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
     cluster_.submit(id, kv::GetRequest{args.at(1)}, request_timeout);
   } else if (command == "delete") {
     cluster_.submit(id, kv::DeleteRequest{args.at(1), parse_session(args)}, request_timeout);
+  } else if (command == "delete_prefix") {
+    kv::TxnRequest request;
+    request.txn.then_ops.emplace_back(kv::DeleteRangeOp{kv::prefix_range(args.at(1))});
+    cluster_.submit(id, std::move(request), request_timeout);
+  } else if (command == "local_get") {
+    cluster_.submit(id, kv::GetRequest{args.at(1), kv::ReadConsistency::local}, request_timeout);
   } else if (command == "join") {
     const std::string& name = args.at(1);
     const std::string mode = args.size() > 2 ? args[2] : "";
@@ -311,6 +317,7 @@ void Interpreter::set_option(const std::string& name, std::uint64_t value) {
   static const std::map<std::string_view, std::uint64_t replica::Options::*> numeric_options = {
       {"append_bytes_max", &replica::Options::append_bytes_max},
       {"append_entries_max", &replica::Options::append_entries_max},
+      {"apply_slice_work", &replica::Options::apply_slice_work},
       {"history_bytes_max", &replica::Options::history_bytes_max},
       {"inflight_messages_max", &replica::Options::inflight_messages_max},
       {"promote_lag_max", &replica::Options::promote_lag_max},

@@ -42,8 +42,8 @@
 //                         by one put for each term E. If S already exists, this acts like a
 //                         rollback of its disk, and also resets its clock.
 //   option NAME NUMBER    Sets a field of replica::Options for servers that start afterwards:
-//                         append_bytes_max, append_entries_max, history_bytes_max,
-//                         inflight_messages_max, promote_lag_max, sessions_max,
+//                         append_bytes_max, append_entries_max, apply_slice_work,
+//                         history_bytes_max, inflight_messages_max, promote_lag_max, sessions_max,
 //                         snapshot_bytes_max, snapshot_chunk_bytes_max, trailing_logs,
 //                         uncommitted_bytes_max, remove_unreachable_after_ms or session_ttl_ms.
 //
@@ -83,6 +83,8 @@
 //   put S KEY=VALUE [as CLIENT:N]
 //   delete S KEY [as CLIENT:N]
 //   get S KEY             A linearizable read.
+//   local_get S KEY       A read of the state that S has applied.
+//   delete_prefix S TEXT  A transaction that deletes all keys that start with TEXT.
 //   join S T [MODE]       Requests that the existing server T be added. MODE is `learner` (T is
 //                         not promoted automatically), `wrong_storage_id` or `other_address` (the
 //                         request has other addresses and no storage ID). With the last two, T
