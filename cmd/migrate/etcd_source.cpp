@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <string_view>
 #include <thread>
+#include <utility>
 
 namespace graftd::migrate {
 namespace {
@@ -21,8 +22,9 @@ constexpr Duration retry_delay = std::chrono::milliseconds(100);
 // A watch is restarted after this much silence. etcd sends progress notifications only every ten
 // minutes, so a dead connection looks like an idle one.
 constexpr Duration watch_idle_timeout = std::chrono::seconds(3);
-// This many values of 1.5 MiB, etcd's limit, fit into response_bytes_max.
-constexpr int keys_per_page = 100;
+// etcd counts all remaining keys for every page, so small pages make a large copy quadratic.
+constexpr std::size_t page_keys_max = 2000;
+constexpr std::size_t page_bytes_target = std::size_t{8} << 20;
 constexpr std::size_t response_bytes_max = std::size_t{256} << 20;
 constexpr int code_out_of_range = 11;  // gRPC OUT_OF_RANGE: a compacted or future revision.
 
@@ -96,18 +98,31 @@ EtcdSource::EtcdSource(const std::vector<HostPort>& endpoints, Duration timeout)
 }
 
 RangePage EtcdSource::read_range(const std::string& start_key, std::int64_t revision) {
-  const json::object response = call("/v3/kv/range",
-                                     {{"key", start_key.empty() ? zero_byte_base64 : start_key},
-                                      {"range_end", zero_byte_base64},
-                                      {"revision", revision},
-                                      {"limit", keys_per_page}});
+  json::object response;
+  try {
+    response = call("/v3/kv/range",
+                    {{"key", start_key.empty() ? zero_byte_base64 : start_key},
+                     {"range_end", zero_byte_base64},
+                     {"revision", revision},
+                     {"limit", page_keys_}});
+  } catch (const std::runtime_error&) {
+    // The page may have been too large, because its values are larger than the previous ones.
+    if (std::exchange(page_keys_, page_keys_min) == page_keys_min) {
+      throw;
+    }
+    return read_range(start_key, revision);
+  }
+  std::size_t bytes = 1;
   RangePage page{
       {}, bool_field(response, "more"), int_field(object_field(response, "header"), "revision")};
   for (const json::value& item : array_field(response, "kvs")) {
     if (const json::object* kv = item.if_object()) {
       page.kvs.push_back(parse_key_value(*kv));
+      bytes += page.kvs.back().key.size() + page.kvs.back().value.size();
     }
   }
+  page_keys_ =
+      std::clamp(page.kvs.size() * page_bytes_target / bytes, page_keys_min, page_keys_max);
   return page;
 }
 
@@ -118,7 +133,7 @@ std::optional<std::int64_t> EtcdSource::granted_ttl_seconds(const std::string& l
 }
 
 void EtcdSource::watch(std::int64_t start_revision,
-                       const std::function<void(const WatchBatch&)>& on_batch) {
+                       const std::function<bool(const WatchBatch&)>& on_batch) {
   http::Request request;
   request.method = "POST";
   request.target = "/v3/watch";
@@ -130,18 +145,20 @@ void EtcdSource::watch(std::int64_t start_revision,
   bool is_compacted = false;
   const auto result =
       connections_[current_].stream(request, watch_idle_timeout, [&](std::string_view chunk) {
+        const std::size_t searched = partial_line.size();
         partial_line += chunk;
         std::size_t begin = 0;
-        for (std::size_t end = 0; (end = partial_line.find('\n', begin)) != std::string::npos;
+        for (std::size_t end = 0;
+             (end = partial_line.find('\n', std::max(begin, searched))) != std::string::npos;
              begin = end + 1) {
           const json::object line =
               parse_object(std::string_view(partial_line).substr(begin, end - begin));
           const json::object& response = object_field(line, "result");
           is_compacted = int_field(response, "compact_revision") > 0;
-          if (response.empty() || bool_field(response, "canceled")) {
+          if (response.empty() || bool_field(response, "canceled") ||
+              !on_batch(parse_watch_batch(response))) {
             return false;
           }
-          on_batch(parse_watch_batch(response));
         }
         partial_line.erase(0, begin);
         return true;

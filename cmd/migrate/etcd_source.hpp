@@ -59,7 +59,7 @@ class EtcdSource {
   // Does not connect yet. `timeout` limits how long a request is retried.
   EtcdSource(const std::vector<HostPort>& endpoints, Duration timeout);
 
-  // Returns up to 100 keys with their values, beginning at `start_key` (base64, inclusive; empty
+  // Returns a page of keys with their values, beginning at `start_key` (base64, inclusive; empty
   // for the first key), as of `revision` (0 for the current one). Throws Compacted if etcd does not
   // have that revision.
   RangePage read_range(const std::string& start_key, std::int64_t revision);
@@ -67,16 +67,21 @@ class EtcdSource {
   // remaining. Returns nullopt if the lease has expired or was revoked.
   std::optional<std::int64_t> granted_ttl_seconds(const std::string& lease);
   // Watches all keys from `start_revision` (inclusive) and calls `on_batch` for each response.
-  // Returns when the stream has been idle for 3 seconds, is canceled, or fails; call it again to
-  // resume. Throws Compacted if `start_revision` has been compacted.
-  void watch(std::int64_t start_revision, const std::function<void(const WatchBatch&)>& on_batch);
+  // Returns when `on_batch` returns false, or when the stream has been idle for 3 seconds, is
+  // canceled, or fails; call it again to resume. Throws Compacted if `start_revision` has been
+  // compacted.
+  void watch(std::int64_t start_revision, const std::function<bool(const WatchBatch&)>& on_batch);
 
  private:
+  // This many values of 1.5 MiB, etcd's limit, fit into a response.
+  static constexpr std::size_t page_keys_min = 100;
+
   boost::json::object call(const std::string& path, const boost::json::object& body);
 
   std::vector<http::Client> connections_;
   std::size_t current_ = 0;  // Index of the connection to try first.
   Duration timeout_;
+  std::size_t page_keys_ = page_keys_min;  // Adapts to the size of the keys and values.
 };
 
 }  // namespace graftd::migrate

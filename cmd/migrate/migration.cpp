@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::uint64_t warnings_max = 20;
 constexpr Duration watch_retry_delay = std::chrono::milliseconds(100);
+// Well below the five minutes of history that Kubernetes keeps.
+constexpr Duration catch_up_interval = std::chrono::seconds(10);
 // A single failure is not worth a warning, because the next attempt uses another etcd member.
 constexpr std::uint64_t watch_failures_before_warning = 10;
 
@@ -48,15 +50,21 @@ class Migration {
   }
 
  private:
-  // Copies all keys as of one etcd revision, in key order, and deletes the keys that exist only in
-  // the target.
+  // Copies all keys in key order, and deletes the keys that exist only in the target. The keys
+  // before `start_key` are always those of copied_revision_. That revision advances during a long
+  // copy, because etcd would compact the initial one.
   void copy_all_keys() {
     std::uint64_t count = 0;
     std::string start_key;
-    std::int64_t revision = 0;
+    copied_revision_ = 0;
+    auto caught_up_at = std::chrono::steady_clock::now();
     for (RangePage page{.more = true}; page.more;) {
-      page = source_.read_range(start_key, revision);
-      revision = revision == 0 ? page.revision : revision;
+      if (std::chrono::steady_clock::now() - caught_up_at >= catch_up_interval) {
+        catch_up_to(page.revision);
+        caught_up_at = std::chrono::steady_clock::now();
+      }
+      page = source_.read_range(start_key, copied_revision_);
+      copied_revision_ = copied_revision_ == 0 ? page.revision : copied_revision_;
       const std::string end_key = page.more ? key_after(page.kvs.back().key) : "";
       delete_extra_keys(page, start_key, end_key);
       for (const KeyValue& kv : page.kvs) {
@@ -66,11 +74,23 @@ class Migration {
       start_key = end_key;
     }
     target_.flush();
-    copied_revision_ = revision;
+    const std::int64_t revision = copied_revision_;
     callbacks_.on_progress(
         {{"copied", count}, {"revision", revision}},
         fmt::format(
             "copied {}{} at etcd revision {}", count, count == 1 ? " key" : " keys", revision));
+  }
+
+  // Applies etcd's changes through `revision`, or as many as one watch delivers.
+  void catch_up_to(std::int64_t revision) {
+    if (copied_revision_ >= revision) {
+      return;
+    }
+    target_.flush();
+    source_.watch(copied_revision_ + 1, [&](const WatchBatch& batch) {
+      apply_batch(batch);
+      return copied_revision_ < revision;
+    });
   }
 
   // Watches etcd and applies its changes, reconnecting as often as necessary. Warns once per
@@ -82,6 +102,8 @@ class Migration {
       source_.watch(copied_revision_ + 1, [&](const WatchBatch& batch) {
         has_response = true;
         apply_batch(batch);
+        report_if_caught_up(batch);
+        return true;
       });
       failure_count = has_response ? 0 : failure_count + 1;
       if (failure_count == watch_failures_before_warning) {
@@ -152,6 +174,9 @@ class Migration {
       copied_revision_ = events[begin - 1].revision;
     }
     target_.flush();
+  }
+
+  void report_if_caught_up(const WatchBatch& batch) {
     if (copied_revision_ >= batch.revision && reported_revision_ != copied_revision_) {
       reported_revision_ = copied_revision_;
       callbacks_.on_progress({{"in_step", true}, {"revision", copied_revision_}},

@@ -12,11 +12,12 @@
 
 // Live migration from etcd to graftd, the implementation of `graftd client migrate`.
 //
-// The migration first copies all keys, page by page, as of one etcd revision, and deletes the keys
-// that exist only in graftd. It then watches etcd from the next revision and applies each change to
-// graftd. If etcd compacts a revision that is still needed, the copy starts over. The migration has
-// no end of its own: the operator stops the writers, waits until the last revision is reported, and
-// interrupts the command.
+// The migration first copies all keys, page by page, and deletes the keys that exist only in
+// graftd. During a long copy it regularly applies etcd's changes and continues at the newer
+// revision. It then watches etcd from the next revision and applies each change to graftd. If etcd
+// compacts a revision that is still needed, the copy starts over. The migration has no end of its
+// own: the operator stops the writers, waits until the last revision is reported, and interrupts
+// the command.
 //
 // Both sides are accessed through etcd's JSON gateway (/v3), which graftd also serves, so keys and
 // values stay in base64 throughout.

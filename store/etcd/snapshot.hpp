@@ -20,8 +20,9 @@
 // lease is missing from the snapshot is imported without one. Leases start again with their full
 // TTL.
 //
-// The MVCC history, users, roles and cluster membership are not imported. The whole file must be in
-// memory. It is untrusted input, so a malformed file produces an error message.
+// The MVCC history, users, roles and cluster membership are not imported. The caller maps the file
+// into memory, and only an index of the live keys is built on the heap. The file is untrusted
+// input, so a malformed one produces an error message.
 
 namespace graftd::store::etcd {
 
