@@ -105,19 +105,20 @@ class Restorer {
         revisions_{.current = revision, .compacted = revision} {}
 
   void write_chunk(kv::BackupChunk&& backup_chunk) {
-    kv::SnapshotChunk chunk;
-    chunk.first = std::exchange(is_first_chunk_, false);
     if (const auto* header = std::get_if<kv::BackupHeader>(&backup_chunk)) {
       state_hash_delta_ = kv::StateMachine::digest_of(revisions_).value -
                           kv::StateMachine::digest_of({.current = header->revision}).value;
       for (const auto& [id, ttl] : header->leases) {
-        chunk.records.push_back(kv::to_record(id, ttl));
+        batch_.records.push_back(kv::to_record(id, ttl));
       }
     } else if (auto* kvs = std::get_if<std::vector<kv::KeyValue>>(&backup_chunk)) {
-      chunk.kvs = std::move(*kvs);
+      for (kv::KeyValue& item : *kvs) {
+        batch_bytes_ += kv::approximate_bytes(item.key, item.versioned);
+        batch_.kvs.push_back(std::move(item));
+      }
     } else {
       const Entry& entry = initial_log_.entries.front();
-      chunk.metadata = kv::SnapshotMetadata{
+      batch_.metadata = kv::SnapshotMetadata{
           .position = position_of(entry),
           .configuration_index = entry.index,
           .configuration = decode_configuration_entry(entry.payload).value(),
@@ -125,8 +126,22 @@ class Restorer {
                          state_hash_delta_},
           .revisions = revisions_};
     }
-    const std::optional<kv::SnapshotMetadata> metadata = chunk.metadata;
-    stores_.state.write(std::move(chunk));
+    if (batch_.metadata || batch_bytes_ >= batch_bytes_max) {
+      write_batch();
+    }
+  }
+
+  const ClusterId& cluster() const { return stores_.log.identity().cluster; }
+
+ private:
+  // Each write ends with an fsync, so it should hold many of the backup's small chunks.
+  static constexpr std::size_t batch_bytes_max = std::size_t{8} << 20;
+
+  void write_batch() {
+    const std::optional<kv::SnapshotMetadata> metadata = batch_.metadata;
+    batch_.first = std::exchange(is_first_chunk_, false);
+    batch_bytes_ = 0;
+    stores_.state.write(std::exchange(batch_, kv::SnapshotChunk()));
     if (metadata) {
       // Compact the log. Otherwise a joining node would receive the log from its first entry
       // instead of the snapshot, and would have no keys.
@@ -136,15 +151,14 @@ class Restorer {
     }
   }
 
-  const ClusterId& cluster() const { return stores_.log.identity().cluster; }
-
- private:
   Member self_;
   replica::RecoveredState initial_log_;
   store::state::Stores stores_;
   Revisions revisions_;
   std::uint64_t state_hash_delta_ = 0;  // Corrects the backup's state hash for the new revision.
   bool is_first_chunk_ = true;
+  kv::SnapshotChunk batch_;
+  std::size_t batch_bytes_ = 0;
 };
 
 // Marks the directory as being restored. Deletes the remains of an interrupted restore, but throws
