@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 namespace graftd::kv {
@@ -82,7 +83,7 @@ void KeyMap::Leaf::erase(std::size_t index) {
 }
 
 KeyMap::Leaf KeyMap::Leaf::split_off(std::size_t index) {
-  return {kv::split_off(fingerprints, index), kv::split_off(items, index)};
+  return {kv::split_off(fingerprints, index), kv::split_off(items, index), {}};
 }
 
 void KeyMap::Leaf::append(Leaf next) {
@@ -93,45 +94,48 @@ void KeyMap::Leaf::append(Leaf next) {
 // ---- Lookup, insertion and removal ----
 
 std::size_t KeyMap::find_leaf(std::string_view key) const {
-  if (leaves_.size() < 2) {
+  if (directory_.size() < 2) {
     return 0;
   }
   if (const int order = key.substr(0, common_prefix_.size()).compare(common_prefix_); order != 0) {
-    return order < 0 ? 0 : leaves_.size() - 1;
+    return order < 0 ? 0 : directory_.size() - 1;
   }
   const auto [begin, end] = std::equal_range(
       abbreviations_.begin(), abbreviations_.end(), abbreviate(key, common_prefix_.size()));
-  const auto next = std::upper_bound(separators_.begin() + (begin - abbreviations_.begin()),
-                                     separators_.begin() + (end - abbreviations_.begin()),
-                                     key);
-  return static_cast<std::size_t>(next - separators_.begin()) - 1;
+  const auto next = std::upper_bound(directory_.begin() + (begin - abbreviations_.begin()),
+                                     directory_.begin() + (end - abbreviations_.begin()),
+                                     key,
+                                     [this](std::string_view wanted, std::uint32_t slot) {
+                                       return wanted < slots_[slot].separator;
+                                     });
+  return static_cast<std::size_t>(next - directory_.begin()) - 1;
 }
 
 const VersionedValue* KeyMap::find(std::string_view key) const {
   const std::size_t leaf = find_leaf(key);
-  if (leaf == leaves_.size()) {
+  if (leaf == directory_.size()) {
     return nullptr;
   }
-  const auto& items = leaves_[leaf].items;
-  const std::size_t pos = leaves_[leaf].find(key, fingerprint_of(key));
+  const auto& items = leaf_at(leaf).items;
+  const std::size_t pos = leaf_at(leaf).find(key, fingerprint_of(key));
   return pos == items.size() ? nullptr : &items[pos].versioned;
 }
 
 std::pair<VersionedValue&, bool> KeyMap::find_or_insert(std::string_view key) {
   const std::uint16_t fingerprint = fingerprint_of(key);
   std::size_t leaf = find_leaf(key);
-  if (leaf == leaves_.size()) {
+  if (leaf == directory_.size()) {
     add_leaf(0, "", {});
   }
-  auto& items = leaves_[leaf].items;
-  if (const std::size_t index = leaves_[leaf].find(key, fingerprint); index < items.size()) {
+  auto& items = leaf_at(leaf).items;
+  if (const std::size_t index = leaf_at(leaf).find(key, fingerprint); index < items.size()) {
     return {items[index].versioned, false};
   }
   ++size_;
   if (items.size() == leaf_capacity) {
     leaf = split(leaf, key);
   }
-  return {leaves_[leaf].insert(key, fingerprint), true};
+  return {leaf_at(leaf).insert(key, fingerprint), true};
 }
 
 // Splits the leaf `full` and returns the index of the leaf in which `key` belongs. A key after the
@@ -139,30 +143,36 @@ std::pair<VersionedValue&, bool> KeyMap::find_or_insert(std::string_view key) {
 // leaves full.
 std::size_t KeyMap::split(std::size_t full, std::string_view key) {
   const std::size_t next = full + 1;
-  if (next == leaves_.size() && leaves_[full].items.back().key < key) {
+  if (next == directory_.size() && leaf_at(full).items.back().key < key) {
     add_leaf(next, std::string(key), {});
     return next;
   }
-  Leaf upper = leaves_[full].split_off(leaf_capacity / 2);
+  Leaf upper = leaf_at(full).split_off(leaf_capacity / 2);
   std::string separator = upper.items.front().key;
   add_leaf(next, std::move(separator), std::move(upper));
-  return key < separators_[next] ? full : next;
+  return key < leaf_at(next).separator ? full : next;
 }
 
 // Inserts a leaf into the directory. Recomputes all abbreviations if the common prefix shrinks.
 void KeyMap::add_leaf(std::size_t index, std::string separator, Leaf leaf) {
-  leaves_.insert(leaves_.begin() + to_offset(index), std::move(leaf));
-  separators_.insert(separators_.begin() + to_offset(index), std::move(separator));
-  if (leaves_.size() == 2) {
-    common_prefix_ = separators_[1];
+  leaf.separator = std::move(separator);
+  if (free_slots_.empty()) {
+    free_slots_.push_back(static_cast<std::uint32_t>(slots_.size()));
+    slots_.emplace_back();
   }
-  const std::string& added = separators_[index];
+  directory_.insert(directory_.begin() + to_offset(index), free_slots_.back());
+  free_slots_.pop_back();
+  leaf_at(index) = std::move(leaf);
+  if (directory_.size() == 2) {
+    common_prefix_ = leaf_at(1).separator;
+  }
+  const std::string& added = leaf_at(index).separator;
   const auto mismatch = std::ranges::mismatch(common_prefix_, added);
   if (index > 0 && mismatch.in1 != common_prefix_.end()) {
     common_prefix_.erase(mismatch.in1, common_prefix_.end());
     abbreviations_.clear();
-    for (const std::string& key : separators_) {
-      abbreviations_.push_back(abbreviate(key, common_prefix_.size()));
+    for (const std::uint32_t slot : directory_) {
+      abbreviations_.push_back(abbreviate(slots_[slot].separator, common_prefix_.size()));
     }
   } else {
     abbreviations_.insert(abbreviations_.begin() + to_offset(index),
@@ -172,29 +182,29 @@ void KeyMap::add_leaf(std::size_t index, std::string separator, Leaf leaf) {
 
 std::optional<VersionedValue> KeyMap::extract(std::string_view key) {
   const std::size_t leaf = find_leaf(key);
-  if (leaf == leaves_.size()) {
+  if (leaf == directory_.size()) {
     return std::nullopt;
   }
-  const std::size_t index = leaves_[leaf].find(key, fingerprint_of(key));
-  if (index == leaves_[leaf].items.size()) {
+  const std::size_t index = leaf_at(leaf).find(key, fingerprint_of(key));
+  if (index == leaf_at(leaf).items.size()) {
     return std::nullopt;
   }
-  VersionedValue extracted = std::move(leaves_[leaf].items[index].versioned);
+  VersionedValue extracted = std::move(leaf_at(leaf).items[index].versioned);
   erase(leaf, index);
   return extracted;
 }
 
 void KeyMap::erase_last() {
   ensure(size_ > 0, "erase_last() is called only on a non-empty map");
-  erase(leaves_.size() - 1, leaves_.back().items.size() - 1);
+  erase(directory_.size() - 1, leaf_at(directory_.size() - 1).items.size() - 1);
 }
 
 // Removes an item, and merges its leaf with a neighbor if the two together fill at most a quarter
 // of a leaf.
 void KeyMap::erase(std::size_t leaf, std::size_t index) {
   --size_;
-  leaves_[leaf].erase(index);
-  if (leaves_[leaf].items.empty()) {
+  leaf_at(leaf).erase(index);
+  if (leaf_at(leaf).items.empty()) {
     remove_leaf(leaf);
     return;
   }
@@ -206,23 +216,27 @@ void KeyMap::erase(std::size_t leaf, std::size_t index) {
 
 void KeyMap::merge_with_next(std::size_t leaf) {
   const std::size_t next = leaf + 1;
-  if (next < leaves_.size() &&
-      leaves_[leaf].items.size() + leaves_[next].items.size() <= leaf_capacity / 4) {
-    leaves_[leaf].append(std::move(leaves_[next]));
+  if (next < directory_.size() &&
+      leaf_at(leaf).items.size() + leaf_at(next).items.size() <= leaf_capacity / 4) {
+    leaf_at(leaf).append(std::move(leaf_at(next)));
     remove_leaf(next);
   }
 }
 
 void KeyMap::remove_leaf(std::size_t leaf) {
-  leaves_.erase(leaves_.begin() + to_offset(leaf));
+  std::ignore = std::exchange(leaf_at(leaf), {});  // Frees the leaf's memory.
+  free_slots_.push_back(directory_[leaf]);
+  directory_.erase(directory_.begin() + to_offset(leaf));
   // If the first leaf is removed, the second one inherits its empty separator.
-  const std::size_t separator_index = leaf == 0 && !leaves_.empty() ? 1 : leaf;
-  separators_.erase(separators_.begin() + to_offset(separator_index));
+  const std::size_t separator_index = leaf == 0 && !directory_.empty() ? 1 : leaf;
+  if (separator_index != leaf) {
+    std::string().swap(leaf_at(0).separator);
+  }
   abbreviations_.erase(abbreviations_.begin() + to_offset(separator_index));
 }
 
 void KeyMap::relocate(std::size_t leaf) {
-  for (Item& item : leaves_[leaf].items) {
+  for (Item& item : leaf_at(leaf).items) {
     graftd::relocate(item.key);
     item.versioned.value.relocate();
   }
@@ -232,22 +246,22 @@ void KeyMap::relocate(std::size_t leaf) {
 
 KeyMap::Cursor KeyMap::upper_bound(std::string_view key) const {
   const std::size_t leaf = find_leaf(key);
-  if (leaf == leaves_.size()) {
+  if (leaf == directory_.size()) {
     return first();
   }
-  return cursor_at(leaf, std::ranges::upper_bound(leaves_[leaf].items, key, {}, &Item::key));
+  return cursor_at(leaf, std::ranges::upper_bound(leaf_at(leaf).items, key, {}, &Item::key));
 }
 
 KeyMap::Cursor KeyMap::lower_bound(std::string_view key) const {
   const std::size_t leaf = find_leaf(key);
-  if (leaf == leaves_.size()) {
+  if (leaf == directory_.size()) {
     return first();
   }
-  return cursor_at(leaf, std::ranges::lower_bound(leaves_[leaf].items, key, {}, &Item::key));
+  return cursor_at(leaf, std::ranges::lower_bound(leaf_at(leaf).items, key, {}, &Item::key));
 }
 
 KeyMap::Cursor KeyMap::cursor_at(std::size_t leaf, std::vector<Item>::const_iterator pos) const {
-  const auto& items = leaves_[leaf].items;
+  const auto& items = leaf_at(leaf).items;
   if (pos == items.end()) {
     return {*this, leaf + 1, 0};
   }
@@ -260,17 +274,17 @@ std::uint64_t KeyMap::count(const Cursor& from, const Cursor& to) const {
   }
   std::uint64_t keys = to.index_;
   for (std::size_t leaf = from.leaf_; leaf < to.leaf_; ++leaf) {
-    keys += leaves_[leaf].items.size();
+    keys += leaf_at(leaf).items.size();
   }
   return keys - from.index_;
 }
 
 const KeyMap::Item* KeyMap::Cursor::item() const {
-  return leaf_ == map_.leaves_.size() ? nullptr : &map_.leaves_[leaf_].items[index_];
+  return leaf_ == map_.directory_.size() ? nullptr : &map_.leaf_at(leaf_).items[index_];
 }
 
 void KeyMap::Cursor::advance() {
-  if (++index_ == map_.leaves_[leaf_].items.size()) {
+  if (++index_ == map_.leaf_at(leaf_).items.size()) {
     ++leaf_;
     index_ = 0;
   }

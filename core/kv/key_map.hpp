@@ -53,7 +53,7 @@ struct KeyValue {
 // 16-bit key hashes (the fingerprints of Oukid et al., FPTree, SIGMOD 2016).
 //
 // An insertion shifts the later items of its leaf, and a leaf split shifts the later entries of the
-// directory. With a million keys a split takes 50 us and happens once per hundred new keys.
+// directory. That happens once per hundred new keys, and moves only twelve bytes per leaf.
 class KeyMap {
  public:
   // One entry of the map: a key and its current value.
@@ -105,7 +105,7 @@ class KeyMap {
   std::uint64_t size() const { return size_; }
 
   // Returns the number of leaves in the tree.
-  std::size_t leaf_count() const { return leaves_.size(); }
+  std::size_t leaf_count() const { return directory_.size(); }
 
   // Moves the keys and values of one leaf to new allocations; see StateMachine::relocate().
   // Requires: `leaf` < leaf_count().
@@ -121,7 +121,7 @@ class KeyMap {
   Cursor lower_bound(std::string_view key) const;
 
   // Returns the cursor past the last key, whose item() is null.
-  Cursor end() const { return {*this, leaves_.size(), 0}; }
+  Cursor end() const { return {*this, directory_.size(), 0}; }
 
   // Returns the number of keys in [from, to), or 0 if `to` is not after `from`. Takes time linear
   // in the number of leaves between the cursors.
@@ -132,6 +132,7 @@ class KeyMap {
   struct Leaf {
     std::vector<std::uint16_t> fingerprints;
     std::vector<Item> items;
+    std::string separator;  // The lowest key that the leaf may hold; empty in the first leaf.
 
     // Returns the index of `key`, or items.size() if it is absent.
     std::size_t find(std::string_view key, std::uint16_t fingerprint) const;
@@ -141,9 +142,14 @@ class KeyMap {
     void append(Leaf next);
   };
 
+  // Returns the leaf at `index` in key order.
+  Leaf& leaf_at(std::size_t index) { return slots_[directory_[index]]; }
+
+  const Leaf& leaf_at(std::size_t index) const { return slots_[directory_[index]]; }
+
   // Returns a cursor at `pos` in the leaf. The end of a leaf becomes the start of the next one.
   Cursor cursor_at(std::size_t leaf, std::vector<Item>::const_iterator pos) const;
-  // Returns the index of the leaf that can hold `key`, or leaves_.size() if the map is empty.
+  // Returns the index of the leaf that can hold `key`, or directory_.size() if the map is empty.
   std::size_t find_leaf(std::string_view key) const;
   void add_leaf(std::size_t index, std::string separator, Leaf leaf);
   std::size_t split(std::size_t full, std::string_view key);
@@ -151,13 +157,14 @@ class KeyMap {
   void remove_leaf(std::size_t leaf);
   void merge_with_next(std::size_t leaf);
 
-  // The directory: the lowest key that each leaf may hold. The first separator is the empty string.
-  std::vector<std::string> separators_;
+  // The index in slots_ of each leaf, in key order.
+  std::vector<std::uint32_t> directory_;
   // For each separator, the eight bytes after common_prefix_. They are contiguous and usually
   // suffice to select a leaf without reading the separators.
   std::vector<std::uint64_t> abbreviations_;
   std::string common_prefix_;  // Shared by all separators but the first.
-  std::vector<Leaf> leaves_;
+  std::vector<Leaf> slots_;    // The leaves, in no particular order.
+  std::vector<std::uint32_t> free_slots_;
   std::uint64_t size_ = 0;
 };
 
