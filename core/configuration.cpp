@@ -9,6 +9,7 @@ namespace {
 // The bits of the flags byte in an encoded member.
 constexpr std::uint8_t auto_promote_flag = 1;
 constexpr std::uint8_t min_incarnation_flag = 2;
+constexpr std::uint8_t quota_flag = 4;
 
 std::vector<NodeId> members_with_role(const Configuration& configuration, MemberRole role) {
   std::vector<NodeId> ids;
@@ -76,12 +77,16 @@ void write_member(ByteWriter& out, const Member& member) {
   out.boolean(member.role == MemberRole::voter);
   const bool has_min_incarnation = member.min_incarnation != Incarnation{};
   out.byte((member.auto_promote ? auto_promote_flag : 0) |
-           (has_min_incarnation ? min_incarnation_flag : 0));
+           (has_min_incarnation ? min_incarnation_flag : 0) |
+           (member.quota_bytes != 0 ? quota_flag : 0));
   out.text(member.raft_address);
   out.text(member.http_address);
   out.varint(member.storage_id.value);
   if (has_min_incarnation) {
     out.varint(member.min_incarnation.value);
+  }
+  if (member.quota_bytes != 0) {
+    out.varint(member.quota_bytes);
   }
 }
 
@@ -96,7 +101,10 @@ Member read_member(ByteReader& in) {
   if ((flags & min_incarnation_flag) != 0) {
     member.min_incarnation = {in.varint()};
   }
-  if ((flags & ~(auto_promote_flag | min_incarnation_flag)) != 0) {
+  if ((flags & quota_flag) != 0) {
+    member.quota_bytes = in.varint();
+  }
+  if ((flags & ~(auto_promote_flag | min_incarnation_flag | quota_flag)) != 0) {
     in.fail();
   }
   return member;

@@ -26,6 +26,9 @@ struct Member {
   // 0 if all count. It is raised when the member's data directory was rolled back or replaced
   // (core/raft/incarnations.cpp).
   Incarnation min_incarnation{};
+  // The member's -quota-bytes, or 0 if it is not known yet. The smallest one applies to the whole
+  // cluster (core/kv/quota.hpp).
+  std::uint64_t quota_bytes = 0;
   bool operator==(const Member&) const = default;
 };
 

@@ -37,11 +37,6 @@ void disable_padding() {
 // Runs before all constructors, and so before the first allocation makes jemalloc read its options.
 [[gnu::used, gnu::section(".preinit_array")]] void (*const run_disable_padding)() = disable_padding;
 
-// jemalloc maps ever larger regions, and reaches this size when the heap has about 80 MiB.
-constexpr std::size_t region_bytes_max = std::size_t{16} << 20;
-// The usual default is 8 MiB, all of which counts toward the process's limits.
-constexpr std::size_t thread_stack_bytes = std::size_t{2} << 20;
-
 bool has_jemalloc() { return &mallctl != nullptr; }
 
 template <class T>

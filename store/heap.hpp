@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -13,6 +14,13 @@
 // All functions are thread-safe.
 
 namespace graftd::store {
+
+// The largest step in which the heap's address space grows. jemalloc maps ever larger regions, and
+// reaches this size when the heap has about 80 MiB.
+constexpr std::size_t region_bytes_max = std::size_t{16} << 20;
+// The stack size of threads. The usual default is 8 MiB, all of which counts toward the process's
+// limits.
+constexpr std::size_t thread_stack_bytes = std::size_t{2} << 20;
 
 // The allocator's view of the heap, in bytes.
 struct HeapStats {

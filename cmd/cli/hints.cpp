@@ -141,7 +141,7 @@ constexpr ThirdPartyAlias third_party_aliases[] = {
     {"graftd client",
      "defrag|alarm|bgrewriteaof",
      "",
-     "graftd needs no defragmentation and has no alarms to clear: nodes reclaim space "
+     "graftd needs no defragmentation, and its NOSPACE alarm clears by itself: nodes reclaim space "
      "automatically, and `graftd client status` reports problems"},
     {"graftd client",
      "leave|force-leave",

@@ -71,6 +71,9 @@ std::string describe_problem(const EndpointStatus& node) {
       space == "low" || space == "none") {
     return "disk full: writes rejected";
   }
+  if (cli::field_text(node.status, "alarm") == "NOSPACE") {
+    return "NOSPACE alarm: new data rejected";
+  }
   return cli::field_text(node.status, "caught_up") == "no" ? catching_up : "";
 }
 
@@ -80,10 +83,21 @@ bool has_problem(const EndpointStatus& node) {
   return !problem.empty() && problem != catching_up;
 }
 
+// Returns the usage and the quota, such as "12.5/4096MiB", or "-" if the node reports no quota.
+std::string format_quota(const EndpointStatus& node) {
+  const auto mebibytes = [&](const char* name) {
+    const boost::json::value* bytes =
+        node.status.is_object() ? node.status.as_object().if_contains(name) : nullptr;
+    return bytes != nullptr && bytes->is_int64() ? static_cast<double>(bytes->as_int64()) / (1 << 20) : 0;
+  };
+  const double quota = mebibytes("quota_bytes");
+  return quota > 0 ? fmt::format("{:.1f}/{:.7g}MiB", mebibytes("used_bytes"), quota) : "-";
+}
+
 std::string format_status_table(const cli::Streams& streams,
                                 const std::vector<EndpointStatus>& nodes) {
   std::vector<cli::Row> rows = {
-      {"ENDPOINT", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "LAST", "KEYS", "PROBLEM"}};
+      {"ENDPOINT", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "LAST", "KEYS", "USED/QUOTA", "PROBLEM"}};
   std::vector<std::optional<cli::Color>> colors = {cli::Color::gray};
   for (const EndpointStatus& node : nodes) {
     cli::Row row = {node.endpoint};
@@ -91,6 +105,7 @@ std::string format_status_table(const cli::Streams& streams,
          {"id", "role", "term", "leader", "commit_index", "applied_index", "last_index", "keys"}) {
       row.push_back(cli::field_text(node.status, name));
     }
+    row.push_back(format_quota(node));
     row.push_back(describe_problem(node));
     colors.push_back(!node.error.empty()   ? std::optional(cli::Color::red)
                      : !row.back().empty() ? std::optional(cli::Color::yellow)

@@ -193,7 +193,7 @@ cli::CommandSpec compact_spec() {
           .summary = "discard key history before a revision (default: the current one)",
           .description =
               "Manual compaction is optional: the cluster compacts automatically according to "
-              "-history-bytes-max.",
+              "the node flag -auto-compaction.",
           .examples = "graftd client compact 4711"};
 }
 

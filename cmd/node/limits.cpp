@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::uint64_t gibibyte = std::uint64_t{1} << 30;
 
-constexpr std::array<LimitFlag, 20> limit_flag_table = {{
+constexpr std::array<LimitFlag, 19> limit_flag_table = {{
     {"key-bytes-max", &replica::Options::key_bytes_max, 1 << 16, "maximum key size"},
     {"value-bytes-max", &replica::Options::value_bytes_max, 64 << 20, "maximum value size"},
     {"txn-ops-max",
@@ -54,10 +54,6 @@ constexpr std::array<LimitFlag, 20> limit_flag_table = {{
      &replica::Options::sessions_max,
      16'384,
      "maximum client sessions; beyond N, the least recently used session is evicted"},
-    {"history-bytes-max",
-     &replica::Options::history_bytes_max,
-     16 * gibibyte,
-     "compact old revisions when the in-memory key history exceeds this size"},
     {"snapshot-threshold",
      &replica::Options::snapshot_threshold,
      1'000'000'000,

@@ -124,21 +124,32 @@ void LocalMember::announce_address() {
   const Member* self = replica_.configuration().find(identity_.node);
   const std::string& raft_address = identity_.raft_address;
   const std::string& http_address = identity_.http_address;
-  if (self == nullptr ||
-      (self->raft_address == raft_address && self->http_address == http_address)) {
+  if (self == nullptr) {
+    return;
+  }
+  const bool has_moved = self->raft_address != raft_address || self->http_address != http_address;
+  if (!has_moved && self->quota_bytes == options_.quota_bytes) {
     return;
   }
   announced_at_ = replica_.configuration_index();
-  if (!self->raft_address.empty()) {  // A member restored from a backup has no address.
+  if (has_moved &&
+      !self->raft_address.empty()) {  // A member restored from a backup has no address.
     logging::log_info("announcing new peer address",
                       {{"address", raft_address}, {"previous_address", self->raft_address}});
   }
-  submit_(kv::JoinRequest{identity_.node, raft_address, http_address, identity_.storage_id},
+  submit_(kv::JoinRequest{.id = identity_.node,
+                          .raft_address = raft_address,
+                          .http_address = http_address,
+                          .storage_id = identity_.storage_id,
+                          .quota_bytes = options_.quota_bytes},
           instant_now() + std::chrono::minutes(1),
-          [](const replica::ClientResponse& response) {
-            if (const auto* error = std::get_if<kv::Error>(&response.body)) {
+          [this, has_moved](const replica::ClientResponse& response) {
+            const auto* error = std::get_if<kv::Error>(&response.body);
+            if (error != nullptr && has_moved) {
               logging::log_warning("cluster rejected the new peer address",
                                    {{"error", error->message}});
+            } else if (!std::holds_alternative<kv::AppliedResponse>(response.body)) {
+              announced_at_ = {};  // check_address() tries again.
             }
           });
 }

@@ -50,7 +50,7 @@ class LocalMember {
   // it about once a second with the replica's current status.
   void check_removal(const kv::StatusResponse& status);
 
-  // Submits a request to update this node's peer and client addresses if the cluster configuration
+  // Submits a request to update this node's addresses and quota if the cluster configuration
   // lists different ones. That happens when a node runs on an old copy of its data directory. Does
   // nothing until the replica has caught up. Call it about once a second.
   void check_address(const kv::StatusResponse& status);

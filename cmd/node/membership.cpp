@@ -239,7 +239,8 @@ AttemptResult<Joined> try_join(const HostPort& endpoint,
                              .raft_address = to_string(options.raft_advertised),
                              .http_address = to_string(options.http_advertised),
                              .storage_id = identity.storage_id,
-                             .stay_learner = options.learner};
+                             .stay_learner = options.learner,
+                             .quota_bytes = options.quota_bytes};
   const auto response =
       connection.call(api::make_join_request(join, timeout), timeout + connect_timeout);
   if (!response) {

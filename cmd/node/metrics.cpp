@@ -228,6 +228,24 @@ void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
               input.events.dropped);
 }
 
+void add_quota(metrics::TextWriter& out, const kv::StatusResponse& status) {
+  out.gauge("graftd_quota_bytes",
+            "Storage quota of the cluster: the smallest -quota-bytes among its members.",
+            status.quota.limit_bytes);
+  out.gauge("graftd_quota_used_bytes",
+            "Size of the keys, values, leases and history that count against the quota.",
+            status.quota.used_bytes());
+  out.gauge("graftd_history_bytes",
+            "Part of graftd_quota_used_bytes that a compaction can free.",
+            status.quota.history_bytes);
+  out.gauge("graftd_quota_alarm",
+            "1 if the NOSPACE alarm is active, otherwise 0.",
+            bool_to_sample(status.quota.alarm.is_active()));
+  out.counter("graftd_forced_compactions_total",
+              "Compactions of the history that the quota has forced.",
+              status.forced_compactions);
+}
+
 void add_disk(metrics::TextWriter& out, const MetricsInput& input) {
   out.gauge("graftd_file_bytes", "Size of each database on disk, including its WAL.");
   out.sample({{"file", "raft.db"}}, input.log_file_bytes);
@@ -260,6 +278,7 @@ void add_metrics(metrics::TextWriter& out, const MetricsInput& input) {
   add_http(out, input.http);
   add_client_budget(out, input.budget);
   add_queues(out, input);
+  add_quota(out, input.status);
   add_disk(out, input);
   add_heap(out);
 }

@@ -87,7 +87,8 @@ OpenedStore bootstrap_cluster(const Options& options, store::DataDirectory& dire
                     .raft_address = to_string(options.raft_advertised),
                     .http_address = to_string(options.http_advertised),
                     .storage_id = id,
-                    .auto_promote = false};
+                    .auto_promote = false,
+                    .quota_bytes = options.quota_bytes};
   return open_with_log(
       directory,
       store::log::LogStore::create(directory,
@@ -175,7 +176,8 @@ OpenedStore force_new_cluster(const Options& options, store::DataDirectory& dire
                     .raft_address = to_string(options.raft_advertised),
                     .http_address = to_string(options.http_advertised),
                     .storage_id = opened.stores.log.identity().storage_id,
-                    .auto_promote = false};
+                    .auto_promote = false,
+                    .quota_bytes = options.quota_bytes};
   const std::optional<Position> last =
       opened.stores.log.force_new_cluster(new_cluster,
                                           self,

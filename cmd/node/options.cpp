@@ -7,6 +7,8 @@
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/limits.hpp"
 #include "cmd/node/open_store.hpp"
+#include "cmd/node/sizing.hpp"
+#include "core/kv/quota.hpp"
 #include "net/url_userinfo.hpp"
 
 #include <fmt/core.h>
@@ -48,7 +50,16 @@ constexpr TextFlag text_flags[] = {
     {"client-memory",
      "SIZE",
      "memory for all client connections, requests, watches and unsent responses; at the limit, the "
-     "largest consumer is slowed or disconnected (default 512MiB)"},
+     "largest consumer is slowed or disconnected (default 512MiB, less on a small machine)"},
+    {"quota-bytes",
+     "SIZE",
+     "limit keys, values and history to SIZE: compact old revisions first, then reject writes that "
+     "add data; the smallest value among the members applies (default: what fits in memory, at "
+     "most 4GiB)"},
+    {"auto-compaction",
+     "TIME|Nrev|off",
+     "compact history that is older than TIME, or more than N revisions old (10000rev), or only "
+     "when the quota requires it (default 15m)"},
     {"raddr",
      "HOST:PORT",
      "peer address to advertise for Raft traffic (default 127.0.0.1:12000; with -certs or "
@@ -349,6 +360,36 @@ void set_limits(const Flags& flags, replica::Options& replica) {
   }
 }
 
+void set_quota(const Flags& flags, Options& options) {
+  const std::string* text = flags.find("quota-bytes");
+  options.quota_bytes = text != nullptr
+                            ? parse_size("-quota-bytes", *text, kv::quota_bytes_max, 1 << 10)
+                            : default_quota_bytes(options);
+}
+
+void set_auto_compaction(const Flags& flags, replica::Options& replica) {
+  constexpr std::string_view revisions_suffix = "rev";
+  const std::string* text = flags.find("auto-compaction");
+  if (text == nullptr) {
+    return;
+  }
+  replica.history_retention = {};
+  if (text->ends_with(revisions_suffix)) {
+    const std::string count = text->substr(0, text->size() - revisions_suffix.size());
+    replica.history_revisions = parse_count("-auto-compaction", count, json_safe_limit);
+  } else if (*text != "off") {
+    if (text->find_first_not_of("0123456789") != std::string::npos) {
+      replica.history_retention = cli::parse_duration_flag("-auto-compaction", *text);
+    }
+    if (replica.history_retention < std::chrono::seconds(1)) {
+      throw cli::UsageError(fmt::format(
+          "-auto-compaction: \"{}\" is not valid; use a time of at least 1s such as 15m, a number "
+          "of revisions such as 10000rev, or off",
+          *text));
+    }
+  }
+}
+
 void set_observability(const Flags& flags, Options& options) {
   if (const std::string* text = flags.find("trace")) {
     options.replica.trace =
@@ -421,10 +462,14 @@ Options parse_options(const Flags& flags, const cli::Environment& environment) {
   set_addresses(flags.find("haddr"), flags.find("raddr"), options);
   options.allowed_hosts = flags.allowed_hosts;
   set_http_threads(flags, options);
+  options.memory_limit = find_memory_limit(options.http_threads);
+  scale_defaults_to_memory(options);
   set_client_memory(flags, options);
   set_preset(flags, options.replica);
   set_timeouts(flags, environment, options);
   set_limits(flags, options.replica);
+  set_quota(flags, options);
+  set_auto_compaction(flags, options.replica);
   set_observability(flags, options);
   set_certs(flags, environment, options);
   options.json = flags.json;

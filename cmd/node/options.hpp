@@ -2,6 +2,7 @@
 
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/logging/log.hpp"
+#include "cmd/node/memory_limit.hpp"
 #include "core/host_port.hpp"
 #include "core/replica/options.hpp"
 #include "core/types.hpp"
@@ -55,6 +56,9 @@ struct Options {
   std::size_t http_threads = 0;
   // The memory budget for everything that clients make the node hold, except stored data.
   std::size_t client_memory_bytes = 512 << 20;
+  MemoryLimit memory_limit;  // What this process may use; it determines the defaults of the sizes.
+  // The most data that this node can store. The cluster uses the smallest value of its members.
+  std::uint64_t quota_bytes = 0;
 
   std::string certs_directory;                      // The directory from -certs; empty without TLS.
   std::shared_ptr<tls::Certificates> certificates;  // Loaded from certs_directory at startup.

@@ -7,6 +7,7 @@
 #include "cmd/node/disk_threads.hpp"
 #include "cmd/node/http.hpp"
 #include "cmd/node/open_store.hpp"
+#include "cmd/node/sizing.hpp"
 #include "cmd/nodelog/messages.hpp"
 #include "core/host_port.hpp"
 #include "core/json_writer.hpp"
@@ -54,12 +55,13 @@ struct Check {
   Findings (*run)(const Options&);
 };
 
-constexpr std::array<Check, 9> preflight_checks = {{
+constexpr std::array<Check, 10> preflight_checks = {{
     {"addresses", check_addresses},
     {"ports", check_ports},
     {"certs", check_certificates},
     {"directory", check_directory},
     {"disk", check_disk},
+    {"memory", check_memory},
     {"clock", [](const Options&) { return check_clock(); }},
     {"members", check_members},
     {"files", check_fd_limit},
@@ -485,6 +487,17 @@ Findings check_fd_limit(const Options& options) {
     return {{Severity::warning, http::fd_limit_warning(budget, raised.open_files_max)}};
   }
   return {{Severity::ok, fmt::format("the open file limit is {}", raised.open_files_max)}};
+}
+
+Findings check_memory(const Options& options) {
+  if (const std::string warning = quota_warning(options); !warning.empty()) {
+    return {{Severity::warning, warning}};
+  }
+  return {{Severity::ok,
+           fmt::format("the quota is {}, which fits in {} ({})",
+                       format_bytes(options.quota_bytes),
+                       options.memory_limit.source,
+                       format_bytes(options.memory_limit.bytes))}};
 }
 
 Findings check_events(const Options& options) {

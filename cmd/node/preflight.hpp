@@ -45,6 +45,8 @@ std::string unrelated_files_message(const std::string& directory);
 // Measures the fsync latency of the data directory's disk for up to 2 s, and rates it against the
 // election timeout.
 Findings check_disk(const Options& options);
+// Reports the quota, and warns if a store of that size would not fit in memory.
+Findings check_memory(const Options& options);
 // Checks whether the kernel reports the system clock as synchronized. An unsynchronized clock is
 // only a warning.
 Findings check_clock();

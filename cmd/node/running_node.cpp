@@ -3,6 +3,7 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/node.hpp"
+#include "cmd/node/sizing.hpp"
 #include "core/event/json_line.hpp"
 #include "net/api/chaos.hpp"
 
@@ -61,10 +62,14 @@ void log_node_start(const Options& options,
        {"client_address", to_string(options.http_listen)},
        {"peer_address", to_string(options.raft_advertised)},
        {"tls", options.certs_directory.empty() ? "false" : "true"},
+       {"quota", format_bytes(options.quota_bytes)},
        {"hint",
         options.loopback_only
             ? "listening on loopback only; use -certs or -insecure to accept remote connections"
             : ""}});
+  if (const std::string warning = quota_warning(options); !warning.empty()) {
+    logging::log_warning("quota may not fit in memory", {{"detail", warning}});
+  }
 }
 
 // `known_members` also has the members that an uncommitted entry removes, as after

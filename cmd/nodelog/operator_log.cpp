@@ -146,13 +146,17 @@ void OperatorLog::handle(const event::ConfigurationChange& change, const event::
 }
 
 void OperatorLog::handle(const event::LogLine& line, const event::Event& event) {
-  if (line.module == "raft" && line.level == "error") {
-    logging::Message message{line.message};
-    for (const auto& [key, value] : line.fields) {
-      message.fields.emplace_back(key, value);
-    }
-    limiter_.submit(line.message, logging::Level::error, std::move(message), event.time.mono);
+  if (line.module != "quota" && (line.module != "raft" || line.level != "error")) {
+    return;
   }
+  logging::Message message{line.message};
+  for (const auto& [key, value] : line.fields) {
+    message.fields.emplace_back(key, value);
+  }
+  const logging::Level level = line.level == "error"  ? logging::Level::error
+                               : line.level == "warn" ? logging::Level::warn
+                                                      : logging::Level::info;
+  limiter_.submit(line.message, level, std::move(message), event.time.mono);
 }
 
 void OperatorLog::set_members(const Configuration& members, Instant now) {

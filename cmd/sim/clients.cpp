@@ -103,7 +103,7 @@ void Clients::on_response(PendingOperation pending, const std::optional<kv::Resp
   const bool is_conflict = error != nullptr && error->code == kv::ErrorCode::conflict;
   // These errors result from applying the entry, so a retry would not change the outcome.
   const bool has_no_effect = error != nullptr && (error->code == kv::ErrorCode::key_not_found ||
-                                                  error->code == kv::ErrorCode::future_revision);
+                                                  error->code == kv::ErrorCode::future_revision || error->code == kv::ErrorCode::quota_exceeded);
   if (pending.acknowledged) {
     if (response) {
       history_.record_duplicate(pending.operation, *response);
@@ -168,7 +168,10 @@ void Clients::put_now(Node& node, Duration timeout, std::function<void(bool)> do
       [this, operation, done = std::move(done)](const std::optional<kv::Response>& response) {
         record_response(response);
         record_return(operation, response);
-        done(response && std::holds_alternative<kv::AppliedResponse>(*response));
+        // The quota rejects a write only after its entry was committed.
+        const auto* error = response ? std::get_if<kv::Error>(&*response) : nullptr;
+        done(error != nullptr ? error->code == kv::ErrorCode::quota_exceeded
+                              : response && std::holds_alternative<kv::AppliedResponse>(*response));
       });
 }
 
@@ -343,6 +346,7 @@ void Clients::record_response(const std::optional<kv::Response>& response) {
           [&](const kv::Error& error) {
             const bool is_compacted = error.code == kv::ErrorCode::compacted;
             coverage_.add(is_compacted ? Counter::compacted_errors : Counter::error_responses);
+            coverage_.add(Counter::quota_errors, error.code == kv::ErrorCode::quota_exceeded ? 1 : 0);
           },
           [&](const kv::UnknownOutcome&) { coverage_.add(Counter::unknown_outcomes); },
           [](const auto&) {},

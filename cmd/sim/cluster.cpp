@@ -88,7 +88,8 @@ Member Cluster::make_member(std::size_t node_index, MemberRole role) const {
           .raft_address = discovery.raft_address_of(node_index),
           .http_address = fmt::format("service{}:11000", node_index),
           .storage_id = nodes[node_index]->disk().storage_id(),
-          .auto_promote = false};
+          .auto_promote = false,
+          .quota_bytes = plan.quota_bytes + plan.quota_bytes * (node_index % 5) / 4};
 }
 
 void Cluster::boot() {
@@ -215,7 +216,7 @@ Node* Cluster::random_running_node() {
 
 kv::JoinRequest Cluster::make_join_request(std::size_t node_index) const {
   const Member member = make_member(node_index, MemberRole::learner);
-  return {nodes[node_index]->id(), member.raft_address, member.http_address, member.storage_id};
+  return {.id = nodes[node_index]->id(), .raft_address = member.raft_address, .http_address = member.http_address, .storage_id = member.storage_id, .quota_bytes = 2 * plan.quota_bytes};
 }
 
 kv::JoinRequest Cluster::make_duplicate_join_request(std::size_t node_index) {
@@ -327,6 +328,9 @@ void Cluster::on_events(Node& node, std::vector<event::Event> events) {
     event_emitter_->emit(events, [&](Instant instant) { return node.step_time_at(instant); });
   }
   run_check([&] { checker.on_events(node, events); });
+  if (plan.quota_bytes != 0 && node.running()) {
+    run_check([&] { checker.check_quota(node); });
+  }
   for (const event::Event& event : events) {
     if (std::holds_alternative<event::NodeStop>(event.body)) {  // A process exits after this event.
       scheduler.after(Duration(0), [&node, generation = node.generation()] {

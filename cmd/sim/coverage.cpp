@@ -63,6 +63,7 @@ constexpr std::array<std::string_view, counter_count> counter_names{
     "transactions failed",
     "range responses",
     "reads of compacted revisions",
+    "writes rejected by the quota",
     "watch events",
     "leases renewed",
     "leases expired",

@@ -68,6 +68,7 @@ enum class Counter : std::uint8_t {
   txns_failed,
   range_responses,
   compacted_errors,
+  quota_errors,
   watch_events,
   leases_renewed,
   leases_expired,

@@ -113,8 +113,20 @@ void randomize_history(Plan& plan) {
     plan.clients.watchers = 3;
     plan.clients.lease_holders = 2;
   }
-  plan.options.history_bytes_max = rng.skewed(300, 200'000);
   plan.options.history_retention = rng.skewed_duration(milliseconds(0), milliseconds(10'000));
+  if (rng.chance(300'000)) {
+    plan.options.history_retention = {};
+    plan.options.history_revisions = rng.skewed(1, 200);
+  }
+  if (rng.chance(400'000)) {
+    // Roughly what the clients store. A smaller quota rejects writes, and a larger one only forces
+    // compactions.
+    const std::uint64_t live_bytes = (plan.clients.keys + 1) * (200 + plan.clients.value_bytes_max / 2) +
+                                     plan.clients.lease_holders * 700;
+    const bool is_tight = rng.chance(500'000);
+    plan.quota_bytes = live_bytes * (is_tight ? rng.between(50, 150) : rng.skewed(400, 4000)) / 100;
+    plan.expects_progress = plan.expects_progress && !is_tight;
+  }
 }
 
 // Transactions and the revocation of leases then take several steps, between which other inputs

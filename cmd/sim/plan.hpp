@@ -85,6 +85,9 @@ struct Plan {
   bool expects_progress = true;       // Fail the run if too few client writes succeed.
   bool starts_with_one_node = false;  // Bootstrap one node and join the other voters to it.
   replica::Options options;
+  // The quota of the first voter, or 0 for none. The other initial voters have up to twice as much,
+  // and a node that joins has twice as much.
+  std::uint64_t quota_bytes = 0;
   Latencies latencies;
   NetworkPlan network;
   // The probability, per million, that a given peer is notified of the connection change when a

@@ -134,6 +134,8 @@ std::optional<Command> read_command(ByteReader& in) {
       return read_checkpoint(in);
     case Kind::bump_revision:
       return BumpRevision{.wall_us = in.signed_varint(), .amount = in.varint()};
+    case Kind::set_alarm:
+      return SetAlarm{read_alarm(in)};
     case Kind::guarded:
       break;
     case Kind::txn:
@@ -204,6 +206,10 @@ std::string encode_command(const Command& command, const std::optional<AuthGuard
                    }
                  },
                  [&](const LeaseCheckpoint& checkpoint) { write_checkpoint(out, checkpoint); },
+                 [&](const SetAlarm& set) {
+                   write_kind(out, Kind::set_alarm);
+                   write_alarm(out, set.alarm);
+                 },
                  [&](const BumpRevision& bump) {
                    write_kind(out, Kind::bump_revision);
                    out.signed_varint(bump.wall_us);

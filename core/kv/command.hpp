@@ -5,6 +5,7 @@
 #include "core/entry.hpp"
 #include "core/kv/auth_guard.hpp"
 #include "core/kv/key_map.hpp"
+#include "core/kv/quota.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/types.hpp"
 
@@ -94,7 +95,7 @@ struct SessionWrite {
 };
 
 // A command that replaces the cluster membership. It takes effect as soon as it is in the log
-// (thesis §4.1), and the key-value state machine ignores it.
+// (thesis §4.1). The key-value state machine takes only the quota from it, when it is applied.
 struct ChangeConfiguration {
   Configuration configuration;
   bool operator==(const ChangeConfiguration&) const = default;
@@ -135,6 +136,12 @@ struct BumpRevision {
 // greater than `revision`.
 Revision bumped_revision(Revision revision, const BumpRevision& bump);
 
+// A command with which an operator raises or disarms the NOSPACE alarm.
+struct SetAlarm {
+  Alarm alarm;
+  bool operator==(const SetAlarm&) const = default;
+};
+
 // The decoded payload of a Raft log entry.
 using Command = std::variant<Noop,
                              Put,
@@ -144,7 +151,8 @@ using Command = std::variant<Noop,
                              CompactHistory,
                              Txn,
                              LeaseCheckpoint,
-                             BumpRevision>;
+                             BumpRevision,
+                             SetAlarm>;
 
 // Returns the log entry payload for `command`, which starts with a CommandKind byte. `guard` holds
 // the authorization conditions to check when the entry is applied; if given, it is encoded as a
@@ -177,7 +185,8 @@ void append_key_writes(std::string_view payload, Revision revision, std::vector<
 // Returns true if `payload` is tagged as a SessionWrite. Does not decode or validate the command.
 bool is_session_write(std::string_view payload);
 // Returns true if applying `payload` requires decode_command(): it is a transaction, a compaction,
-// a lease checkpoint or a revision bump. The other commands can be applied with for_each_write().
+// a lease checkpoint, a revision bump or an alarm. The other commands can be applied with
+// for_each_write().
 bool needs_decoding(std::string_view payload);
 
 // The tag byte that starts an encoded command. The values are part of the storage and wire formats.
@@ -193,6 +202,7 @@ enum class CommandKind : std::uint8_t {
   lease_checkpoint = 8,
   bump_revision = 9,
   guarded = 10,  // An AuthGuard, followed by the command that it guards.
+  set_alarm = 11,
 };
 
 // Calls `on_put(key, value)` or `on_delete(key)` for each write of an encoded Put or Delete, in
@@ -237,6 +247,7 @@ bool for_each_write(std::string_view payload, OnPut on_put, OnDelete on_delete) 
     case CommandKind::lease_checkpoint:
     case CommandKind::bump_revision:
     case CommandKind::guarded:
+    case CommandKind::set_alarm:
       break;
   }
   return false;

@@ -23,6 +23,7 @@ enum class RequestKind : std::uint8_t {
   keep_alive = 12,
   leases = 13,
   compact = 14,
+  alarm = 20,
 };
 
 void write_kind(ByteWriter& out, RequestKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
@@ -81,6 +82,7 @@ Request read_request_in_session(ByteReader& in) {
     case RequestKind::keep_alive:
     case RequestKind::leases:
     case RequestKind::compact:
+    case RequestKind::alarm:
       break;
   }
   in.fail();
@@ -95,6 +97,7 @@ JoinRequest read_join(ByteReader& in) {
   join.storage_id = {in.varint()};
   join.stay_learner = in.boolean();
   join.add_only = in.boolean();
+  join.quota_bytes = in.varint();
   return join;
 }
 
@@ -129,6 +132,7 @@ void write_request(ByteWriter& out, const Request& request) {
             out.varint(join.storage_id.value);
             out.boolean(join.stay_learner);
             out.boolean(join.add_only);
+            out.varint(join.quota_bytes);
           },
           [&](const RemoveRequest& remove) {
             write_kind(out, RequestKind::remove);
@@ -164,6 +168,10 @@ void write_request(ByteWriter& out, const Request& request) {
           [&](const LeasesRequest& leases) {
             write_kind(out, RequestKind::leases);
             out.varint(leases.lease.value);
+          },
+          [&](const AlarmRequest& set) {
+            write_kind(out, RequestKind::alarm);
+            write_alarm(out, set.alarm);
           },
           [&](const CompactRequest& compact) {
             write_kind(out, RequestKind::compact);
@@ -207,6 +215,8 @@ Request read_request(ByteReader& in) {
       return KeepAliveRequest{{in.varint()}};
     case RequestKind::leases:
       return LeasesRequest{.lease = {in.varint()}};
+    case RequestKind::alarm:
+      return AlarmRequest{read_alarm(in)};
     case RequestKind::compact: {
       const bool has_revision = in.boolean();
       const Revision revision{in.varint()};

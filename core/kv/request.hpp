@@ -81,6 +81,11 @@ struct CompactRequest {
   std::optional<Revision> revision;  // nullopt for the current revision.
 };
 
+// Raises or disarms the NOSPACE alarm. The response is an AppliedResponse.
+struct AlarmRequest {
+  Alarm alarm;
+};
+
 // Long-polls for the next batch of changes to the keys in a range. The receiving member serves it
 // from its own history, without the leader. It returns a WatchResponse as soon as there are events,
 // or an empty one at the request's deadline.
@@ -126,16 +131,17 @@ struct LeasesRequest {
   ReadConsistency consistency = ReadConsistency::linearizable;
 };
 
-// Adds a server to the cluster, or updates the addresses or storage ID of an existing member. A new
-// member starts as a learner. By default the AppliedResponse is sent once the server has caught up
-// and has been promoted to a voter.
+// Adds a server to the cluster, or updates the addresses, quota or storage ID of an existing
+// member. A new member starts as a learner. By default the AppliedResponse is sent once the server
+// has caught up and has been promoted to a voter.
 struct JoinRequest {
   NodeId id;
   std::string raft_address;
   std::string http_address;
-  StorageId storage_id;       // The ID of the server's data directory; 0 if unknown.
-  bool stay_learner = false;  // Keep a new member a learner until a PromoteRequest.
-  bool add_only = false;      // Respond once the member is added; it may be started later.
+  StorageId storage_id;           // The ID of the server's data directory; 0 if unknown.
+  bool stay_learner = false;      // Keep a new member a learner until a PromoteRequest.
+  bool add_only = false;          // Respond once the member is added; it may be started later.
+  std::uint64_t quota_bytes = 0;  // The server's -quota-bytes; 0 if unknown.
 };
 
 // Promotes a learner to a voter. The leader waits until the learner is reachable and has nearly
@@ -183,7 +189,8 @@ using Request = std::variant<GetRequest,
                              WatchRequest,
                              KeepAliveRequest,
                              LeasesRequest,
-                             CompactRequest>;
+                             CompactRequest,
+                             AlarmRequest>;
 
 // ---- Responses ----
 
@@ -301,9 +308,10 @@ struct StatusResponse {
   std::uint64_t log_bytes = 0;         // The size of the Raft log.
   std::uint64_t keys = 0;              // The number of keys in the store.
   Revisions revisions{};
-  // The size of the MVCC history as a percentage of its hard limit, above which even recent
-  // revisions are compacted.
-  std::uint64_t history_percent = 0;
+  QuotaStatus quota{};
+  NodeId quota_member{};  // The member with the smallest quota; empty if no member has one.
+  // The compactions that the quota has forced since this member started or installed a snapshot.
+  std::uint64_t forced_compactions = 0;
   std::uint64_t pending_requests = 0;  // Client requests awaiting a response, without watches.
   std::uint64_t leases = 0;
   std::uint64_t pending_bytes = 0;      // The approximate size of the pending requests.
@@ -335,6 +343,7 @@ enum class ErrorCode : std::uint8_t {
   no_quorum,        // No leader or no quorum was available in time.
   unavailable,      // A member that the request needs is unreachable or lagging.
   no_space,         // The leader's disk is full and no other member could take over.
+  quota_exceeded,   // The store has reached its quota, or the NOSPACE alarm is active.
   compacted,        // The requested revision has been compacted.
   future_revision,  // The requested revision is newer than the current one.
   key_not_found,    // The key of an UpdateOp does not exist.

@@ -31,6 +31,7 @@ struct SnapshotMetadata {
   // complete state.
   Digest state_hash;
   Revisions revisions{};
+  Alarm alarm{};
   bool operator==(const SnapshotMetadata&) const = default;
 };
 

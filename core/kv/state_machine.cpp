@@ -10,10 +10,18 @@
 
 namespace graftd::kv {
 
-// Plain puts and deletes are applied straight from the payload, without a copy.
 StateMachine::ApplyResult StateMachine::apply(Index index, const Payload& payload) {
-  if (needs_decoding(payload)) {
-    return apply_decoded(index, payload);
+  ApplyResult result = needs_decoding(payload) || is_configuration_entry(payload)
+                           ? apply_decoded(index, payload)
+                           : apply_plain(payload);
+  enforce_quota(result.error);
+  return result;
+}
+
+// Plain puts and deletes are applied straight from the payload, without a copy.
+StateMachine::ApplyResult StateMachine::apply_plain(const Payload& payload) {
+  if (!fits_quota(payload)) {
+    return {.revision = revision_, .error = TxnError::quota_exceeded};
   }
   const Revision revision = revision_.next();
   bool changed = false;
@@ -54,6 +62,11 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
   if (const auto* bump = std::get_if<BumpRevision>(&*command)) {
     revision_ = bumped_revision(revision_, *bump);
     history_.restart_at(revision_);
+    quota_.clear_history();
+  } else if (const auto* change = std::get_if<ChangeConfiguration>(&*command)) {
+    quota_.set_limit(change->configuration);
+  } else if (const auto* set_alarm = std::get_if<SetAlarm>(&*command)) {
+    quota_.set_alarm(set_alarm->alarm);
   } else {
     leases_.apply(std::get<LeaseCheckpoint>(*command));
   }
@@ -69,6 +82,7 @@ TxnError StateMachine::compact(const CompactHistory& compaction) {
     return TxnError::compacted;
   }
   history_.compact(to);
+  quota_.on_compacted(history_.compacted());
   return TxnError::none;
 }
 
@@ -127,10 +141,13 @@ void StateMachine::put(Revision revision,
   KeyChange change{.key = std::string(key), .revision = revision};
   change.order = order;
   KeyMetadata metadata{.create_revision = revision, .version = 1, .lease = lease};
+  quota_.add_change(revision, Quota::change_cost(key.size(), inserted ? 0 : stored.value.size(), false));
+  quota_.add_key(Quota::key_cost(key.size(), value.size(), lease));
   if (!inserted) {
     digest_ -= digest_of_key(key, stored).value;
     metadata.create_revision = stored.metadata.create_revision;
     metadata.version = stored.metadata.version + 1;
+    quota_.remove_key(Quota::key_cost(key.size(), stored.value.size(), stored.metadata.lease));
     leases_.detach(stored.metadata.lease, key);
     change.old_value = std::move(stored);
   }
@@ -147,6 +164,8 @@ bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::strin
     return false;
   }
   preserve_for_views(key, found);
+  quota_.add_change(revision, Quota::change_cost(key.size(), found->value.size(), true));
+  quota_.remove_key(Quota::key_cost(key.size(), found->value.size(), found->metadata.lease));
   digest_ -= digest_of_key(key, *found).value;
   std::optional<VersionedValue> old_value = keys_.extract(key);
   leases_.detach(old_value->metadata.lease, key);
@@ -205,9 +224,20 @@ bool StateMachine::finish_loading(const Revisions& revisions, History history, L
       return false;
     }
     leases_.attach(lease, cursor.item()->key);
+    quota_.add_key(
+        Quota::key_cost(cursor.item()->key.size(), cursor.item()->versioned.value.size(), lease));
   }
   history_ = std::move(history);
-  return history_.finish_loading(revisions.compacted, revisions.current);
+  if (!history_.finish_loading(revisions.compacted, revisions.current)) {
+    return false;
+  }
+  for (const KeyChange& change : history_.changes()) {
+    quota_.add_change(change.revision,
+                      Quota::change_cost(change.key.size(), change.old_value ? change.old_value->value.size() : 0, change.deleted));
+  }
+  quota_.on_compacted(revisions.compacted);
+  quota_.update_status(leases_.all().size());
+  return true;
 }
 
 KeyValueMap StateMachine::read_view(const NodeId& reader, std::uint64_t bytes_max) {

@@ -5,6 +5,7 @@
 #include "core/kv/history.hpp"
 #include "core/kv/key_map.hpp"
 #include "core/kv/leases.hpp"
+#include "core/kv/quota.hpp"
 #include "core/kv/transaction.hpp"
 
 #include <cstdint>
@@ -37,6 +38,9 @@
 // Compaction. A CompactHistory command advances the compacted revision on all members, after which
 // new reads and watches of older revisions fail. Each member frees the memory later, in batches.
 // This is unrelated to compaction of the Raft log.
+//
+// Quota (quota.hpp). Applying an entry rejects a write that would take the live data beyond the
+// cluster's quota, and compacts the history if it no longer fits beside the live data.
 //
 // Transactions (transaction.hpp). A Txn is "if all comparisons are true, run these operations, else
 // those". Every member executes it when its entry is applied. It can compare or delete any number
@@ -246,6 +250,14 @@ class StateMachine {
   // or a history page is missing; the store is then unusable.
   bool finish_loading(const Revisions& revisions, History history, Leases leases);
 
+  // Sets the quota's limit and alarm from the metadata of a snapshot, after finish_loading().
+  void restore_quota(const Configuration& configuration, const Alarm& alarm);
+
+  // Returns the quota, with write access for freeing its records of compacted revisions.
+  Quota& quota() { return quota_; }
+
+  const Quota& quota() const { return quota_; }
+
   // Returns the leases, with write access for saving snapshots.
   Leases& leases() { return leases_; }
 
@@ -303,6 +315,18 @@ class StateMachine {
   void preserve_for_views(std::string_view key, const VersionedValue* old);
   ApplyResult apply_decoded(Index index, std::string_view payload);
   TxnError compact(const CompactHistory& compaction);
+  ApplyResult apply_plain(const Payload& payload);
+
+  // Returns the live bytes that a put adds. nullopt stands for the key's current value or lease.
+  std::uint64_t growth_of_put(std::string_view key,
+                              std::optional<std::size_t> value_bytes,
+                              std::optional<LeaseId> lease) const;
+  // Return true if the quota allows an encoded Put or Delete, or the operations of a transaction.
+  bool fits_quota(std::string_view payload) const;
+  bool fits_quota(const std::vector<const Operation*>& operations) const;
+  // Updates the usage and the alarm after a command that ended with `error`, and may compact.
+  // Calling it twice for one command has no further effect.
+  void enforce_quota(TxnError error);
 
   template <class Visitor>
   void for_each_current(const KeyRange& range, Visitor visit) const;
@@ -322,6 +346,7 @@ class StateMachine {
   std::optional<std::uint64_t> size_before_open_revision_;
   History history_;
   Leases leases_;
+  Quota quota_;
   Unsaved unsaved_;
   std::map<NodeId, SnapshotView> views_;
 };

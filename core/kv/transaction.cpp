@@ -352,7 +352,7 @@ bool decode_flags(std::uint8_t flags, CachedResult& cached) {
   cached.succeeded = (flags & 1U) != 0;
   cached.changed = (flags & 2U) != 0;
   cached.error = static_cast<TxnError>(flags >> 2U);
-  return cached.error <= TxnError::forbidden;
+  return cached.error <= TxnError::quota_exceeded;
 }
 
 }  // namespace graftd::kv

@@ -200,6 +200,7 @@ enum class TxnError : std::uint8_t {
   compacted,        // A revision has been compacted.
   too_many_leases,  // The caller holds its share of Leases::count_max.
   forbidden,        // A lease has keys that the caller may not write.
+  quota_exceeded,   // The write would add data beyond the quota, or the alarm is active.
 };
 
 // The result of a transaction: which branch ran, and what each of its operations returned.
@@ -236,7 +237,7 @@ inline void bind_to_revision(DeferredRead& read, Revision revision, bool changed
 }
 
 // The result of a write in a session, kept so that a retry gets the same response. A write that is
-// not a transaction sets only `revision`.
+// not a transaction sets only `revision` and `error`.
 struct CachedResult {
   Revision revision;       // The store's revision after the write.
   bool succeeded = false;  // True if all comparisons of the transaction were true.

@@ -128,7 +128,7 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
       return error;
     }
   }
-  return TxnError::none;
+  return fits_quota(operations) ? TxnError::none : TxnError::quota_exceeded;
 }
 
 // Returns the first unused ID at or after `preferred`. IDs run from 1 to json_safe_limit - 1 and
@@ -158,6 +158,7 @@ std::optional<StateMachine::ApplyResult> TxnExecution::run(StateMachine& store,
       return std::nullopt;
     }
     if (const TxnError error = store.validate(operations_, guard_); error != TxnError::none) {
+      store.enforce_quota(error);
       return StateMachine::ApplyResult{
           .revision = store.revision_,
           .txn_result = TxnResult{.succeeded = result_.succeeded, .results = {}, .error = error},
@@ -406,6 +407,7 @@ StateMachine::ApplyResult TxnExecution::finish(StateMachine& store) {
   for (DeferredRead& read : deferred_reads_) {
     bind_to_revision(read, store.revision_, has_changes_);
   }
+  store.enforce_quota(TxnError::none);
   return {.revision = store.revision_,
           .txn_result = std::move(result_),
           .granted_lease = granted_lease_,

@@ -35,6 +35,7 @@ AppliedState::AppliedState(kv::Snapshot& snapshot, Instant now)
       index_(snapshot.metadata.position.index) {
   ensure(state_hash() == snapshot.metadata.state_hash,
          "a recovered snapshot matches its state hash");
+  store_.restore_quota(snapshot.metadata.configuration, snapshot.metadata.alarm);
   sync_session_clock(now);
 }
 
@@ -110,6 +111,9 @@ std::optional<kv::Response> AppliedState::check_session(const Entry& entry,
     if (const kv::Txn* txn = kv::find_txn(command); txn != nullptr && wants_response) {
       return replay(*txn, *duplicate);
     }
+    if (const kv::TxnError error = duplicate->result.value().error; error != kv::TxnError::none) {
+      return command_error(error, store_.revisions());
+    }
     return kv::AppliedResponse{duplicate->index, duplicate->result.value().revision};
   }
   if (const auto* rejected = std::get_if<kv::Sessions::Rejected>(&check)) {
@@ -127,7 +131,7 @@ AppliedState::Result AppliedState::finish(Index index,
         *session,
         result.txn_result ? make_cached_result(
                                 *result.txn_result, result.revision, result.revision > old_revision)
-                          : kv::CachedResult{.revision = result.revision});
+                          : kv::CachedResult{.revision = result.revision, .error = result.error});
   }
   if (result.error != kv::TxnError::none) {
     return {command_error(result.error, store_.revisions())};

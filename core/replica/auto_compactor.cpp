@@ -1,60 +1,68 @@
 #include "core/replica/auto_compactor.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 namespace graftd::replica {
 
 void AutoCompactor::advance(StepContext& ctx, Revision keep_from) {
+  free_compacted(keep_from);
+  update_samples(ctx.now.mono);
+  // Revision 1 has no changes, so a compaction to it would free nothing.
+  const Revision target = expired_revision();
+  if (target <= std::max(state_.store().revisions().compacted, Revision{1}) ||
+      ctx.now.mono < next_proposal_ || !raft_.is_leader() || raft_.is_transferring() ||
+      raft_.disk_space() != DiskSpace::enough || state_.index() < proposed_index_) {
+    return;
+  }
+  next_proposal_ = ctx.now.mono + proposal_interval;
+  proposed_index_ = raft_.propose(ctx, kv::encode_command(kv::CompactHistory{target}), "").index;
+}
+
+// A step frees at least as many changes as it has added. Otherwise large transactions could fill
+// the memory with compacted changes.
+void AutoCompactor::free_compacted(Revision keep_from) {
   kv::History& history = state_.store().history();
-  const bool is_freed = history.discard_compacted(keep_from);
-  if (!is_freed || !raft_.is_leader() || raft_.is_transferring() ||
-      raft_.disk_space() != DiskSpace::enough) {
+  std::size_t size_before = 0;
+  do {
+    size_before = history.size();
+  } while (!history.discard_compacted(keep_from) && history.size() < size_before &&
+           history.size() > history_size_);
+  history_size_ = history.size();
+  state_.store().quota().discard_before(history.retained());
+}
+
+Revision AutoCompactor::expired_revision() const {
+  if (options_.history_revisions == 0) {
+    return aged_revision_;
+  }
+  const std::uint64_t current = state_.store().revisions().current.value;
+  return {current - std::min(current, options_.history_revisions)};
+}
+
+bool AutoCompactor::has_room_for_pins() const {
+  constexpr std::uint64_t pinned_bytes_min = 16 << 20;
+  const kv::Quota& quota = state_.store().quota();
+  const kv::QuotaStatus& status = quota.status();
+  const std::uint64_t margin = std::max(status.limit_bytes / 4, pinned_bytes_min);
+  return status.limit_bytes == 0 ||
+         status.used_bytes() + quota.pinned_bytes() <= status.limit_bytes + margin;
+}
+
+void AutoCompactor::update_samples(Instant now) {
+  const Duration retention = options_.history_retention;
+  if (retention == Duration{}) {
     return;
   }
   const Revision current = state_.store().revisions().current;
-  sample_revision(current, ctx.now.mono);
-  const bool in_progress = proposed_index_ && *proposed_index_ > state_.index();
-  if (in_progress || history.bytes() <= options_.history_bytes_max) {
-    return;
+  if (samples_.empty() ? current > aged_revision_
+                       : current > samples_.back().revision &&
+                             now - samples_.back().time >= retention / samples_per_retention) {
+    samples_.push_back({current, now});
   }
-  const std::size_t changes = std::min(kv::History::discard_batch_max, history.size() / 2);
-  Revision target = std::min(history.revision_after(changes).next(), current);
-  if (!exceeds_hard_limit()) {
-    target = std::min(target, revision_older_than(options_.history_retention, ctx.now.mono));
+  while (!samples_.empty() && now - samples_.front().time >= retention) {
+    aged_revision_ = samples_.front().revision;
+    samples_.pop_front();
   }
-  if (target > history.compacted()) {
-    proposed_index_ = raft_.propose(ctx, kv::encode_command(kv::CompactHistory{target}), "").index;
-  }
-}
-
-bool AutoCompactor::exceeds_hard_limit() const {
-  return state_.store().history().bytes() > hard_limit_factor * options_.history_bytes_max;
-}
-
-std::uint64_t AutoCompactor::usage_percent() const {
-  return state_.store().history().bytes() * (100 / hard_limit_factor) /
-         std::max<std::uint64_t>(options_.history_bytes_max, 1);
-}
-
-void AutoCompactor::sample_revision(Revision current, Instant now) {
-  if (!samples_.empty() && now - samples_.back().time < sample_interval) {
-    return;
-  }
-  if (samples_.size() >= samples_max) {
-    std::size_t kept = 0;
-    for (std::size_t i = 0; i < samples_.size(); i += 2) {
-      samples_[kept++] = samples_[i];
-    }
-    samples_.resize(kept);
-  }
-  samples_.push_back({current, now});
-}
-
-Revision AutoCompactor::revision_older_than(Duration age, Instant now) const {
-  const auto younger = std::ranges::partition_point(
-      samples_, [&](const Sample& sample) { return now - sample.time >= age; });
-  return younger == samples_.begin() ? Revision{} : std::prev(younger)->revision;
 }
 
 }  // namespace graftd::replica

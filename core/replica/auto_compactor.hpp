@@ -6,37 +6,34 @@
 #include "core/replica/options.hpp"
 
 #include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <vector>
+#include <deque>
 
 namespace graftd::replica {
 
-// Bounds the size of the MVCC history (core/kv/history.hpp).
+// Compacts the MVCC history (core/kv/history.hpp) by age or by number of revisions, and frees
+// compacted history incrementally. Compaction for lack of space is up to the quota
+// (core/kv/quota.hpp).
 //
-// The leader proposes a compaction when the history exceeds Options::history_bytes_max. It keeps
-// revisions that are younger than Options::history_retention, unless the history exceeds the hard
-// limit of ten times that size. Every member frees compacted history incrementally.
+// Every member notes on its monotonic clock when it applied a revision, so a new leader continues
+// where the old one stopped. A member that has restarted knows no ages and treats all revisions as
+// new. Both can only lengthen the retention.
 class AutoCompactor {
  public:
   // Keeps references to all arguments, which must outlive this object.
   AutoCompactor(const Options& options, raft::Raft& raft, AppliedState& state)
       : options_(options), raft_(raft), state_(state) {}
 
-  // Performs one step of automatic MVCC compaction. Every member frees a batch of already compacted
-  // revisions, but keeps `keep_from` and later ones for watches and snapshot transfers. The leader
-  // proposes a new compaction if the history exceeds Options::history_bytes_max. It does not do so
-  // while compacted revisions remain (even if `keep_from` protects them), while an earlier proposal
-  // is outstanding, during a leadership transfer, or when disk space is short.
+  // Frees a batch of compacted revisions, but keeps `keep_from` and later ones for watches and
+  // snapshot transfers. The leader also proposes a compaction to expired_revision(), at most once
+  // per second, unless it is transferring leadership or short of disk space.
   void advance(StepContext& ctx, Revision keep_from);
 
-  // Returns true if the MVCC history is larger than its hard limit, which is ten times
-  // Options::history_bytes_max.
-  bool exceeds_hard_limit() const;
+  // Returns the newest revision to which the retention settings allow a compaction, or 0.
+  Revision expired_revision() const;
 
-  // Returns the size of the MVCC history as a percentage of its hard limit, which is ten times
-  // Options::history_bytes_max. The result can exceed 100.
-  std::uint64_t usage_percent() const;
+  // Returns true if slow watches may keep compacted history in memory. Together with the usage, it
+  // may exceed the quota by a quarter, or by 16 MiB if that is more.
+  bool has_room_for_pins() const;
 
  private:
   // The store was at `revision` at `time`.
@@ -45,21 +42,22 @@ class AutoCompactor {
     Instant time;
   };
 
-  static constexpr std::uint64_t hard_limit_factor = 10;
-  static constexpr Duration sample_interval = std::chrono::seconds(1);
-  static constexpr std::size_t samples_max = 4096;  // At the limit every other sample is dropped.
+  // History is compacted in steps of this fraction of Options::history_retention.
+  static constexpr int samples_per_retention = 20;
+  static constexpr Duration proposal_interval = std::chrono::seconds(1);
 
-  // Adds a sample, unless the previous one is younger than sample_interval.
-  void sample_revision(Revision current, Instant now);
-  // Returns the newest revision that is known to be at least `age` old, or 0.
-  Revision revision_older_than(Duration age, Instant now) const;
+  void free_compacted(Revision keep_from);
+  // Adds a sample if one is due, and moves the expired ones to aged_revision_.
+  void update_samples(Instant now);
 
   const Options& options_;
   raft::Raft& raft_;
   AppliedState& state_;
-  // The index of the last compaction that this member proposed.
-  std::optional<Index> proposed_index_;
-  std::vector<Sample> samples_;  // Oldest first; taken only while this member is the leader.
+  std::deque<Sample> samples_;    // Oldest first; all are younger than the retention.
+  Revision aged_revision_;        // The newest revision that was current a retention period ago.
+  Index proposed_index_;          // The last compaction that this member proposed.
+  Instant next_proposal_{};       // The earliest time for the next proposal.
+  std::size_t history_size_ = 0;  // The number of changes in memory after the previous step.
 };
 
 }  // namespace graftd::replica

@@ -44,6 +44,8 @@ void describe(const kv::LeaseCheckpoint&, event::EntrySummary& summary) {
   summary.op = "lease-checkpoint";
 }
 
+void describe(const kv::SetAlarm&, event::EntrySummary& summary) { summary.op = "alarm"; }
+
 void describe(const kv::BumpRevision&, event::EntrySummary& summary) {
   summary.op = "bump-revision";
 }

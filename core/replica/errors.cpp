@@ -45,6 +45,10 @@ kv::Error command_error(kv::TxnError error, const Revisions& revisions) {
     case kv::TxnError::forbidden:
       return {kv::ErrorCode::forbidden,
               "the lease has keys that this user has no permission for; use a lease of your own"};
+    case kv::TxnError::quota_exceeded:
+      return {kv::ErrorCode::quota_exceeded,
+              "the store has reached its quota (NOSPACE alarm); nothing was written: delete keys, "
+              "or raise -quota-bytes on every member"};
     case kv::TxnError::none:
       break;
   }

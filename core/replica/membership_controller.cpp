@@ -38,6 +38,9 @@ Member make_joined_member(const kv::JoinRequest& join,
   if (!join.http_address.empty()) {
     desired.http_address = join.http_address;
   }
+  if (join.quota_bytes != 0) {
+    desired.quota_bytes = join.quota_bytes;
+  }
   if (join.storage_id.value != 0) {
     if (existing != nullptr && existing->storage_id.value != 0 &&
         existing->storage_id != join.storage_id) {

@@ -36,11 +36,11 @@ struct Options : raft::Options {
   std::uint64_t sessions_max = 4096;
   Duration session_ttl = std::chrono::hours(1);
 
-  // The oldest revisions are compacted when the MVCC history (core/kv/history.hpp) exceeds this
-  // size. Revisions younger than `history_retention` are retained until it reaches ten times this
-  // size.
-  std::uint64_t history_bytes_max = 64 << 20;
-  Duration history_retention = std::chrono::minutes(5);
+  // Automatic compaction of the MVCC history (core/kv/history.hpp) keeps the revisions of this
+  // period, or else this many revisions. At most one is not 0; with both 0 it is off. The default
+  // is longer than the ten minutes for which kube-apiserver expects a revision to be readable.
+  Duration history_retention = std::chrono::minutes(15);
+  std::uint64_t history_revisions = 0;
 
   // A request that exceeds one of these limits is rejected with `bad_request`.
   std::uint64_t key_bytes_max = 1024;

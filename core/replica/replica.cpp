@@ -15,6 +15,7 @@
 #include "core/replica/payloads.hpp"
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/proposer.hpp"
+#include "core/replica/quota_monitor.hpp"
 #include "core/replica/read_service.hpp"
 #include "core/replica/request_tracer.hpp"
 #include "core/replica/request_traits.hpp"
@@ -125,6 +126,7 @@ class Replica::Impl {
   std::optional<Instant> next_discard_;  // When an idle member frees more compacted history.
   MembershipController membership_{identity_, options_, raft_, pending_, responder_};
   AutoCompactor compactor_{options_, raft_, state_};
+  QuotaMonitor quota_{raft_, state_, compactor_, recorder_};
   SnapshotSender snapshot_sender_{options_, raft_, state_};
   SnapshotManager snapshots_;
   LeaderTracker leader_;
@@ -235,7 +237,7 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   } else if (const std::optional<Instant> last_contact = leader_.last_contact()) {
     response.leader_contact_ms = (now - *last_contact).count() / 1000;
   }
-  response.history_percent = compactor_.usage_percent();
+  quota_.fill_status(response);
   response.disk_space = raft_.disk_space();
   const std::optional<Index> leader_commit =
       raft_.is_leader() ? raft_.commit_index() : raft_.recent_leader_commit();
@@ -453,9 +455,8 @@ void Replica::Impl::on_forward_request(StepContext& ctx,
 }
 
 std::optional<kv::Error> Replica::Impl::check_admission(const kv::Request& request) const {
-  return admission_.check(request,
-                          {.requests = pending_.size() - watches_.size(),
-                           .bytes = pending_.bytes()});
+  return admission_.check(
+      request, {.requests = pending_.size() - watches_.size(), .bytes = pending_.bytes()});
 }
 
 // Executes or forwards a queued request. It stays queued while no leader is known, and while this
@@ -507,7 +508,15 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                  [&](const kv::CompactRequest& compact) {
                    proposer_.propose(ctx, pending_id, kv::CompactHistory{compact.revision});
                  },
-                 [&](const kv::JoinRequest&) { membership_.start_change(pending_id); },
+                 [&](const kv::AlarmRequest& set) {
+                   proposer_.propose(ctx, pending_id, kv::SetAlarm{set.alarm});
+                 },
+                 [&](const kv::JoinRequest& join) {
+                   if (std::optional<kv::Error> error = quota_.check_join(join)) {
+                     return responder_.respond(ctx, pending_id, *std::move(error));
+                   }
+                   membership_.start_change(pending_id);
+                 },
                  [&](const kv::RemoveRequest&) { membership_.start_change(pending_id); },
                  [&](const kv::PromoteRequest&) { membership_.start_change(pending_id); },
                  [&](const kv::TransferRequest& transfer) {
@@ -557,6 +566,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   next_discard_ = state_.store().history().has_discard_backlog()
                       ? std::optional(now + std::chrono::milliseconds(1))
                       : std::nullopt;
+  quota_.advance(ctx);
   snapshots_.advance(ctx, snapshot_sender_.log_needed_after(now));
   snapshot_sender_.advance(ctx);
   reads_.serve_confirmed(ctx);
@@ -632,12 +642,12 @@ bool Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBu
   return true;
 }
 
-// Except for the watch feeds, watches pin compacted history only while it is within its hard limit.
+// Watches pin compacted history only while it fits in the margin that the quota leaves for it.
 Revision Replica::Impl::oldest_pinned_revision(Instant now) {
+  const bool has_room = compactor_.has_room_for_pins();
   const Revision required =
-      std::min({snapshot_sender_.oldest_pinned(now), watches_.oldest_needed_by_feeds(), txn_results_.oldest_pinned()});
-  return compactor_.exceeds_hard_limit() ? required
-                                         : std::min(required, watches_.oldest_pinned(now));
+      std::min({snapshot_sender_.oldest_pinned(now), watches_.oldest_needed_by_feeds(has_room), txn_results_.oldest_pinned()});
+  return has_room ? std::min(required, watches_.oldest_pinned(now)) : required;
 }
 
 // Requests that only a leader can finish are sent to the new one. That is safe for reads, for

@@ -28,7 +28,8 @@
 //   WatchHub              serves watches from the MVCC history
 //   Lessor                expires and renews leases on the leader
 //   MembershipController  joins, removals, promotions and leadership transfers
-//   AutoCompactor         bounds the MVCC history
+//   AutoCompactor         compacts the MVCC history by age or by revisions, and frees it
+//   QuotaMonitor          logs quota events, and rejects a joining server that is too small
 //   SnapshotManager       saves the state, compacts the log and installs received snapshots
 //   SnapshotSender        streams the state to followers that lag behind the log
 //   LeaderTracker         detects leader changes and the loss of the leader

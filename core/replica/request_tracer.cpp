@@ -32,6 +32,7 @@ std::string_view request_kind_name(const kv::Request& request) {
                         [](const kv::KeepAliveRequest&) -> std::string_view { return "keepalive"; },
                         [](const kv::LeasesRequest&) -> std::string_view { return "leases"; },
                         [](const kv::CompactRequest&) -> std::string_view { return "compact"; },
+                        [](const kv::AlarmRequest&) -> std::string_view { return "alarm"; },
                     },
                     request);
 }

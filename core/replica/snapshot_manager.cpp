@@ -27,7 +27,8 @@ kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const Applie
           .configuration_index = raft_metadata.configuration_index,
           .configuration = std::move(raft_metadata.configuration),
           .state_hash = state.state_hash(),
-          .revisions = state.store().revisions()};
+          .revisions = state.store().revisions(),
+          .alarm = state.store().quota().status().alarm};
 }
 
 SnapshotManager::SnapshotManager(const NodeId& self,
@@ -264,6 +265,7 @@ void SnapshotManager::install(StepContext& ctx,
     return adopt_superseded(ctx);
   }
   raft_.on_snapshot_installed(ctx, to_raft_metadata(metadata), metadata.state_hash, snapshot.from);
+  snapshot.store.restore_quota(metadata.configuration, metadata.alarm);
   replaced_stores_.push_back(state_.restore(metadata.position.index,
                                             std::move(snapshot.store),
                                             std::move(snapshot.sessions),

@@ -9,13 +9,6 @@
 
 namespace graftd::replica {
 
-namespace {
-
-// The size of the history up to which it is kept for a feed that has fallen behind.
-constexpr std::uint64_t feed_lag_bytes_max = 512 << 20;
-
-}  // namespace
-
 std::optional<kv::Response> WatchHub::watch(PendingId pending_id,
                                             const kv::WatchRequest& request,
                                             Instant now,
@@ -132,11 +125,11 @@ Revision WatchHub::oldest_pinned(Instant now) {
   return std::min(pinned_current_, pinned_previous_);
 }
 
-Revision WatchHub::oldest_needed_by_feeds() const {
+Revision WatchHub::oldest_needed_by_feeds(bool includes_lagging) const {
   const kv::History& history = store_.history();
   Revision oldest = nothing_pinned;
   for (const auto& [feed_id, position] : feed_positions_) {
-    if (position > history.retained() || history.bytes() <= feed_lag_bytes_max) {
+    if (position > history.retained() || includes_lagging) {
       oldest = std::min(oldest, position);
     }
   }

@@ -66,8 +66,9 @@ class WatchHub {
   Revision oldest_pinned(Instant now);
 
   // Returns the oldest revision that a feed has yet to read (see kv::WatchRequest::feed_id), or
-  // json_safe_limit if there is none. A feed that is hundreds of MiB behind does not count.
-  Revision oldest_needed_by_feeds() const;
+  // json_safe_limit if there is none. Without `includes_lagging`, a feed that already holds
+  // back compacted history does not count.
+  Revision oldest_needed_by_feeds(bool includes_lagging) const;
 
   // Returns the number of parked watches, that is, watch requests that are waiting for a change.
   std::size_t size() const { return parked_.size(); }

@@ -18,13 +18,16 @@ constexpr Duration leader_read_timeout = std::chrono::seconds(2);
 
 }  // namespace
 
-// Pausing ends when a quarter of the safety margin is gone: the history has grown by 25% of its
-// size limit, or a quarter of the initial history has been compacted.
+// Pausing ends when a quarter of the safety margin is gone: a quarter of the free quota has been
+// used, or a quarter of the initial history has been compacted.
 bool BackupThrottle::should_pause(const kv::StatusResponse& status) {
   const std::uint64_t compacted = status.revisions.compacted.value;
   const std::uint64_t history_length =
       initial_revisions_.current.value - initial_revisions_.compacted.value;
-  if (status.history_percent >= initial_history_percent_ + 25 ||
+  const std::uint64_t initial_room =
+      initial_quota_.limit_bytes -
+      std::min(initial_quota_.limit_bytes, initial_quota_.used_bytes());
+  if (status.quota.used_bytes() > initial_quota_.used_bytes() + initial_room / 4 ||
       compacted > initial_revisions_.compacted.value + history_length / 4) {
     pause_budget_ = {};
   }

@@ -37,7 +37,7 @@ class BackupThrottle {
   // Creates a throttle for one backup. `initial` is the member's status at the start of the backup,
   // from which should_pause() measures the growth and compaction of the MVCC history.
   explicit BackupThrottle(const kv::StatusResponse& initial)
-      : initial_revisions_(initial.revisions), initial_history_percent_(initial.history_percent) {}
+      : initial_revisions_(initial.revisions), initial_quota_(initial.quota) {}
 
   // Returns true if the backup should pause for `pause_duration` before its next chunk, to let
   // writes through. Pausing ends for good once the pauses add up to `total_pause_max`, or once the
@@ -46,7 +46,7 @@ class BackupThrottle {
 
  private:
   Revisions initial_revisions_;
-  std::uint64_t initial_history_percent_;
+  kv::QuotaStatus initial_quota_;
   Duration pause_budget_ = total_pause_max;
 };
 

@@ -26,6 +26,9 @@ http::Request make_join_request(const kv::JoinRequest& join, Duration timeout) {
   if (join.storage_id.value != 0) {
     body["storage_id"] = to_text(join.storage_id);
   }
+  if (join.quota_bytes != 0) {
+    body["quota_bytes"] = std::to_string(join.quota_bytes);
+  }
   if (join.stay_learner) {
     body["role"] = "learner";
   }

@@ -102,6 +102,11 @@ std::string status_json(const kv::StatusResponse& status, const NodeInfo& node) 
       {"first_index", status.first_index.value},
       {"log_bytes", status.log_bytes},
       {"keys", status.keys},
+      {"quota_bytes", status.quota.limit_bytes},
+      {"quota_member", status.quota_member.text},
+      {"used_bytes", status.quota.used_bytes()},
+      {"history_bytes", status.quota.history_bytes},
+      {"alarm", status.quota.alarm.is_active() ? json::value("NOSPACE") : json::value(nullptr)},
       {"pending_requests", status.pending_requests},
       {"watches", node.watches},
       {"leases", status.leases},
@@ -190,6 +195,9 @@ std::string warning_line(const kv::StatusResponse& status) {
   if (!status.unavailable_reason.empty()) {
     return fmt::format("warning: {}\n", status.unavailable_reason);
   }
+  if (status.quota.alarm.is_active()) {
+    return "warning: the NOSPACE alarm is active, so writes that add data are rejected\n";
+  }
   return status.disk_space == DiskSpace::enough ? "" : "warning: the disk is full\n";
 }
 
@@ -264,6 +272,8 @@ HttpErrorInfo to_http_error(kv::ErrorCode code) {
       return {503, "unavailable", true};
     case kv::ErrorCode::no_space:
       return {503, "no_space", true};
+    case kv::ErrorCode::quota_exceeded:
+      return {507, "quota_exceeded", false};
     case kv::ErrorCode::compacted:
       return {410, "compacted", false};
     case kv::ErrorCode::future_revision:
@@ -402,7 +412,7 @@ http::Response render_response(const RouteContext& route,
           [&](const kv::RangeResponse& range) { return render_range(route, range); },
           [&](const kv::TxnResponse& txn) { return render_txn(route, txn); },
           [&](const kv::WatchResponse&) {
- return render_watch_start(route, result.revisions.current);
+            return render_watch_start(route, result.revisions.current);
           },
           [](const kv::KeepAliveResponse& keep_alive) { return render_keep_alive(keep_alive); },
           [&](const kv::LeasesResponse& body) { return render_leases(route, body); },

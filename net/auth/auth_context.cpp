@@ -57,23 +57,26 @@ kv::Error forbidden_error(const std::string& user, const std::string& action) {
 // not show it. Returns an empty string for other requests.
 std::string describe_admin_action(const kv::Request& request) {
   return std::visit(
-      Overloaded{[](const kv::JoinRequest& join) {
-                   return fmt::format("add member {} at {}", join.id.text, join.raft_address);
-                 },
-                 [](const kv::RemoveRequest& remove) { return "remove " + remove.id.text; },
-                 [](const kv::PromoteRequest& promote) {
-                   return fmt::format("promote {} to voter", promote.id.text);
-                 },
-                 [](const kv::TransferRequest& transfer) {
-                   return fmt::format("make {} the leader",
-                                      transfer.to ? transfer.to->text : "another member");
-                 },
-                 [](const kv::CompactRequest& compact) {
-                   return "compact up to " + (compact.revision
-                                                  ? std::to_string(compact.revision->value)
-                                                  : "the current revision");
-                 },
-                 [](const auto&) { return std::string(); }},
+      Overloaded{
+          [](const kv::JoinRequest& join) {
+            return fmt::format("add member {} at {}", join.id.text, join.raft_address);
+          },
+          [](const kv::RemoveRequest& remove) { return "remove " + remove.id.text; },
+          [](const kv::PromoteRequest& promote) {
+            return fmt::format("promote {} to voter", promote.id.text);
+          },
+          [](const kv::TransferRequest& transfer) {
+            return fmt::format("make {} the leader",
+                               transfer.to ? transfer.to->text : "another member");
+          },
+          [](const kv::AlarmRequest& set) {
+            return std::string(set.alarm.is_active() ? "raise" : "disarm") + " the NOSPACE alarm";
+          },
+          [](const kv::CompactRequest& compact) {
+            return "compact up to " + (compact.revision ? std::to_string(compact.revision->value)
+                                                        : "the current revision");
+          },
+          [](const auto&) { return std::string(); }},
       request);
 }
 
@@ -136,9 +139,12 @@ void AuthContext::check_optional_credentials(std::function<void(bool is_user)> d
   if (is_trusted_ || !has_token()) {
     return done(is_trusted_);
   }
-  std::make_shared<AuthContext>(
-      authorizer_, credentials_, RequiredPermission::authenticated, action_)
+  requiring(RequiredPermission::authenticated)
       ->authenticate([done = std::move(done)](const AuthResult& error) { done(!error); });
+}
+
+std::shared_ptr<AuthContext> AuthContext::requiring(RequiredPermission required) const {
+  return std::make_shared<AuthContext>(authorizer_, credentials_, required, action_);
 }
 
 Requester AuthContext::requester() const {

@@ -101,6 +101,10 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // a route that requires a user. Unlike is_trusted(), it may query the leader about a new token.
   void check_optional_credentials(std::function<void(bool is_user)> done);
 
+  // Returns a new context for the same client and action that requires another permission. Call
+  // authenticate() on it first.
+  std::shared_ptr<AuthContext> requiring(RequiredPermission required) const;
+
   // Sets the callback that ends a long-lived request, such as a watch, when the client loses
   // required_permission(), for example because its token is revoked. The callback runs at most
   // once, with the denial. Replaces any earlier callback.

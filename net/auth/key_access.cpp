@@ -75,6 +75,8 @@ struct AuthKeyExcluder {
 
   bool operator()(kv::CompactRequest&) const { return true; }
 
+  bool operator()(kv::AlarmRequest&) const { return true; }
+
   bool visit_all(std::vector<kv::Operation>& operations) const {
     return std::ranges::all_of(
         operations, [this](kv::Operation& operation) { return std::visit(*this, operation); });
@@ -142,6 +144,7 @@ struct AccessCollector {
             [](const kv::TransferRequest&) {},
             [](const kv::MembersRequest&) {},
             [](const kv::StatusRequest&) {},
+            [](const kv::AlarmRequest&) {},
             [](const kv::CompactRequest&) {}},
         request);
   }
@@ -222,6 +225,7 @@ bool involves_leader(const kv::Request& request) {
                  [](const kv::TxnRequest&) { return true; },
                  [](const kv::KeepAliveRequest&) { return true; },
                  [](const kv::CompactRequest&) { return true; },
+                 [](const kv::AlarmRequest&) { return true; },
                  [](const kv::JoinRequest&) { return true; },
                  [](const kv::RemoveRequest&) { return true; },
                  [](const kv::PromoteRequest&) { return true; },

@@ -122,6 +122,64 @@ void change_member(ServiceContext& context,
       });
 }
 
+// An alarm that the quota raised is attributed to the member with the smallest quota.
+std::uint64_t alarm_member_id(const kv::StatusResponse& status) {
+  return status.quota.alarm.state == kv::Alarm::State::manual
+             ? status.quota.alarm.member_id
+             : to_etcd_id(status.quota_member.text);
+}
+
+void add_alarm(pb::AlarmResponse& response, std::uint64_t member_id) {
+  pb::AlarmMember& alarm = *response.add_alarms();
+  alarm.set_memberid(member_id);
+  alarm.set_alarm(pb::NOSPACE);
+}
+
+// Responds with the active alarm, if `type` selects it. The request to the leader brings this
+// member up to date, because etcd's list of alarms is linearizable.
+void list_alarms(ServiceContext& context,
+                 pb::AlarmType type,
+                 const Responder<pb::AlarmResponse>& respond) {
+  const auto fill = [type](pb::AlarmResponse& response, const kv::StatusResponse& status) {
+    if (status.quota.alarm.is_active() && (type == pb::NONE || type == pb::NOSPACE)) {
+      add_alarm(response, alarm_member_id(status));
+    }
+  };
+  context.submit(
+      kv::MembersRequest{},
+      [self = context.shared_from_this(), respond, fill](const replica::ClientResponse& result) {
+        std::holds_alternative<kv::MembersResponse>(result.body)
+            ? with_status(*self, respond, fill)
+            : respond(to_grpc_status(result.body));
+      });
+}
+
+// Raises or disarms the NOSPACE alarm. As in etcd, the response lists the alarm that was raised or
+// disarmed, and is empty if there was none to disarm.
+void change_alarm(ServiceContext& context,
+                  const kv::Alarm& alarm,
+                  const Responder<pb::AlarmResponse>& respond) {
+  list_alarms(context,
+              pb::NOSPACE,
+              [self = context.shared_from_this(), alarm, respond](
+                  std::variant<pb::AlarmResponse, grpc::Status> listed) {
+                auto* response = std::get_if<pb::AlarmResponse>(&listed);
+                if (response == nullptr || (!alarm.is_active() && response->alarms().empty())) {
+                  return respond(std::move(listed));
+                }
+                if (alarm.is_active()) {
+                  response->clear_alarms();
+                  add_alarm(*response, alarm.member_id);
+                }
+                self->submit(kv::AlarmRequest{alarm},
+                             [respond, listed](const replica::ClientResponse& result) {
+                               std::holds_alternative<kv::AppliedResponse>(result.body)
+                                   ? respond(listed)
+                                   : respond(to_grpc_status(result.body));
+                             });
+              });
+}
+
 }  // namespace
 
 void handle_member_list(ServiceContext& context,
@@ -176,10 +234,11 @@ void handle_status(ServiceContext& context,
   with_status(context, respond, [](pb::StatusResponse& response, const kv::StatusResponse& status) {
     response.set_version(std::string(net::etcd_server_version));
     response.set_storageversion(std::string(net::etcd_cluster_version));
-    // Only the size of the Raft log is reported. The state machine is stored in separate files,
-    // whose size no replica request returns.
-    response.set_dbsize(static_cast<std::int64_t>(std::max<std::uint64_t>(status.log_bytes, 1)));
+    // etcdctl divides by dbSize. Nothing needs defragmentation, so all of it is in use.
+    response.set_dbsize(
+        static_cast<std::int64_t>(std::max<std::uint64_t>(status.quota.used_bytes(), 1)));
     response.set_dbsizeinuse(response.dbsize());
+    response.set_dbsizequota(static_cast<std::int64_t>(status.quota.limit_bytes));
     response.set_raftindex(status.commit_index.value);
     response.set_raftappliedindex(status.applied_index.value);
     response.set_raftterm(status.term.value);
@@ -189,15 +248,36 @@ void handle_status(ServiceContext& context,
     } else {
       response.add_errors("etcdserver: no leader");
     }
+    if (status.quota.alarm.is_active()) {
+      // This is the protobuf text format of an AlarmMember, as etcd prints it.
+      const std::uint64_t id = alarm_member_id(status);
+      response.add_errors((id == 0 ? "" : "memberID:" + std::to_string(id) + " ") +
+                          "alarm:NOSPACE ");
+    }
   });
 }
 
 void handle_alarm(ServiceContext& context,
-                  const pb::AlarmRequest& /*request*/,
+                  const pb::AlarmRequest& request,
                   const Responder<pb::AlarmResponse>& respond) {
-  with_status(context,
-              respond,
-              [](pb::AlarmResponse& /*response*/, const kv::StatusResponse& /*status*/) {});
+  const bool activates = request.action() == pb::AlarmRequest::ACTIVATE;
+  if (!activates && request.action() != pb::AlarmRequest::DEACTIVATE) {
+    return list_alarms(context, request.alarm(), respond);
+  }
+  if (activates && request.alarm() == pb::CORRUPT) {
+    return respond(grpc::Status{grpc::StatusCode::unimplemented,
+                                "graftd: the CORRUPT alarm is not supported; use NOSPACE"});
+  }
+  if (request.alarm() != pb::NOSPACE) {
+    return with_status(context, respond, [](pb::AlarmResponse&, const kv::StatusResponse&) {});
+  }
+  const kv::Alarm alarm =
+      activates ? kv::Alarm{kv::Alarm::State::manual, request.memberid()} : kv::Alarm{};
+  const auto admin = context.auth_context()->requiring(auth::RequiredPermission::admin);
+  admin->authenticate(
+      [self = context.with_auth_context(admin), alarm, respond](const auth::AuthResult& error) {
+        error ? respond(to_grpc_status(*error)) : change_alarm(*self, alarm, respond);
+      });
 }
 
 void handle_defragment(ServiceContext& /*context*/,

@@ -28,12 +28,12 @@ void handle_member_promote(ServiceContext& context,
                            const etcdserverpb::MemberPromoteRequest& request,
                            const Responder<etcdserverpb::MemberPromoteResponse>& respond);
 // Handles Maintenance.Status: responds with this member's Raft term, indexes and leader, and with
-// the etcd version that graftd emulates. The reported dbSize is the size of the Raft log.
+// the etcd version that graftd emulates. dbSize is the usage of the quota.
 void handle_status(ServiceContext& context,
                    const etcdserverpb::StatusRequest& request,
                    const Responder<etcdserverpb::StatusResponse>& respond);
-// Handles Maintenance.Alarm by responding with an empty list, whatever the action. graftd has no
-// alarms: when it is out of space, each write fails with its own error.
+// Handles Maintenance.Alarm: lists, raises or disarms the NOSPACE alarm (core/kv/quota.hpp).
+// Raising and disarming require the admin permission.
 void handle_alarm(ServiceContext& context,
                   const etcdserverpb::AlarmRequest& request,
                   const Responder<etcdserverpb::AlarmResponse>& respond);

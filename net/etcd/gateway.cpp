@@ -129,15 +129,31 @@ http::Response denial_response(const Method& method, const grpc::Status& status)
                            stream_error_line(status));
 }
 
+// Returns true if the query has exclude=NOSPACE. The parameter may be repeated.
+bool excludes_alarm(const http::Request& request) {
+  return std::ranges::any_of(http::split_query(request.query).value_or(http::Headers{}),
+                             [](const auto& parameter) {
+                               return parameter.first == "exclude" && parameter.second == "NOSPACE";
+                             });
+}
+
 void handle_http_health(const std::shared_ptr<ServiceContext>& context,
+                        const http::Request& request,
                         const http::Responder& respond) {
-  context->submit(kv::StatusRequest{}, [respond](const replica::ClientResponse& result) {
-    const auto* status = std::get_if<kv::StatusResponse>(&result.body);
-    const bool is_healthy = status != nullptr && status->leader.has_value();
-    respond(http::json_response(is_healthy ? 200 : 503,
-                                is_healthy ? R"({"health":"true","reason":""})"
-                                           : R"({"health":"false","reason":"RAFT NO LEADER"})"));
-  });
+  const bool checks_alarm = !excludes_alarm(request);
+  context->submit(
+      kv::StatusRequest{}, [respond, checks_alarm](const replica::ClientResponse& result) {
+        const auto* status = std::get_if<kv::StatusResponse>(&result.body);
+        if (status != nullptr && checks_alarm && status->quota.alarm.is_active()) {
+          return respond(
+              http::json_response(503, R"({"health":"false","reason":"ALARM NOSPACE"})"));
+        }
+        const bool is_healthy = status != nullptr && status->leader.has_value();
+        respond(http::json_response(is_healthy ? 200 : 503,
+                                    is_healthy
+                                        ? R"({"health":"true","reason":""})"
+                                        : R"({"health":"false","reason":"RAFT NO LEADER"})"));
+      });
 }
 
 }  // namespace
@@ -180,7 +196,7 @@ void handle_gateway_request(const std::shared_ptr<ServiceContext>& context,
     return respond(json_error_response({grpc::StatusCode::unimplemented, "Method Not Allowed"}));
   }
   if (is_health_check) {
-    return handle_http_health(context, respond);
+    return handle_http_health(context, request, respond);
   }
   call_method(*method, context, request, respond);
 }

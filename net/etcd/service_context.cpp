@@ -42,7 +42,10 @@ std::shared_ptr<ServiceContext> ServiceContext::with_account(
   return context;
 }
 
-void ServiceContext::submit(kv::Request request, Duration timeout, ResponseCallback done, auth::RequestPurpose purpose) {
+void ServiceContext::submit(kv::Request request,
+                            Duration timeout,
+                            ResponseCallback done,
+                            auth::RequestPurpose purpose) {
   authorizer_.submit(auth_context_.get(),
                      std::move(request),
                      authorizer_.callbacks().now() + timeout,
@@ -98,6 +101,7 @@ grpc::Status to_grpc_status(const kv::Error& error) {
     case kv::ErrorCode::unavailable:
       return etcd_error(grpc::StatusCode::unavailable, "no leader");
     case kv::ErrorCode::no_space:
+    case kv::ErrorCode::quota_exceeded:
       return etcd_error(grpc::StatusCode::resource_exhausted, "mvcc: database space exceeded");
     case kv::ErrorCode::compacted:
       return etcd_error(grpc::StatusCode::out_of_range,

@@ -151,6 +151,7 @@ std::string_view reason_phrase(unsigned status) {
       Phrase{503, "Service Unavailable"},
       Phrase{504, "Gateway Timeout"},
       Phrase{505, "HTTP Version Not Supported"},
+      Phrase{507, "Insufficient Storage"},
   };
   const auto* it = std::find_if(phrases.begin(), phrases.end(), [status](const Phrase& phrase) {
     return phrase.status == status;

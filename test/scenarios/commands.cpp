@@ -174,6 +174,8 @@ bool Interpreter::execute_server(const std::string& command, const Tokens& args)
     cluster_.hold_log_writes(id, args.at(1) == "held");
   } else if (command == "space") {
     cluster_.set_disk_space(id, parse_disk_space(args.at(1)));
+  } else if (command == "quota") {
+    show_quota(id);
   } else if (command == "durable") {
     cluster_.output += id.text + " persisted its log up to " +
                        std::to_string(cluster_.status_of(id).persisted_index.value) + "\n";
@@ -255,7 +257,7 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
                                                             : cluster_.disk_of({name}).storage_id();
     const bool stay_learner = mode == "learner";
     cluster_.submit(id,
-                    kv::JoinRequest{{name}, host + ":1", host + ":2", storage_id, stay_learner},
+                    kv::JoinRequest{{name}, host + ":1", host + ":2", storage_id, stay_learner, false, quota_bytes_},
                     request_timeout);
   } else if (command == "promote") {
     cluster_.submit_and_confirm(id, kv::PromoteRequest{{args.at(1)}}, request_timeout);
@@ -283,7 +285,8 @@ Configuration Interpreter::parse_members(const Tokens& tokens) const {
         .raft_address = id.text + ":1",
         .http_address = id.text + ":2",
         .storage_id = storage_id_for(id),
-        .auto_promote = false};
+        .auto_promote = false,
+        .quota_bytes = quota_bytes_};
   }
   return members;
 }
@@ -318,7 +321,6 @@ void Interpreter::set_option(const std::string& name, std::uint64_t value) {
       {"append_bytes_max", &replica::Options::append_bytes_max},
       {"append_entries_max", &replica::Options::append_entries_max},
       {"apply_slice_work", &replica::Options::apply_slice_work},
-      {"history_bytes_max", &replica::Options::history_bytes_max},
       {"inflight_messages_max", &replica::Options::inflight_messages_max},
       {"promote_lag_max", &replica::Options::promote_lag_max},
       {"sessions_max", &replica::Options::sessions_max},
@@ -331,6 +333,8 @@ void Interpreter::set_option(const std::string& name, std::uint64_t value) {
     cluster_.options.*option->second = value;
   } else if (name == "remove_unreachable_after_ms") {
     cluster_.options.remove_unreachable_after = std::chrono::milliseconds(value);
+  } else if (name == "quota_bytes") {
+    quota_bytes_ = value;
   } else if (name == "session_ttl_ms") {
     cluster_.options.session_ttl = std::chrono::milliseconds(value);
   } else {
@@ -377,6 +381,15 @@ void Interpreter::deliver_until_idle(const Tokens& names) {
       cluster_.deliver(std::move(packet));
     }
   }
+}
+
+void Interpreter::show_quota(const NodeId& id) {
+  const kv::StatusResponse status = cluster_.status_of(id);
+  cluster_.output += id.text + ": quota " + std::to_string(status.quota.limit_bytes) + ", live " +
+                     std::to_string(status.quota.live_bytes) + ", history " +
+                     std::to_string(status.quota.history_bytes) + ", compacted " +
+                     std::to_string(status.revisions.compacted.value) +
+                     (status.quota.alarm.is_active() ? ", alarm\n" : "\n");
 }
 
 void Interpreter::show_status(const NodeId& id) {

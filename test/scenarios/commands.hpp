@@ -43,9 +43,11 @@
 //                         rollback of its disk, and also resets its clock.
 //   option NAME NUMBER    Sets a field of replica::Options for servers that start afterwards:
 //                         append_bytes_max, append_entries_max, apply_slice_work,
-//                         history_bytes_max, inflight_messages_max, promote_lag_max, sessions_max,
+//                         inflight_messages_max, promote_lag_max, sessions_max,
 //                         snapshot_bytes_max, snapshot_chunk_bytes_max, trailing_logs,
 //                         uncommitted_bytes_max, remove_unreachable_after_ms or session_ttl_ms.
+//                         quota_bytes sets the quota of the members in later `cluster`, `members`
+//                         and `join` commands.
 //
 // ---- Time ----
 //
@@ -121,6 +123,7 @@
 //   status [S]            Prints the role, term and commit index of S or of all servers, and from
 //                         the disk the snapshot position, the term of each entry, and the vote.
 //   durable S             Prints the highest log index that S considers persisted.
+//   quota S               Prints the quota, its usage, the compacted revision and the alarm of S.
 //   in_flight             Prints the messages in flight.
 //   quiet COMMAND         Runs COMMAND and discards its output, except for an error.
 //
@@ -164,6 +167,7 @@ class Interpreter {
   // empty.
   void deliver_until_idle(const Tokens& names);
   void show_status(const NodeId& id);
+  void show_quota(const NodeId& id);
   Configuration parse_members(const Tokens& tokens) const;
   // Removes the messages that "LINK [COUNT]" selects from the network and returns them, oldest
   // first.
@@ -172,6 +176,7 @@ class Interpreter {
 
   ScenarioCluster cluster_;
   Configuration members_;  // The configuration that `log` writes as the first entry.
+  std::uint64_t quota_bytes_ = 0;
   std::map<std::string, std::list<ScenarioCluster::Packet>> held_;  // The lists of `hold`, by name.
   std::map<NodeId, sim::Disk> disk_backups_;  // The copies that `backup` saved.
 };

@@ -99,6 +99,15 @@ void Checker::check_snapshot_metadata(const Node& node, const kv::SnapshotMetada
   ledger_.check_configuration(index, metadata.configuration_index, metadata.configuration);
 }
 
+void Checker::check_quota(const Node& node) {
+  const kv::StatusResponse status = node.replica().status(node.now().mono);
+  const kv::QuotaStatus& quota = status.quota;
+  require(quota.history_bytes == 0 || quota.used_bytes() <= quota.limit_bytes,
+          "the history stays within the quota",
+          [&] { return fmt::format("{} uses {} bytes", node.id().text, quota.used_bytes()); });
+  ledger_.record_quota(status.applied_index, quota, status.revisions.compacted);
+}
+
 // A stored snapshot stands for all committed entries up to its index.
 std::optional<Position> Checker::stored_position(const Node& node, Index index) const {
   if (index.value > 0 && index <= node.disk().snapshot().position.index) {

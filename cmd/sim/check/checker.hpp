@@ -53,6 +53,10 @@ class Checker {
   // entries and configuration changes, and records the commits in ledger().
   void on_events(const Node& node, const std::vector<event::Event>& events);
 
+  // Checks that the quota figures of a running node match those that other nodes had at the same
+  // applied index, and that its history fits in the quota.
+  void check_quota(const Node& node);
+
   // Returns the cluster-wide record of the entries that have been stored and committed so far.
   const Ledger& ledger() const { return ledger_; }
 

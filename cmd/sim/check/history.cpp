@@ -3,6 +3,7 @@
 #include "cmd/sim/violation.hpp"
 #include "core/kv/sessions.hpp"
 #include "core/overloaded.hpp"
+#include "core/kv/state_machine.hpp"
 
 #include <fmt/core.h>
 
@@ -75,14 +76,36 @@ void ClientHistory::record_duplicate(std::size_t operation, const kv::Response& 
   operations_[operation].duplicate_responses.push_back(response);
 }
 
-void ClientHistory::check(const std::vector<Entry>& log) const {
-  const std::vector<LoggedCommand> commands = decode_log(log);
-  check_applied_once(commands);
-  KeyModel model;
+// The quota's decisions come from a state machine that never restarts or frees history. The model
+// verifies the figure on which they are based.
+std::vector<KeyModel::ApplyResult> ClientHistory::replay(const std::vector<Entry>& log,
+                                                         std::vector<LoggedCommand>& commands,
+                                                         KeyModel& model) {
+  kv::StateMachine reference;
   std::vector<KeyModel::ApplyResult> results;
   for (std::size_t i = 0; i < log.size(); ++i) {
-    results.push_back(model.apply(log[i], commands[i].command, commands[i].is_applied));
+    LoggedCommand& logged = commands[i];
+    const std::uint64_t live_before = reference.quota().status().live_bytes;
+    logged.is_over_quota = logged.is_applied && reference.apply(log[i].index, log[i].payload).error ==
+                                                    kv::TxnError::quota_exceeded;
+    results.push_back(model.apply(log[i], logged.command, logged.is_applied && !logged.is_over_quota));
+    if (const kv::QuotaStatus& quota = reference.quota().status(); quota.limit_bytes != 0) {
+      model.compact(reference.quota().last_forced());
+      const auto detail = [&] { return fmt::format("entry {}", log[i].index.value); };
+      require(quota.live_bytes == model.live_bytes(), "the quota counts all keys and leases", detail);
+      require(quota.live_bytes <= std::max(quota.limit_bytes, live_before),
+              "no write takes the live data beyond the quota",
+              detail);
+    }
   }
+  return results;
+}
+
+void ClientHistory::check(const std::vector<Entry>& log) const {
+  std::vector<LoggedCommand> commands = decode_log(log);
+  KeyModel model;
+  const std::vector<KeyModel::ApplyResult> results = replay(log, commands, model);
+  check_applied_once(commands);
   check_txns(commands, results);
   require(model.lease_count() == 0, "a lease that is not renewed expires (L2)", [&] {
     return fmt::format("{} leases remain", model.lease_count());
@@ -111,7 +134,7 @@ void ClientHistory::check_applied_once(const std::vector<LoggedCommand>& log) co
   std::map<Write, std::size_t> written;
   for (std::size_t i = 0; i < log.size(); ++i) {
     if (const auto* put = std::get_if<kv::Put>(&log[i].command);
-        put != nullptr && log[i].is_first) {
+        put != nullptr && log[i].is_first && !log[i].is_over_quota) {
       for (const kv::PutOp& pair : put->pairs) {
         const auto [found, inserted] = written.try_emplace({pair.key, pair.value}, i + 1);
         require(inserted, "a write is applied at most once (K1, K2)", [&, first = found->second] {
@@ -140,7 +163,7 @@ void ClientHistory::check_txns(const std::vector<LoggedCommand>& log,
         txn != nullptr && std::ranges::any_of(txn->then_ops, [](const kv::Operation& operation) {
           return std::holds_alternative<kv::PutOp>(operation);
         });
-    if (has_put && logged.is_first && !was_rejected) {
+    if (has_put && logged.is_first && !was_rejected && !logged.is_over_quota) {
       require(written.insert(kv::encode_command(logged.command)).second,
               "a transaction is applied at most once (K1)",
               [] { return std::string(); });
@@ -221,6 +244,7 @@ void ClientHistory::check_response_against_log(const std::vector<LoggedCommand>&
     require(log[index.value - 1].is_first,
             "a write in a session is applied at most once (K1, K4)",
             detail);
+    require(!log[index.value - 1].is_over_quota, "a write that the quota rejects is not acknowledged", detail);
     return log[index.value - 1].command;
   };
   const auto detail = [](Index index) {

@@ -58,6 +58,7 @@ class ClientHistory {
     // False if an earlier entry has the same session key. This is computed independently of
     // kv::Sessions.
     bool is_first = true;
+    bool is_over_quota = false;  // The quota rejected the command.
     bool is_applied = true;  // False if kv::Sessions rejected or deduplicated the write.
   };
 
@@ -70,6 +71,10 @@ class ClientHistory {
   };
 
   static std::vector<LoggedCommand> decode_log(const std::vector<Entry>& log);
+  // Applies the log to `model`, sets `is_over_quota` in `commands`, and returns each entry's result.
+  static std::vector<KeyModel::ApplyResult> replay(const std::vector<Entry>& log,
+                                                   std::vector<LoggedCommand>& commands,
+                                                   KeyModel& model);
   void check_response_against_log(const std::vector<LoggedCommand>& log,
                                   const KeyModel& model,
                                   const ClientOperation& operation) const;

@@ -223,6 +223,14 @@ const KeyModel::Keys* KeyModel::keys_at(Revision revision) const {
   return after == states_.begin() ? &none : &std::prev(after)->second.keys;
 }
 
+std::uint64_t KeyModel::live_bytes() const {
+  std::uint64_t bytes = leases_.size() * kv::Quota::bytes_per_lease;
+  for (const auto& [key, versioned] : *keys_at(current_revision_)) {
+    bytes += kv::Quota::key_cost(key.size(), versioned.value.size(), versioned.metadata.lease);
+  }
+  return bytes;
+}
+
 kv::RangeResult KeyModel::range(const kv::RangeOp& op) const {
   return range_over(*keys_at(op.revision), op);
 }

@@ -4,6 +4,7 @@
 #include "core/kv/command.hpp"
 #include "core/kv/request.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -44,6 +45,12 @@ class KeyModel {
   std::vector<kv::WatchEvent> watch_events(const kv::WatchRequest& watch,
                                            Revision from,
                                            Revision next) const;
+
+  // Records a compaction that the quota has forced.
+  void compact(Revision to) { compacted_revision_ = std::max(compacted_revision_, to); }
+
+  // Returns what the current keys and leases count against the quota.
+  std::uint64_t live_bytes() const;
 
   // Returns the number of leases that have been granted and not revoked.
   std::size_t lease_count() const { return leases_.size(); }

@@ -48,6 +48,13 @@ void Ledger::record_state_hash(Index index, Digest state_hash) {
   known = state_hash;
 }
 
+void Ledger::record_quota(Index index, const kv::QuotaStatus& quota, Revision compacted) {
+  const auto known = quotas_.try_emplace(index, quota, compacted).first;
+  require(known->second == std::pair(quota, compacted),
+          "the same log produces the same quota usage, alarm and compactions",
+          [&] { return fmt::format("after entry {}", index.value); });
+}
+
 void Ledger::check_configuration(Index snapshot_index,
                                  Index index,
                                  const Configuration& configuration) {

@@ -2,6 +2,7 @@
 
 #include "core/configuration.hpp"
 #include "core/entry.hpp"
+#include "core/kv/quota.hpp"
 
 #include <cstdint>
 #include <map>
@@ -40,6 +41,9 @@ class Ledger {
   // Records a node's state hash after it applied the entry at `index`. Throws InvariantViolation if
   // a different hash was recorded for that index.
   void record_state_hash(Index index, Digest state_hash);
+  // Records a node's quota figures and compacted revision after it applied the entry at `index`.
+  // Throws InvariantViolation if different ones were recorded for that index.
+  void record_quota(Index index, const kv::QuotaStatus& quota, Revision compacted);
 
   // Returns the highest index that any node has been observed to commit, or 0 if there is none.
   Index commit_index() const { return {committed_.size()}; }
@@ -71,6 +75,7 @@ class Ledger {
   std::unordered_map<std::uint64_t, std::uint64_t> log_hashes_;  // By entry_key().
   std::vector<CommittedEntry> committed_;
   std::vector<std::optional<Digest>> state_hashes_;
+  std::map<Index, std::pair<kv::QuotaStatus, Revision>> quotas_;
   std::unordered_map<std::uint64_t, Entry> stored_entries_;  // By log hash.
   std::map<Index, Configuration> configurations_;            // Committed configurations only.
 };

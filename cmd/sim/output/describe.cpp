@@ -244,6 +244,10 @@ std::string describe_command(const kv::LeaseCheckpoint& command) {
   return fmt::format("checkpoint of {} leases", command.deadlines.size());
 }
 
+std::string describe_command(const kv::SetAlarm& command) {
+  return command.alarm.is_active() ? "raise the alarm" : "disarm the alarm";
+}
+
 std::string describe_command(const kv::BumpRevision&) { return "bump the revision"; }
 
 std::string describe_range(const kv::KeyRange& range) {

@@ -73,10 +73,10 @@ TEST_CASE_FIXTURE(WatchHubFixture, "the history that a feed has yet to read is k
   request.feed_id = 7;
   put("a");
   REQUIRE(hub.watch(1, request, now, false));
-  CHECK(hub.oldest_needed_by_feeds() == Revision{3});
+  CHECK(hub.oldest_needed_by_feeds(true) == Revision{3});
   request.start_revision = {};
   REQUIRE(hub.watch(2, request, now, false));
-  CHECK(hub.oldest_needed_by_feeds() == Revision{json_safe_limit});
+  CHECK(hub.oldest_needed_by_feeds(true) == Revision{json_safe_limit});
 }
 
 TEST_CASE_FIXTURE(WatchHubFixture, "losing the leader fails only the watches that require one") {

@@ -19,7 +19,7 @@ namespace {
 kv::StatusResponse make_status(std::uint64_t compacted, std::uint64_t history_percent) {
   kv::StatusResponse status;
   status.revisions = Revisions{.current = {500}, .compacted = {compacted}};
-  status.history_percent = history_percent;
+  status.quota = {.limit_bytes = 100, .history_bytes = history_percent};
   return status;
 }
 
@@ -54,8 +54,8 @@ struct EndlessStore {
 
 TEST_CASE("a backup stops pausing permanently when its revision risks being compacted") {
   BackupThrottle throttle(make_status(100, 10));
-  CHECK(throttle.should_pause(make_status(200, 34)));
-  SUBCASE("the history grows") { CHECK_FALSE(throttle.should_pause(make_status(100, 35))); }
+  CHECK(throttle.should_pause(make_status(200, 32)));
+  SUBCASE("the history grows") { CHECK_FALSE(throttle.should_pause(make_status(100, 33))); }
   SUBCASE("compaction advances") { CHECK_FALSE(throttle.should_pause(make_status(201, 10))); }
   CHECK_FALSE(throttle.should_pause(make_status(100, 10)));
 }

@@ -1,0 +1,78 @@
+#include "cmd/node/sizing.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace graftd::node {
+
+namespace {
+
+constexpr std::uint64_t one_mib = 1 << 20;
+
+// Returns the quota that fits in the usable memory without `reserved` bytes, if each byte of the
+// quota needs `percent` / 100 bytes of memory.
+std::uint64_t quota_within(const Options& options, std::uint64_t reserved, std::uint64_t percent) {
+  const std::uint64_t usable = options.memory_limit.usable_bytes;
+  return (usable - std::min(usable, reserved)) / percent * 100 / one_mib * one_mib;
+}
+
+// Returns the largest quota that fits under full load. Data takes up to 1.3 times its size, and
+// slow watches may keep another quarter of the quota in memory. The log is counted twice, because
+// it keeps values alive that are already compacted, and a snapshot in progress copies them.
+std::uint64_t largest_fitting_quota(const Options& options) {
+  const replica::Options& replica = options.replica;
+  return quota_within(
+      options,
+      options.client_memory_bytes + 2 * replica.log_bytes_max + replica.pending_bytes_max,
+      163);
+}
+
+}  // namespace
+
+void scale_defaults_to_memory(Options& options) {
+  const auto scale = [&](auto& bytes, std::uint64_t divisor, std::uint64_t mib_min) {
+    const std::uint64_t mib = options.memory_limit.usable_bytes / divisor / one_mib;
+    bytes = std::min<std::uint64_t>(bytes, std::max(mib, mib_min) * one_mib);
+  };
+  replica::Options& replica = options.replica;
+  scale(options.client_memory_bytes, 8, 32);
+  scale(replica.log_bytes_max, 8, 24);
+  scale(replica.pending_bytes_max, 16, 8);
+  scale(replica.uncommitted_bytes_max, 16, 8);
+  scale(replica.inflight_bytes_max, 64, 4);
+  scale(replica.trailing_bytes_max, 64, 4);
+  scale(replica.snapshot_bytes_max, 64, 4);
+}
+
+// A follower that receives a snapshot holds its old store and the new one, each at 1.3 times its
+// size. The upper bound keeps several nodes on one large machine from exhausting it with history.
+std::uint64_t default_quota_bytes(const Options& options) {
+  const std::uint64_t with_two_stores =
+      quota_within(options, options.client_memory_bytes + options.replica.log_bytes_max, 260);
+  return std::clamp(
+      std::min(with_two_stores, largest_fitting_quota(options)), 4 * one_mib, 4096 * one_mib);
+}
+
+std::string quota_warning(const Options& options) {
+  const std::uint64_t fitting = largest_fitting_quota(options);
+  if (options.quota_bytes <= fitting) {
+    return "";
+  }
+  return fmt::format(
+      "the quota is {}, but {} ({}) has room for only {} of data; the node may run out of memory: "
+      "give it more, or lower -quota-bytes, -client-memory or -log-bytes-max",
+      format_bytes(options.quota_bytes),
+      options.memory_limit.source,
+      format_bytes(options.memory_limit.bytes),
+      format_bytes(fitting));
+}
+
+std::string format_bytes(std::uint64_t bytes) {
+  const auto mib = static_cast<double>(bytes) / one_mib;
+  return mib >= 1024 ? fmt::format("{:.4g}GiB", mib / 1024)
+         : mib >= 1  ? fmt::format("{:.4g}MiB", mib)
+                     : fmt::format("{:.4g}KiB", mib * 1024);
+}
+
+}  // namespace graftd::node

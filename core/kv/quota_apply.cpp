@@ -1,0 +1,82 @@
+#include "core/kv/auth_key.hpp"
+#include "core/kv/command.hpp"
+#include "core/kv/state_machine.hpp"
+
+#include <algorithm>
+
+// The StateMachine methods that enforce the storage quota (quota.hpp).
+
+namespace graftd::kv {
+
+// A put that shrinks its key earns no credit, and neither does a delete in the same command. The
+// sum is therefore an upper bound, even if a command writes a key twice.
+std::uint64_t StateMachine::growth_of_put(std::string_view key,
+                                          std::optional<std::size_t> value_bytes,
+                                          std::optional<LeaseId> lease) const {
+  const VersionedValue* old = keys_.find(key);
+  if (old == nullptr) {
+    return Quota::key_cost(key.size(), value_bytes.value_or(0), lease.value_or(LeaseId{}));
+  }
+  const std::uint64_t before = Quota::key_cost(key.size(), old->value.size(), old->metadata.lease);
+  const std::uint64_t after = Quota::key_cost(
+      key.size(), value_bytes.value_or(old->value.size()), lease.value_or(old->metadata.lease));
+  return std::max(after, before) - before;
+}
+
+bool StateMachine::fits_quota(std::string_view payload) const {
+  // Every encoded put takes at least two bytes. Far from the limit, that bound saves the lookups.
+  if (quota_.allows(payload.size() * (1 + Quota::bytes_per_key / 2))) {
+    return true;
+  }
+  std::optional<std::uint64_t> growth;
+  for_each_write(
+      payload,
+      [&](std::string_view key, std::string_view value) {
+        growth = growth.value_or(0) + growth_of_put(key, value.size(), LeaseId{});
+      },
+      [](std::string_view) {});
+  return !growth || quota_.allows(*growth);
+}
+
+// Users, roles and tokens are exempt, so that logins and administration work at the quota.
+bool StateMachine::fits_quota(const std::vector<const Operation*>& operations) const {
+  // Far from the limit, counting every put as a new key saves the lookups.
+  const auto fits = [&](bool assumes_new_keys) {
+    std::optional<std::uint64_t> growth;
+    const auto add = [&](std::uint64_t bytes) { growth = growth.value_or(0) + bytes; };
+    for (const Operation* operation : operations) {
+      const auto* op = std::get_if<PutOp>(operation);
+      if (op != nullptr && op->key != auth_state_key) {
+        add(assumes_new_keys ? Quota::key_cost(op->key.size(), op->value.size(), op->lease)
+                             : growth_of_put(op->key, op->value.size(), op->lease));
+      } else if (const auto* update = std::get_if<UpdateOp>(operation)) {
+        add(growth_of_put(update->key,
+                          update->value ? std::optional(update->value->size()) : std::nullopt,
+                          update->lease));
+      } else if (std::holds_alternative<GrantLeaseOp>(*operation)) {
+        add(Quota::bytes_per_lease);
+      }
+    }
+    return !growth || quota_.allows(*growth);
+  };
+  return fits(true) || fits(false);
+}
+
+void StateMachine::enforce_quota(TxnError error) {
+  if (error == TxnError::quota_exceeded) {
+    quota_.raise_alarm();
+    return;
+  }
+  quota_.update_status(leases_.all().size());
+  if (const std::optional<Revision> target = quota_.enforce(revisions())) {
+    compact({*target});
+    quota_.update_status(leases_.all().size());
+  }
+}
+
+void StateMachine::restore_quota(const Configuration& configuration, const Alarm& alarm) {
+  quota_.set_limit(configuration);
+  quota_.set_alarm(alarm);
+}
+
+}  // namespace graftd::kv

@@ -1,0 +1,83 @@
+#include "cmd/node/sizing.hpp"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <unistd.h>
+
+// Tests the memory limits of the process, and the defaults that follow from them.
+
+namespace graftd::node {
+
+namespace {
+
+// A temporary directory that stands for the root of the file system.
+struct FakeRoot {
+  ~FakeRoot() { std::filesystem::remove_all(root); }
+
+  void write(const std::string& path, const std::string& text) const {
+    std::filesystem::create_directories(std::filesystem::path(root + path).parent_path());
+    std::ofstream(root + path) << text << "\n";
+  }
+
+  const std::string root =
+      std::filesystem::temp_directory_path() / ("graftd-cgroup-" + std::to_string(getpid()));
+};
+
+Options options_for_memory(std::uint64_t usable_bytes) {
+  Options options;
+  options.memory_limit = {"the limit", usable_bytes, usable_bytes};
+  scale_defaults_to_memory(options);
+  options.quota_bytes = default_quota_bytes(options);
+  return options;
+}
+
+}  // namespace
+
+TEST_CASE_FIXTURE(FakeRoot, "the cgroup v2 limit is the smallest among the ancestors") {
+  CHECK(!read_cgroup_memory_limit(root));
+  write("/proc/self/mountinfo", "30 1 0:26 / /sys/fs/cgroup rw shared:4 - cgroup2 cgroup2 rw");
+  write("/proc/self/cgroup", "0::/pods/one");
+  write("/sys/fs/cgroup/pods/one/memory.max", "max");
+  CHECK(!read_cgroup_memory_limit(root));
+  write("/sys/fs/cgroup/pods/memory.max", "5000");
+  write("/sys/fs/cgroup/other/memory.max", "1000");
+  CHECK(read_cgroup_memory_limit(root) == 5000);
+}
+
+TEST_CASE_FIXTURE(FakeRoot, "the cgroup v1 limit includes ancestors that are not mounted") {
+  write("/proc/self/mountinfo",
+        "31 1 0:27 /docker/a /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory");
+  write("/proc/self/cgroup", "5:cpu,cpuacct:/other\n4:memory:/docker/a");
+  write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9000");
+  CHECK(read_cgroup_memory_limit(root) == 9000);
+  write("/sys/fs/cgroup/memory/memory.stat", "cache 1\nhierarchical_memory_limit 7000");
+  CHECK(read_cgroup_memory_limit(root) == 7000);
+}
+
+TEST_CASE("the default quota leaves room for a second store, the log and the clients") {
+  for (const std::uint64_t mebibytes : {200U, 330U, 1000U, 4000U, 64'000U}) {
+    const Options options = options_for_memory(mebibytes << 20);
+    CHECK(options.quota_bytes * 26 / 10 + options.client_memory_bytes +
+              options.replica.log_bytes_max <=
+          mebibytes << 20);
+    CHECK(options.replica.log_bytes_max >
+          options.replica.trailing_bytes_max + 2 * options.replica.snapshot_bytes_max);
+    CHECK(quota_warning(options).empty());
+  }
+}
+
+TEST_CASE("a large machine keeps the usual defaults and allows a quota of 8 GiB") {
+  Options options = options_for_memory(std::uint64_t{17} << 30);
+  CHECK(options.quota_bytes == std::uint64_t{4} << 30);
+  CHECK(options.client_memory_bytes == Options().client_memory_bytes);
+  CHECK(options.replica.log_bytes_max == Options().replica.log_bytes_max);
+  options.quota_bytes *= 2;
+  CHECK(quota_warning(options).empty());
+  options.quota_bytes *= 2;
+  CHECK(quota_warning(options).find("lower -quota-bytes") != std::string::npos);
+}
+
+}  // namespace graftd::node

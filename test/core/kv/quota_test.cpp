@@ -1,0 +1,160 @@
+#include "core/kv/quota.hpp"
+
+#include "core/kv/auth_key.hpp"
+#include "core/kv/command.hpp"
+#include "core/kv/state_machine.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+
+// Tests the accounting and the enforcement of the storage quota.
+
+using namespace graftd::kv;
+
+namespace graftd::test {
+
+namespace {
+
+// A store with a quota of 10,000 bytes, of which each key that put() writes takes 1,000.
+struct QuotaFixture {
+  QuotaFixture() { set_quotas(10'000, 20'000); }
+
+  TxnError apply(const Command& command) {
+    return store.apply({++index}, encode_command(command)).error;
+  }
+
+  TxnError execute(Operation operation) { return apply(Txn{{}, {std::move(operation)}, {}}); }
+
+  TxnError put(char key, std::size_t cost = 1000) {
+    return apply(Put{{{{key}, std::string(cost - Quota::bytes_per_key - 1, 'v')}}});
+  }
+
+  void set_quotas(std::uint64_t first, std::uint64_t second) {
+    Configuration configuration;
+    configuration.members[{"n0"}].quota_bytes = first;
+    configuration.members[{"n1"}].quota_bytes = second;
+    apply(ChangeConfiguration{configuration});
+  }
+
+  void fill() {
+    for (char key = 'a'; key < 'k'; ++key) {
+      REQUIRE(put(key) == TxnError::none);
+    }
+    REQUIRE(put('k') == TxnError::quota_exceeded);
+  }
+
+  StateMachine store;
+  const QuotaStatus& usage = store.quota().status();
+  std::uint64_t index = 0;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(QuotaFixture, "the quota is the smallest one that a member has announced") {
+  CHECK(usage.limit_bytes == 10'000);
+  set_quotas(0, 20'000);
+  CHECK(usage.limit_bytes == 20'000);
+  set_quotas(0, 0);
+  CHECK(put('a', 1'000'000) == TxnError::none);
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "the usage covers keys, leases and the uncompacted history") {
+  put('a');
+  put('a');
+  CHECK(usage.live_bytes == 1000);
+  CHECK(usage.history_bytes == Quota::bytes_per_change + 1 + 1000);
+  execute(GrantLeaseOp{{7}, std::chrono::seconds(5)});
+  execute(UpdateOp{"a", std::nullopt, LeaseId{7}});
+  CHECK(usage.live_bytes == 1000 + Quota::bytes_per_lease + Quota::bytes_per_attachment + 1);
+  execute(RevokeLeaseOp{{7}});
+  CHECK(usage.live_bytes == 0);
+  apply(CompactHistory{});
+  CHECK(usage.used_bytes() == 0);
+  put('a');
+  apply(BumpRevision{.amount = 1000});
+  put('b');
+  CHECK(usage.history_bytes == Quota::bytes_per_change + 1);
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "overwrites force compactions and are never rejected") {
+  for (int i = 0; i < 200; ++i) {
+    REQUIRE(put(static_cast<char>('a' + i % 4)) == TxnError::none);
+    REQUIRE(usage.used_bytes() <= 10'000);
+  }
+  CHECK(!usage.alarm.is_active());
+  CHECK(store.revisions().current.value - store.revisions().compacted.value >= 4);
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "the usage does not depend on when compacted history is freed") {
+  QuotaFixture eager;
+  for (std::size_t i = 0; i < 200; ++i) {
+    const auto key = static_cast<char>('a' + i % 7);
+    const std::size_t cost = 200 + i * 37 % 2000;
+    REQUIRE(put(key, cost) == eager.put(key, cost));
+    eager.store.history().discard_compacted();
+    eager.store.quota().discard_before(eager.store.history().retained());
+    REQUIRE(usage == eager.usage);
+    REQUIRE(store.revisions().compacted == eager.store.revisions().compacted);
+  }
+  CHECK(eager.store.quota().pinned_bytes() == 0);
+  CHECK(store.quota().pinned_bytes() > 0);
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "during the alarm only writes that add data are rejected") {
+  fill();
+  const Revision revision = store.revisions().current;
+  CHECK(usage.alarm.state == Alarm::State::automatic);
+  CHECK(execute(PutOp{"new", ""}) == TxnError::quota_exceeded);
+  CHECK(execute(GrantLeaseOp{{}, std::chrono::seconds(5)}) == TxnError::quota_exceeded);
+  CHECK(execute(UpdateOp{"a", std::string(1000, 'v'), {}}) == TxnError::quota_exceeded);
+  CHECK(store.revisions().current == revision);
+  CHECK(put('a') == TxnError::none);
+  CHECK(execute(UpdateOp{"a", "short", {}}) == TxnError::none);
+  CHECK(put('k', 200) == TxnError::quota_exceeded);
+  CHECK(execute(PutOp{std::string(auth_state_key), "users"}) == TxnError::none);
+  CHECK(execute(RangeOp{prefix_range("")}) == TxnError::none);
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "the alarm clears once the live data is below 90 percent") {
+  fill();
+  apply(Delete{"a"});
+  CHECK(usage.alarm.is_active());
+  SUBCASE("a delete") { apply(Delete{"b"}); }
+  SUBCASE("a range delete") { execute(DeleteRangeOp{prefix_range("")}); }
+  SUBCASE("a larger quota") { set_quotas(30'000, 20'000); }
+  CHECK(!usage.alarm.is_active());
+  CHECK(usage.used_bytes() < usage.resume_bytes());
+  CHECK(put('k') == TxnError::none);
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "the values of a compacted range delete make room for new data") {
+  fill();
+  execute(DeleteRangeOp{prefix_range("")});
+  const Revision deleted_at = store.revisions().current;
+  CHECK(store.revisions().compacted == deleted_at);
+  put('a');
+  CHECK(store.revisions().compacted > deleted_at);
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "a quota below the live data raises the alarm") {
+  put('a', 5000);
+  set_quotas(10'000, 4000);
+  CHECK(usage.alarm.is_active());
+  CHECK(usage.history_bytes == 0);
+  apply(Delete{"a"});
+  CHECK(!usage.alarm.is_active());
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "a manual alarm rejects all puts until it is disarmed") {
+  put('a');
+  put('b');
+  apply(SetAlarm{{Alarm::State::manual, 7}});
+  CHECK(put('a') == TxnError::quota_exceeded);
+  CHECK(apply(Delete{"b"}) == TxnError::none);
+  CHECK(usage.alarm == Alarm{Alarm::State::manual, 7});
+  apply(SetAlarm{});
+  CHECK(put('a') == TxnError::none);
+}
+
+}  // namespace graftd::test
