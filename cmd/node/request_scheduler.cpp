@@ -30,6 +30,7 @@ bool is_scheduled(const kv::Request& request) {
   }
   return replica::is_write(request) || std::holds_alternative<kv::GetRequest>(request) ||
          std::holds_alternative<kv::RangeRequest>(request) ||
+         std::holds_alternative<kv::TxnRequest>(request) ||
          std::holds_alternative<kv::KeepAliveRequest>(request) ||
          std::holds_alternative<kv::LeasesRequest>(request);
 }

@@ -17,6 +17,9 @@ RequestKind classify_request(const kv::Request& request) {
   if (const auto* range = std::get_if<kv::RangeRequest>(&request)) {
     return kind_of_read(range->consistency);
   }
+  if (replica::is_read_only_txn(request)) {
+    return kind_of_read(std::get<kv::TxnRequest>(request).consistency);
+  }
   return replica::is_write(request) ? RequestKind::write : RequestKind::other;
 }
 

@@ -23,8 +23,8 @@ void flatten_results(Result& txn_result, std::vector<Pointer>& out) {
 
 DeferredReads::DeferredReads(TxnResult result,
                              std::vector<DeferredRead> reads,
-                             std::uint64_t bytes_max)
-    : result_(std::move(result)), reads_(std::move(reads)), bytes_left_(bytes_max) {}
+                             ResultBudget budget)
+    : result_(std::move(result)), reads_(std::move(reads)), result_budget_(budget) {}
 
 bool DeferredReads::is_valid(const TxnResult& result, const std::vector<DeferredRead>& reads) {
   std::vector<const OperationResult*> results;
@@ -47,73 +47,19 @@ std::optional<TxnResult> DeferredReads::run(const StateMachine& store, WorkBudge
   flatten_results(result_, results);
   for (; next_read_ < reads_.size(); ++next_read_) {
     const DeferredRead& read = reads_[next_read_];
-    if (budget.is_spent() ||
-        !scan(store, read, std::get<RangeResult>(*results[read.position]), budget)) {
+    if (!range_) {
+      const ReadPoint point{read.op.revision,
+                            read.is_within_revision ? read.position : ReadPoint::all_operations};
+      range_.emplace(read.op.range, RangeRead::Options{read.op.limit, point, read.op.mode});
+    }
+    if (budget.is_spent() || !range_->advance(store, budget, result_budget_)) {
       return std::nullopt;
     }
+    budget.charge_lookup();
+    *results[read.position] = std::move(range_->result());
+    range_.reset();
   }
   return std::move(result_);
-}
-
-// A key that existed at any retained revision either exists now or has a tombstone, so this merges
-// those two lists.
-bool DeferredReads::scan(const StateMachine& store,
-                         const DeferredRead& read,
-                         RangeResult& result,
-                         WorkBudget& budget) {
-  const History& history = store.history();
-  const RangeOp& op = read.op;
-  const std::string from = std::exchange(next_key_, std::nullopt).value_or(op.range.from);
-  auto cursor = store.keys_.lower_bound(from);
-  auto tombstone = history.tombstones().lower_bound(from);
-  for (;;) {
-    const KeyMap::Item* item = cursor.item();
-    const bool has_item = item != nullptr && op.range.contains(item->key);
-    const bool is_deleted = tombstone != history.tombstones().end() &&
-                            op.range.contains(tombstone->first) &&
-                            (!has_item || tombstone->first < item->key);
-    if (!has_item && !is_deleted) {
-      budget.charge_lookup();
-      return true;
-    }
-    const std::string_view key =
-        is_deleted ? std::string_view(tombstone->first) : std::string_view(item->key);
-    if (budget.is_spent()) {
-      next_key_ = key;
-      return false;
-    }
-    budget.charge_lookup();
-    const VersionedValue* current = is_deleted ? nullptr : &item->versioned;
-    const VersionedValue* value =
-        read.is_within_revision ? history.find_before(key, current, op.revision, read.position)
-                                : history.find(key, current, op.revision);
-    if (value != nullptr && !collect(op, key, *value, result)) {
-      return true;
-    }
-    if (is_deleted) {
-      ++tombstone;
-    } else {
-      cursor.advance();
-    }
-  }
-}
-
-bool DeferredReads::collect(const RangeOp& op,
-                            std::string_view key,
-                            const VersionedValue& value,
-                            RangeResult& result) {
-  if (op.mode != RangeMode::count) {
-    result.more = (op.limit != 0 && result.kvs.size() >= op.limit) || bytes_left_ == 0;
-    if (!result.more) {
-      bytes_left_ -= std::min<std::uint64_t>(bytes_left_, approximate_bytes(key, value));
-      result.kvs.push_back({std::string(key), value});
-    }
-  }
-  if (op.mode == RangeMode::keys) {
-    return !result.more;
-  }
-  ++result.count;
-  return true;
 }
 
 }  // namespace graftd::kv

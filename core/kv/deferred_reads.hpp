@@ -1,12 +1,12 @@
 #pragma once
 
+#include "core/kv/read_view.hpp"
 #include "core/kv/state_machine.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/kv/work_budget.hpp"
 
-#include <cstdint>
+#include <cstddef>
 #include <optional>
-#include <string>
 #include <vector>
 
 namespace graftd::kv {
@@ -16,9 +16,9 @@ namespace graftd::kv {
 // responds to the client does this work.
 class DeferredReads {
  public:
-  // `result` has an empty RangeResult for each of `reads`. Once the reads have returned `bytes_max`
-  // in total, they are truncated and have `more` set.
-  DeferredReads(TxnResult result, std::vector<DeferredRead> reads, std::uint64_t bytes_max);
+  // `result` has an empty RangeResult for each of `reads`. All reads share `budget`; see
+  // RangeRead::advance().
+  DeferredReads(TxnResult result, std::vector<DeferredRead> reads, ResultBudget budget);
 
   // Returns false if `reads` refers to anything but range results of `result`. The constructor
   // requires true.
@@ -32,22 +32,11 @@ class DeferredReads {
   std::optional<TxnResult> run(const StateMachine& store, WorkBudget& budget);
 
  private:
-  // Returns true once `read` is done.
-  bool scan(const StateMachine& store,
-            const DeferredRead& read,
-            RangeResult& result,
-            WorkBudget& budget);
-  // Adds a key to `result`. Returns false if the read needs no further keys.
-  bool collect(const RangeOp& op,
-               std::string_view key,
-               const VersionedValue& value,
-               RangeResult& result);
-
   TxnResult result_;
   std::vector<DeferredRead> reads_;
   std::size_t next_read_ = 0;
-  std::optional<std::string> next_key_;  // Set while a read is interrupted.
-  std::uint64_t bytes_left_;
+  std::optional<RangeRead> range_;  // Set while a read is interrupted; refers to reads_.
+  ResultBudget result_budget_;
 };
 
 }  // namespace graftd::kv

@@ -252,23 +252,6 @@ const VersionedValue* History::find(std::string_view key,
   return change->old_value ? &*change->old_value : nullptr;
 }
 
-const VersionedValue* History::find_before(std::string_view key,
-                                           const VersionedValue* current,
-                                           Revision revision,
-                                           std::uint32_t order) const {
-  if (last_change_revision(key, current) < revision) {
-    return current;
-  }
-  for (std::size_t i = index_of(revision, key);
-       i < changes_.size() && changes_[i].revision == revision && changes_[i].key == key;
-       ++i) {
-    if (changes_[i].order >= order) {
-      return changes_[i].old_value ? &*changes_[i].old_value : nullptr;
-    }
-  }
-  return find(key, current, revision);
-}
-
 void History::close_page() {
   if (open_page_.empty()) {
     return;

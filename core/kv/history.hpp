@@ -107,6 +107,10 @@ class History {
   // Returns the index of the first change at or after (revision, key), or size() if there is none.
   std::size_t index_of(Revision revision, std::string_view key) const;
 
+  // Returns true if the change after `index` has the same key and revision, which nested
+  // transactions can cause.
+  bool has_repeat_change(std::size_t index) const;
+
   // Returns the value that changes()[index] wrote, or null if that change is a delete. `current` is
   // the key's entry in the KeyMap, or null if the key does not exist now.
   const VersionedValue* value_after(std::size_t index, const VersionedValue* current) const;
@@ -116,11 +120,6 @@ class History {
   const VersionedValue* find(std::string_view key,
                              const VersionedValue* current,
                              Revision revision) const;
-  // Like find(), but sees only those changes of `revision` whose order is below `order`.
-  const VersionedValue* find_before(std::string_view key,
-                                    const VersionedValue* current,
-                                    Revision revision,
-                                    std::uint32_t order) const;
 
   // Returns the indexes in changes() of the changes to `key` at or after `from`, oldest first,
   // without scanning other keys. Returns nullopt if there are more than about 1,000. `current` is
@@ -214,9 +213,6 @@ class History {
   bool insert(KeyChange change);
   // Returns the index of the first change of `key` at `revision`. Requires: that change exists.
   std::size_t find_change(std::string_view key, Revision revision) const;
-  // Returns true if the change after `index` has the same key and revision, which nested
-  // transactions can cause.
-  bool has_repeat_change(std::size_t index) const;
   // Returns the revision of the key's latest put or delete, or 0 if none is known.
   Revision last_change_revision(std::string_view key, const VersionedValue* current) const;
   void close_page();

@@ -1,4 +1,4 @@
-#include "core/ensure.hpp"
+#include "core/kv/read_view.hpp"
 #include "core/kv/state_machine.hpp"
 
 #include <algorithm>
@@ -10,115 +10,11 @@
 namespace graftd::kv {
 
 RangeResult StateMachine::range(const RangeOp& op) const {
-  std::uint64_t bytes_read = 0;
-  if (op.revision == Revision{} && is_revision_open()) {
-    return range({op.range, op.limit, revision_, op.mode});
-  }
-  RangeResult result;
-  const auto collect = [&](const std::string& key, const VersionedValue& value) {
-    result.more = (op.limit != 0 && result.kvs.size() >= op.limit) || bytes_read >= range_bytes_max;
-    if (!result.more) {
-      bytes_read += approximate_bytes(key, value);
-      result.kvs.push_back({key, value});
-    }
-    return !result.more;
-  };
-  if (op.mode != RangeMode::count) {
-    op.revision == Revision{} ? for_each_current(op.range, collect)
-                              : for_each_at(op.range, op.revision, collect);
-  }
-  if (op.mode != RangeMode::keys) {
-    const bool is_complete = op.mode == RangeMode::keys_and_count && !result.more;
-    result.count = is_complete ? result.kvs.size() : count(op);
-  }
-  return result;
-}
-
-std::uint64_t StateMachine::estimate_range_bytes(const RangeOp& op,
-                                                 std::uint64_t& keys_left) const {
-  const auto examine_key = [&keys_left] { return keys_left > 0 && --keys_left > 0; };
-  const std::string_view end = op.range.to ? *op.range.to : std::string_view();
-  if (op.revision == Revision{} && end.size() == op.range.from.size() + 1 && end.back() == '\0' &&
-      end.starts_with(op.range.from)) {
-    const VersionedValue* found = keys_.find(op.range.from);
-    return found != nullptr ? approximate_bytes(op.range.from, *found) : 0;
-  }
-  // A read at a revision also passes over the keys that did not exist then, whatever its limit.
-  if (op.revision != Revision{}) {
-    for_each_current(op.range,
-                     [&](const std::string&, const VersionedValue&) { return examine_key(); });
-    auto tombstone = history_.tombstones().lower_bound(op.range.from);
-    while (tombstone != history_.tombstones().end() && op.range.contains(tombstone->first) &&
-           examine_key()) {
-      ++tombstone;
-    }
-  }
-  std::uint64_t bytes = 0;
-  std::uint64_t keys = 0;
-  const auto add = [&](const std::string& key, const VersionedValue& value) {
-    bytes += approximate_bytes(key, value);
-    return examine_key() && ++keys != op.limit;
-  };
-  if (keys_left > 0 && op.mode != RangeMode::count) {
-    const bool is_in_history =
-        op.revision != Revision{} && op.revision >= history_.compacted() && op.revision < revision_;
-    is_in_history ? for_each_at(op.range, op.revision, add) : for_each_current(op.range, add);
-  }
-  return keys_left == 0 ? range_bytes_max : std::min(bytes, range_bytes_max);
-}
-
-std::uint64_t StateMachine::count(const RangeOp& op) const {
-  std::uint64_t total = 0;
-  if (op.revision != Revision{}) {
-    for_each_at(
-        op.range, op.revision, [&](const std::string& /*key*/, const VersionedValue& /*version*/) {
-          ++total;
-          return true;
-        });
-    return total;
-  }
-  return keys_.count(keys_.lower_bound(op.range.from),
-                     op.range.to ? keys_.lower_bound(*op.range.to) : keys_.end());
-}
-
-// Calls `visit(key, value)` for each current key in `range`, in order, until it returns false.
-template <class Visitor>
-void StateMachine::for_each_current(const KeyRange& range, Visitor visit) const {
-  auto cursor = keys_.lower_bound(range.from);
-  while (cursor.item() != nullptr && range.contains(cursor.item()->key) &&
-         visit(cursor.item()->key, cursor.item()->versioned)) {
-    cursor.advance();
-  }
-}
-
-// Calls `visit(key, value)` for each key that was in `range` at `revision`, in order, until it
-// returns false. Such a key either exists now or has a tombstone, so this merges those two lists.
-template <class Visitor>
-void StateMachine::for_each_at(const KeyRange& range, Revision revision, Visitor visit) const {
-  ensure(revision <= revision_, "a read does not go beyond the current revision");
-  auto cursor = keys_.lower_bound(range.from);
-  auto tombstone = history_.tombstones().lower_bound(range.from);
-  for (;;) {
-    const KeyMap::Item* item = cursor.item();
-    const bool has_item = item != nullptr && range.contains(item->key);
-    const bool has_tombstone =
-        tombstone != history_.tombstones().end() && range.contains(tombstone->first);
-    if (!has_item && !has_tombstone) {
-      break;
-    }
-    const bool is_deleted = has_tombstone && (!has_item || tombstone->first < item->key);
-    const std::string& key = is_deleted ? tombstone->first : item->key;
-    const VersionedValue* value =
-        history_.find(key, is_deleted ? nullptr : &item->versioned, revision);
-    if (value != nullptr && !visit(key, *value)) {
-      break;
-    }
-    if (is_deleted) {
-      ++tombstone;
-    } else {
-      cursor.advance();
-    }
-  }
+  RangeRead read(op.range, {op.limit, {op.revision == Revision{} ? revision_ : op.revision}, op.mode});
+  WorkBudget unlimited;
+  ResultBudget budget;
+  read.advance(*this, unlimited, budget);
+  return std::move(read.result());
 }
 
 WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const {

@@ -269,6 +269,7 @@ std::uint64_t approximate_bytes(const Request& request) {
                           return bytes;
                         },
                         [](const DeleteRequest& del) -> std::uint64_t { return del.key.size(); },
+                        [](const RangeRequest& read) { return approximate_bytes(read.range); },
                         [](const TxnRequest& txn) { return approximate_bytes(txn.txn); },
                         [](const auto&) -> std::uint64_t { return 0; },
                     },

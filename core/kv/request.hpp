@@ -63,16 +63,24 @@ struct RangeRequest {
   Revision revision{};      // The revision to read at; 0 for the current one.
   ReadConsistency consistency = ReadConsistency::linearizable;
   RangeMode mode = RangeMode::keys;
+  bool keys_only = false;  // Return empty values, which then do not count toward the size limit.
+  // True if the caller reads a large result page by page. The response is then limited to
+  // page_budget (read_view.hpp). If that cuts it short, the member pins RangeResult::rest_at for as
+  // long as the caller keeps replica::ClientResponse::pin.
+  bool is_paged = false;
+  // Set to RangeResult::rest_at, instead of `revision`, for a further page, which must be a local
+  // read. It may read a compacted revision, and fails with `unavailable` if the pin has ended.
+  std::optional<ReadPoint> continue_at{};
 };
 
-// Executes a transaction through the Raft log. The response is a TxnResponse, whichever branch ran,
-// or an Error if the transaction was rejected without effect.
+// Executes a transaction. The response is a TxnResponse, whichever branch ran, or an Error if the
+// transaction was rejected without effect. A transaction that can write goes through the Raft log.
+// A read-only one (see is_read_only()) is served like a RangeRequest, and its session is ignored.
 struct TxnRequest {
   Txn txn;
   std::optional<SessionKey> session = std::nullopt;  // If set, retries are applied at most once.
-  // The reads are truncated once they have returned about this many bytes. It is not forwarded,
-  // because the member that receives the request executes all large reads.
-  std::uint64_t read_bytes_max = std::uint64_t{4} << 20;
+  ReadConsistency consistency = ReadConsistency::linearizable;  // Only for a read-only transaction.
+  bool is_paged = false;                                        // See RangeRequest::is_paged.
 };
 
 // Compacts the MVCC history, so that revisions before `revision` cannot be read or watched. The
@@ -216,7 +224,7 @@ struct RangeResponse {
 
 // The response to a TxnRequest that was executed, whether its comparisons succeeded or not.
 struct TxnResponse {
-  Index index;        // The log entry that executed the transaction.
+  Index index;        // The transaction's log entry; if it is read-only, the last applied one.
   Revision revision;  // The store's revision after the transaction.
   TxnResult result;
   // The reads whose results are still empty. A response to a client has none.

@@ -1,5 +1,6 @@
 #include "core/kv/response_size.hpp"
 
+#include "core/kv/read_view.hpp"
 #include "core/overloaded.hpp"
 
 #include <algorithm>
@@ -19,17 +20,44 @@ class ReadEstimator {
     return found != nullptr ? found->value.size() : 0;
   }
 
-  std::uint64_t of_range(const RangeOp& op) { return store_.estimate_range_bytes(op, keys_left_); }
+  // A read of a compacted or future revision fails, unless it is pinned, and counts as 0.
+  std::uint64_t of_range(const KeyRange& range, const RangeRead::Options& options = {}) {
+    const Revision current = store_.revisions().current;
+    const Revision revision = options.point.revision == Revision{} ? current : options.point.revision;
+    if (revision > current || revision < store_.history().retained()) {
+      return 0;
+    }
+    if (revision == current && is_one_key(range)) {
+      return of_key(range.from);
+    }
+    std::uint64_t bytes = 0;
+    std::uint64_t keys = 0;
+    bool is_cut_short = options.mode == RangeMode::count;
+    if (!is_cut_short) {
+      KeyScan(range, {revision})
+          .advance(store_, work_, [&](std::string_view key, const VersionedValue& versioned) {
+            is_cut_short = options.limit != 0 && ++keys > options.limit;
+            bytes += is_cut_short ? 0 : approximate_bytes(key, versioned);
+            return !is_cut_short;
+          });
+    }
+    if (is_cut_short && options.mode != RangeMode::keys) {
+      KeyCount(range, {revision}).advance(store_, work_);
+    }
+    return at_most_maximum(bytes);
+  }
 
   // Comparisons and deletions return no keys, so only the number that they examine matters.
   std::uint64_t of_txn(const Txn& txn) {
     for (const Comparison& comparison : txn.comparisons) {
-      of_range({.range = comparison.range});
+      of_range(comparison.range);
     }
     const auto of_operation = Overloaded{
-        [&](const RangeOp& op) { return of_range(op); },
+        [&](const RangeOp& op) {
+          return of_range(op.range, {op.limit, {op.revision}, op.mode});
+        },
         [&](const DeleteRangeOp& op) {
-          of_range({.range = op.range, .limit = op.limit});
+          of_range(op.range, {.limit = op.limit});
           return std::uint64_t{0};
         },
         [&](const UpdateOp& op) { return op.value ? 0 : of_key(op.key); },  // Copies the value.
@@ -41,8 +69,7 @@ class ReadEstimator {
         bytes += std::visit(of_operation, operation);
       }
     }
-    return keys_left_ == 0 ? StateMachine::range_bytes_max
-                           : std::min(bytes, StateMachine::range_bytes_max);
+    return at_most_maximum(bytes);
   }
 
   // An `id` of 0 selects all leases, without their keys.
@@ -51,7 +78,7 @@ class ReadEstimator {
       return store_.leases().all().size() * sizeof(LeaseStatus);
     }
     const Lease* lease = store_.leases().find(id);
-    if (lease == nullptr || lease->keys.size() > keys_left_) {
+    if (lease == nullptr || lease->keys.size() > examined_max) {
       return lease == nullptr ? 0 : StateMachine::range_bytes_max;
     }
     std::uint64_t bytes = 0;
@@ -62,8 +89,15 @@ class ReadEstimator {
   }
 
  private:
+  static constexpr std::uint64_t examined_max = 1024;
+
+  std::uint64_t at_most_maximum(std::uint64_t bytes) const {
+    return work_.is_spent() ? StateMachine::range_bytes_max
+                            : std::min(bytes, StateMachine::range_bytes_max);
+  }
+
   const StateMachine& store_;
-  std::uint64_t keys_left_ = 1024;
+  WorkBudget work_{examined_max};
 };
 
 std::uint64_t read_bytes_of(const RangeResult& range) {
@@ -113,8 +147,9 @@ std::uint64_t estimate_response_bytes(const StateMachine& store, const Request& 
   return std::visit(
       Overloaded{[&](const GetRequest& get) { return estimator.of_key(get.key); },
                  [&](const RangeRequest& read) {
-                   return estimator.of_range({read.range, read.limit, read.revision, read.mode});
-                 },
+ const ReadPoint point = read.continue_at.value_or(ReadPoint{read.revision});
+ return estimator.of_range(read.range, {read.limit, point, read.mode});
+ },
                  [&](const TxnRequest& txn) { return estimator.of_txn(txn.txn); },
                  [&](const LeasesRequest& leases) { return estimator.of_leases(leases.lease); },
                  [](const auto&) { return std::uint64_t{0}; }},

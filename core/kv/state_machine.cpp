@@ -52,7 +52,7 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
     ApplyResult result = execution.run(*this, unlimited).value();
     result.txn_result = DeferredReads(*std::move(result.txn_result),
                                       std::exchange(result.deferred_reads, {}),
-                                      range_bytes_max)
+ResultBudget{})
                             .run(*this, unlimited);
     return result;
   }

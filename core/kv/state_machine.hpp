@@ -35,6 +35,9 @@
 //   revision   2: put a=x    3: put a=y    4: put b=z    5: delete a
 //   old value  none          x             none          y               KeyMap: b=z
 //
+// Reads (read_view.hpp). Range reads and read-only transactions see one revision and run in slices,
+// between which the store may change.
+//
 // Compaction. A CompactHistory command advances the compacted revision on all members, after which
 // new reads and watches of older revisions fail. Each member frees the memory later, in batches.
 // This is unrelated to compaction of the Raft log.
@@ -161,6 +164,9 @@ class StateMachine {
   // until the store is modified.
   const VersionedValue* find(std::string_view key) const;
 
+  // Returns the latest keys, including those of an open revision. See read_view.hpp for reads.
+  const KeyMap& keys() const { return keys_; }
+
   // Returns the current revision and the compacted revision.
   Revisions revisions() const { return {revision_, history_.compacted()}; }
 
@@ -186,10 +192,6 @@ class StateMachine {
   // that is 0. The result stops at op.limit or after about range_bytes_max. Requires: op.revision
   // is neither compacted nor in the future.
   RangeResult range(const RangeOp& op) const;
-  // Returns the approximate size of the result of `op`, without building it. Examines at most
-  // `keys_left` keys and subtracts their number. Returns range_bytes_max if `op` would examine
-  // more, even if it only counts them. op.revision may be compacted or in the future.
-  std::uint64_t estimate_range_bytes(const RangeOp& op, std::uint64_t& keys_left) const;
   // Returns the changes to keys in `range` from revision `from` on, ordered by revision and then by
   // operation. With `prev_kv`, each event includes the replaced value. Stops after about
   // `bytes_max` of events or 20,000 scanned changes, but never within a revision; continue from the
@@ -294,7 +296,6 @@ class StateMachine {
   bool discard_batch(std::uint64_t count);
 
  private:
-  friend class DeferredReads;
   friend class TxnExecution;
 
   WatchEvent make_watch_event(std::size_t index, bool prev_kv) const;
@@ -328,11 +329,6 @@ class StateMachine {
   // Calling it twice for one command has no further effect.
   void enforce_quota(TxnError error);
 
-  template <class Visitor>
-  void for_each_current(const KeyRange& range, Visitor visit) const;
-  template <class Visitor>
-  void for_each_at(const KeyRange& range, Revision revision, Visitor visit) const;
-  std::uint64_t count(const RangeOp& op) const;
   TxnError validate(const std::vector<const Operation*>& operations, const AuthGuard& guard) const;
   TxnError validate(LeaseId lease_id, const GrantLeaseOp* grant, const AuthGuard& guard) const;
   TxnError validate(const RevokeLeaseOp& revoke, const AuthGuard& guard) const;

@@ -3,6 +3,8 @@
 #include "core/kv/leases.hpp"
 #include "core/overloaded.hpp"
 
+#include <algorithm>
+
 namespace graftd::kv {
 
 namespace {
@@ -282,6 +284,57 @@ void write_txn_result(ByteWriter& out, const TxnResult& txn_result) {
 
 TxnResult read_txn_result(ByteReader& in) { return read_results(in, 0); }
 
+namespace {
+
+template <class Value>
+bool compare(const Value& actual, Relation relation, const Value& expected) {
+  switch (relation) {
+    case Relation::equal:
+      return actual == expected;
+    case Relation::not_equal:
+      return actual != expected;
+    case Relation::greater:
+      return actual > expected;
+    case Relation::less:
+      return actual < expected;
+  }
+  return false;
+}
+
+}  // namespace
+
+bool satisfies(const VersionedValue* versioned, const Comparison& comparison) {
+  std::uint64_t actual = 0;
+  switch (comparison.target) {
+    case CompareTarget::value:
+      return versioned != nullptr &&
+             compare<std::string_view>(versioned->value, comparison.relation, comparison.value);
+    case CompareTarget::version:
+      actual = versioned != nullptr ? versioned->metadata.version : 0;
+      break;
+    case CompareTarget::create_revision:
+      actual = versioned != nullptr ? versioned->metadata.create_revision.value : 0;
+      break;
+    case CompareTarget::mod_revision:
+      actual = versioned != nullptr ? versioned->mod_revision.value : 0;
+      break;
+    case CompareTarget::lease:
+      actual = versioned != nullptr ? versioned->metadata.lease.value : 0;
+      break;
+  }
+  return compare(actual, comparison.relation, comparison.number);
+}
+
+bool is_read_only(const Txn& txn) {
+  const auto only_reads = [](const Operation& operation) {
+    const auto* nested = std::get_if<NestedTxn>(&operation);
+    return nested != nullptr ? is_read_only(nested->nested.front())
+                             : std::holds_alternative<RangeOp>(operation);
+  };
+  return std::ranges::all_of(txn.then_ops, only_reads) &&
+         std::ranges::all_of(txn.else_ops, only_reads);
+}
+
 const std::string* key_written_by(const Operation& operation) {
   const auto* put = std::get_if<PutOp>(&operation);
   const auto* update = std::get_if<UpdateOp>(&operation);
@@ -292,6 +345,11 @@ KeyRange single_key_range(std::string_view key) {
   std::string next(key);
   next += '\0';
   return {std::string(key), std::move(next)};
+}
+
+bool is_one_key(const KeyRange& range) {
+  return range.to && range.to->size() == range.from.size() + 1 && range.to->back() == '\0' &&
+         range.to->starts_with(range.from);
 }
 
 KeyRange prefix_range(std::string_view prefix) {

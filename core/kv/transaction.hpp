@@ -34,6 +34,8 @@ struct KeyRange {
 
 // Returns the range that contains only `key`.
 KeyRange single_key_range(std::string_view key);
+// Returns true if `range` is the single_key_range() of its first key.
+bool is_one_key(const KeyRange& range);
 // Returns the range of all keys that start with `prefix`. An empty prefix matches every key.
 KeyRange prefix_range(std::string_view prefix);
 
@@ -54,6 +56,9 @@ struct Comparison {
   std::uint64_t number = 0;  // The operand for all other targets.
   bool operator==(const Comparison&) const = default;
 };
+
+// Evaluates `comparison` for one key. `versioned` is null if the key does not exist.
+bool satisfies(const VersionedValue* versioned, const Comparison& comparison);
 
 // An operation that deletes the keys in a range.
 struct DeleteRangeOp {
@@ -152,6 +157,9 @@ inline bool NestedTxn::operator==(const NestedTxn& other) const { return nested 
 // the same value.
 constexpr int txn_depth_max = 16;
 
+// Returns true if both branches of `txn`, and of its nested transactions, only read ranges.
+bool is_read_only(const Txn& txn);
+
 // Returns the key of a PutOp or UpdateOp, or null for any other operation.
 const std::string* key_written_by(const Operation& operation);
 
@@ -161,11 +169,28 @@ struct DeleteResult {
   bool operator==(const DeleteResult&) const = default;
 };
 
+// The state that a read sees: a revision, or a state in the middle of the transaction that created
+// the revision.
+struct ReadPoint {
+  static constexpr std::uint32_t all_operations = ~std::uint32_t{0};
+
+  Revision revision{};
+  // The read sees only those changes of `revision` whose KeyChange::order is below this number.
+  std::uint32_t operations = all_operations;
+  bool operator==(const ReadPoint&) const = default;
+
+  // Returns the oldest revision with changes that the read may have to undo.
+  Revision first_undone() const { return operations == all_operations ? revision.next() : revision; }
+};
+
 // The result of a range read.
 struct RangeResult {
   std::vector<KeyValue> kvs;  // In key order; empty for RangeMode::count.
   bool more = false;          // True if the key or byte limit cut off further keys.
   std::uint64_t count = 0;    // All keys in the range, ignoring limits; 0 for RangeMode::keys.
+  // Set if the size limit cut the result short: the remaining keys are those after `kvs` at this
+  // point. It is not encoded. See RangeRequest::is_paged.
+  std::optional<ReadPoint> rest_at{};
   bool operator==(const RangeResult&) const = default;
 };
 

@@ -12,51 +12,8 @@ namespace graftd::kv {
 
 namespace {
 
-template <class Value>
-bool compare(const Value& actual, Relation relation, const Value& expected) {
-  switch (relation) {
-    case Relation::equal:
-      return actual == expected;
-    case Relation::not_equal:
-      return actual != expected;
-    case Relation::greater:
-      return actual > expected;
-    case Relation::less:
-      return actual < expected;
-  }
-  return false;
-}
-
-// Evaluates a comparison for one key. `versioned` is null if the key does not exist.
-bool compare(const VersionedValue* versioned, const Comparison& comparison) {
-  std::uint64_t actual = 0;
-  switch (comparison.target) {
-    case CompareTarget::value:
-      return versioned != nullptr &&
-             compare<std::string_view>(versioned->value, comparison.relation, comparison.value);
-    case CompareTarget::version:
-      actual = versioned != nullptr ? versioned->metadata.version : 0;
-      break;
-    case CompareTarget::create_revision:
-      actual = versioned != nullptr ? versioned->metadata.create_revision.value : 0;
-      break;
-    case CompareTarget::mod_revision:
-      actual = versioned != nullptr ? versioned->mod_revision.value : 0;
-      break;
-    case CompareTarget::lease:
-      actual = versioned != nullptr ? versioned->metadata.lease.value : 0;
-      break;
-  }
-  return compare(actual, comparison.relation, comparison.number);
-}
-
 // The size up to which reads of single keys are served while the transaction is applied.
 constexpr std::uint64_t immediate_read_bytes_max = 64 << 10;
-
-bool is_one_key(const KeyRange& range) {
-  return range.to && range.to->size() == range.from.size() + 1 && range.to->back() == '\0' &&
-         range.to->starts_with(range.from);
-}
 
 bool may_use(const Lease& lease, const AuthGuard& guard) {
   return !guard.lease_key_ranges || has_only_keys_in(lease, *guard.lease_key_ranges);
@@ -229,9 +186,9 @@ std::optional<bool> TxnExecution::evaluate(const KeyMap& keys,
     return cursor.item() != nullptr && comparison.range.contains(cursor.item()->key);
   };
   if (!is_in_range()) {
-    return compare(nullptr, comparison);
+    return satisfies(nullptr, comparison);
   }
-  while (compare(&cursor.item()->versioned, comparison)) {
+  while (satisfies(&cursor.item()->versioned, comparison)) {
     budget.charge_scan(comparison.value.size());
     cursor.advance();
     if (!is_in_range()) {

@@ -22,6 +22,9 @@ class WorkBudget {
   // Accounts for visiting a key and examining `bytes` of its value.
   void charge_scan(std::size_t bytes = 0) { charge(1 + bytes / 512); }
 
+  // Accounts for other work that takes as long as visiting `keys` keys.
+  void charge_scans(std::uint64_t keys) { charge(keys); }
+
   // Accounts for a search in the keys or the history, or for copying a key into a result.
   void charge_lookup() { charge(8); }
 

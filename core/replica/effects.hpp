@@ -6,6 +6,7 @@
 #include "core/raft/effects.hpp"
 #include "core/types.hpp"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -68,6 +69,9 @@ using Input = std::variant<Tick,
                            BatchEnd,
                            ExternalEvent>;
 
+// Keeps a revision readable on one member; see RevisionPins. Any thread may destroy a copy.
+using RevisionPin = std::shared_ptr<const Revision>;
+
 // The replica's response to a ClientRequest, with the member's state for the response header.
 struct ClientResponse {
   kv::RequestId id;  // The ID of the ClientRequest.
@@ -81,6 +85,8 @@ struct ClientResponse {
   // leader or is receiving a snapshot.
   Revisions revisions{};
   Digest cluster_hash{};  // The hash of the cluster ID.
+  // Set if the response to a paged request was cut short; see kv::RangeRequest::is_paged.
+  RevisionPin pin{};
 };
 
 // Whether a member is in contact with a leader. Clients can ask to be rejected if it is not.

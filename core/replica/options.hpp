@@ -42,6 +42,11 @@ struct Options : raft::Options {
   Duration history_retention = std::chrono::minutes(15);
   std::uint64_t history_revisions = 0;
 
+  // A long read yields after this much work (see kv::WorkBudget), which must be at least 1. The
+  // next slice is due after the pause, which only the simulator lengthens.
+  std::uint64_t read_slice_work = 10'000;
+  Duration read_slice_pause{1};
+
   // A request that exceeds one of these limits is rejected with `bad_request`.
   std::uint64_t key_bytes_max = 1024;
   std::uint64_t value_bytes_max = 1 << 20;

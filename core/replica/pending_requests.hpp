@@ -44,6 +44,9 @@ struct Reading {
   std::uint64_t read_id = 0;  // From raft::Raft::request_read().
 };
 
+// The phase of a long read that waits in ReadViews for its next slice.
+struct Scanning {};
+
 // The phase of a membership change that waits for earlier changes, or for a server to respond or
 // catch up.
 struct Reconfiguring {
@@ -89,6 +92,7 @@ using Phase = std::variant<phase::Queued,
                            phase::Forwarded,
                            phase::Proposed,
                            phase::Reading,
+                           phase::Scanning,
                            phase::Reconfiguring,
                            phase::Transferring,
                            phase::Watching,
@@ -130,6 +134,9 @@ class PendingRequests {
 
   // Removes and returns a request. The caller must send its response; see Responder.
   PendingRequest remove(PendingId pending_id);
+
+  // Returns true if the request is still pending. `pending_id` may be any ID.
+  bool contains(PendingId pending_id) const { return requests_.contains(pending_id); }
 
   // Returns a pending request. The reference is valid until the request is removed.
   const PendingRequest& at(PendingId pending_id) const { return requests_.at(pending_id); }

@@ -33,10 +33,10 @@ void ReadService::serve(StepContext& ctx, PendingId pending_id) {
     renew_lease(ctx, pending_id, keep_alive->lease);
   } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&pending.request)) {
     responder_.respond(ctx, pending_id, lessor_.lease_status(leases->lease));
-  } else if (const auto* range = std::get_if<kv::RangeRequest>(&pending.request)) {
-    responder_.respond(ctx, pending_id, read_range(*range));
+  } else if (const auto* get = std::get_if<kv::GetRequest>(&pending.request)) {
+    responder_.respond(ctx, pending_id, read_key(*get));
   } else {
-    responder_.respond(ctx, pending_id, read_key(std::get<kv::GetRequest>(pending.request)));
+    views_.start(ctx, pending_id);
   }
 }
 
@@ -80,21 +80,6 @@ std::optional<kv::Error> ReadService::check_guard(const PendingRequest& request)
     return command_error(kv::TxnError::forbidden, state_.store().revisions());
   }
   return std::nullopt;
-}
-
-kv::Response ReadService::read_range(const kv::RangeRequest& request) const {
-  const Revisions revisions = state_.store().revisions();
-  if (request.revision > revisions.current) {
-    return future_revision_error(request.revision, revisions);
-  }
-  if (request.revision != Revision{} && request.revision < revisions.compacted) {
-    return compacted_error(request.revision, revisions);
-  }
-  return kv::RangeResponse{
-      .result =
-          state_.store().range({request.range, request.limit, request.revision, request.mode}),
-      .revision = request.revision == Revision{} ? revisions.current : request.revision,
-      .current_revision = revisions.current};
 }
 
 kv::Response ReadService::read_key(const kv::GetRequest& get) const {

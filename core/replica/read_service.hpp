@@ -6,6 +6,7 @@
 #include "core/replica/lessor.hpp"
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/proposer.hpp"
+#include "core/replica/read_views.hpp"
 #include "core/replica/responder.hpp"
 
 #include <deque>
@@ -26,13 +27,15 @@ class ReadService {
               PendingRequests& pending,
               Responder& responder,
               Lessor& lessor,
-              Proposer& proposer)
+              Proposer& proposer,
+              ReadViews& views)
       : raft_(raft),
         state_(state),
         pending_(pending),
         responder_(responder),
         lessor_(lessor),
-        proposer_(proposer) {}
+        proposer_(proposer),
+        views_(views) {}
 
   // Responds to a pending read from the applied state, without confirming the leader. Fails with
   // `auth_changed` if users or roles have changed since the request was authorized, or with
@@ -52,7 +55,6 @@ class ReadService {
   // Returns an error if the request's auth guard is stale or does not cover the keys of its lease.
   std::optional<kv::Error> check_guard(const PendingRequest& request) const;
   kv::Response read_key(const kv::GetRequest& get) const;
-  kv::Response read_range(const kv::RangeRequest& request) const;
   // Serves a keep-alive. If a checkpoint must be committed first, proposes it, or queues the
   // request again during a leadership transfer.
   void renew_lease(StepContext& ctx, PendingId pending_id, LeaseId id);
@@ -63,6 +65,7 @@ class ReadService {
   Responder& responder_;
   Lessor& lessor_;
   Proposer& proposer_;
+  ReadViews& views_;
   std::deque<raft::Raft::ConfirmedRead> confirmed_;  // Waiting for their index to be applied.
 };
 

@@ -17,6 +17,7 @@
 #include "core/replica/proposer.hpp"
 #include "core/replica/quota_monitor.hpp"
 #include "core/replica/read_service.hpp"
+#include "core/replica/read_views.hpp"
 #include "core/replica/request_tracer.hpp"
 #include "core/replica/request_traits.hpp"
 #include "core/replica/responder.hpp"
@@ -101,7 +102,7 @@ class Replica::Impl {
   // Returns true if this member has all that the leader has committed, and has applied it now or at
   // an earlier time. A long transaction therefore does not make a member unready.
   bool is_caught_up() const;
-  // Returns the oldest revision that watches and snapshot transfers still need in memory.
+  // Returns the oldest revision that reads, watches and snapshot transfers still need in memory.
   Revision oldest_pinned_revision(Instant now);
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
   // Responds to the pending requests whose deadline has passed.
@@ -121,7 +122,8 @@ class Replica::Impl {
   Proposer proposer_{options_, raft_, state_, pending_, responder_};
   TxnResultReader txn_results_{state_.store(), pending_, responder_};
   Lessor lessor_{options_, raft_, state_};
-  ReadService reads_{raft_, state_, pending_, responder_, lessor_, proposer_};
+  ReadViews read_views_{options_, state_, pending_, responder_};
+  ReadService reads_{raft_, state_, pending_, responder_, lessor_, proposer_, read_views_};
   WatchHub watches_{state_.store()};
   std::optional<Instant> next_discard_;  // When an idle member frees more compacted history.
   MembershipController membership_{identity_, options_, raft_, pending_, responder_};
@@ -161,7 +163,10 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
   lessor_.advance_clock(ctx.now.mono);
   std::visit(
       Overloaded{
-          [&](Tick) { raft_.tick(ctx); },
+          [&](Tick) {
+            raft_.tick(ctx);
+            read_views_.run_next_slice(ctx);
+          },
           [&](raft::ReceivedMessage& message) { on_message(ctx, message); },
           [&](ClientRequest& request) { on_client_request(ctx, std::move(request)); },
           [&](const raft::Persisted& persisted) { raft_.on_persisted(ctx, persisted); },
@@ -186,6 +191,7 @@ Instant Replica::Impl::deadline() const {
   return std::min({due,
                    next_discard_.value_or(due),
                    pending_.next_deadline().value_or(due),
+                   read_views_.next_deadline().value_or(due),
                    lessor_.next_deadline().value_or(due),
                    leader_.next_deadline().value_or(due)});
 }
@@ -504,7 +510,10 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                  [&](const kv::WatchRequest&) { start_watch(ctx, pending_id); },
                  [&](const kv::PutRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::DeleteRequest&) { proposer_.propose_write(ctx, pending_id); },
-                 [&](const kv::TxnRequest&) { proposer_.propose_write(ctx, pending_id); },
+                 [&](const kv::TxnRequest& txn) {
+                   kv::is_read_only(txn.txn) ? reads_.start_linearizable(ctx, pending_id)
+                                             : proposer_.propose_write(ctx, pending_id);
+                 },
                  [&](const kv::CompactRequest& compact) {
                    proposer_.propose(ctx, pending_id, kv::CompactHistory{compact.revision});
                  },
@@ -646,7 +655,10 @@ bool Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBu
 Revision Replica::Impl::oldest_pinned_revision(Instant now) {
   const bool has_room = compactor_.has_room_for_pins();
   const Revision required =
-      std::min({snapshot_sender_.oldest_pinned(now), watches_.oldest_needed_by_feeds(has_room), txn_results_.oldest_pinned()});
+      std::min({snapshot_sender_.oldest_pinned(now),
+                watches_.oldest_needed_by_feeds(has_room),
+                txn_results_.oldest_pinned(),
+                responder_.pins().oldest_pinned(state_.store().history(), now)});
   return has_room ? std::min(required, watches_.oldest_pinned(now)) : required;
 }
 

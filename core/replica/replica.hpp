@@ -25,6 +25,7 @@
 //   Proposer              the write path: from request to log entry to response
 //   TxnResultReader       executes the large reads of applied write transactions
 //   ReadService           the read path: local reads, ReadIndex and keep-alives
+//   ReadViews             executes range reads and read-only transactions in slices
 //   WatchHub              serves watches from the MVCC history
 //   Lessor                expires and renews leases on the leader
 //   MembershipController  joins, removals, promotions and leadership transfers

@@ -154,7 +154,7 @@ void RequestTracer::trace_response(event::Context& ctx,
                  },
                  [&](const kv::TxnResponse& txn) {
                    traced.status = txn.result.succeeded ? "ok" : "else";
-                   traced.index = txn.index;
+                   traced.index = is_write_request ? txn.index : Index{};
                  },
                  [&](const kv::WatchResponse& watch) {
                    traced.status = "ok";

@@ -4,6 +4,17 @@
 
 namespace graftd::replica {
 
+bool is_read_only_txn(const kv::Request& request) {
+  const auto* txn = std::get_if<kv::TxnRequest>(&request);
+  return txn != nullptr && kv::is_read_only(txn->txn);
+}
+
+bool is_paged(const kv::Request& request) {
+  const auto* range = std::get_if<kv::RangeRequest>(&request);
+  const auto* txn = std::get_if<kv::TxnRequest>(&request);
+  return (range != nullptr && range->is_paged) || (txn != nullptr && txn->is_paged);
+}
+
 std::optional<kv::SessionKey> find_session_key(const kv::Request& request) {
   return std::visit(Overloaded{
                         [](const kv::PutRequest& put) { return put.session; },
@@ -24,7 +35,7 @@ bool is_retryable(const kv::Request& request) {
 bool is_write(const kv::Request& request) {
   return std::holds_alternative<kv::PutRequest>(request) ||
          std::holds_alternative<kv::DeleteRequest>(request) ||
-         std::holds_alternative<kv::TxnRequest>(request);
+         (std::holds_alternative<kv::TxnRequest>(request) && !is_read_only_txn(request));
 }
 
 bool is_read_only(const kv::Request& request) {
@@ -34,14 +45,17 @@ bool is_read_only(const kv::Request& request) {
          std::holds_alternative<kv::KeepAliveRequest>(request) ||
          std::holds_alternative<kv::LeasesRequest>(request) ||
          std::holds_alternative<kv::MembersRequest>(request) ||
-         std::holds_alternative<kv::StatusRequest>(request);
+         std::holds_alternative<kv::StatusRequest>(request) || is_read_only_txn(request);
 }
 
 bool is_local_read(const kv::Request& request) {
   const auto* get = std::get_if<kv::GetRequest>(&request);
   const auto* range = std::get_if<kv::RangeRequest>(&request);
   const auto* leases = std::get_if<kv::LeasesRequest>(&request);
-  return (get != nullptr && get->consistency == kv::ReadConsistency::local) ||
+  const auto* txn = std::get_if<kv::TxnRequest>(&request);
+  return (txn != nullptr && txn->consistency == kv::ReadConsistency::local &&
+          kv::is_read_only(txn->txn)) ||
+         (get != nullptr && get->consistency == kv::ReadConsistency::local) ||
          (range != nullptr && range->consistency == kv::ReadConsistency::local) ||
          (leases != nullptr && leases->consistency == kv::ReadConsistency::local);
 }

@@ -6,8 +6,14 @@
 
 namespace graftd::replica {
 
-// Returns true for a put, a delete or a transaction.
+// Returns true for a put, a delete or a transaction that can write.
 bool is_write(const kv::Request& request);
+
+// Returns true for a transaction that only reads, and therefore does not enter the log.
+bool is_read_only_txn(const kv::Request& request);
+
+// Returns true if the client reads a large result page by page; see kv::RangeRequest::is_paged.
+bool is_paged(const kv::Request& request);
 
 // Returns true for reads, watches, keep-alives and queries about the cluster.
 bool is_read_only(const kv::Request& request);

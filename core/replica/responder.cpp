@@ -9,6 +9,35 @@
 
 namespace graftd::replica {
 
+namespace {
+
+// Returns the oldest RangeResult::rest_at in `txn`, or `oldest` if that is older and not 0.
+Revision oldest_rest(const kv::TxnResult& txn, Revision oldest) {
+  for (const kv::OperationResult& result : txn.results) {
+    if (const auto* nested = std::get_if<kv::NestedTxnResult>(&result)) {
+      oldest = oldest_rest(nested->result.front(), oldest);
+    } else if (const auto* range = std::get_if<kv::RangeResult>(&result);
+               range != nullptr && range->rest_at) {
+ const Revision revision = range->rest_at->revision;
+      oldest = oldest == Revision{} ? revision : std::min(oldest, revision);
+    }
+  }
+  return oldest;
+}
+
+// Returns the revision that the client needs to read the rest of `response`, or 0 if it needs none.
+Revision revision_to_pin(const kv::Request& request, const kv::Response& response) {
+  if (const auto* range = std::get_if<kv::RangeResponse>(&response)) {
+    const auto* read = std::get_if<kv::RangeRequest>(&request);
+    const bool is_first_page = read != nullptr && read->is_paged && !read->continue_at;
+    return is_first_page && range->result.rest_at ? range->result.rest_at->revision : Revision{};
+  }
+  const auto* txn = std::get_if<kv::TxnResponse>(&response);
+  return txn != nullptr && is_paged(request) ? oldest_rest(txn->result, {}) : Revision{};
+}
+
+}  // namespace
+
 Responder::Responder(const ClusterId& cluster,
                      raft::Raft& raft,
                      const AppliedState& state,
@@ -36,7 +65,7 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
   const PendingRequest request = pending_.remove(pending_id);
   const std::uint64_t bytes = kv::approximate_read_bytes(response);
   if (is_batch_full() && bytes > small_response_bytes_max &&
-      std::holds_alternative<kv::TxnResponse>(response)) {
+      std::holds_alternative<kv::TxnResponse>(response) && is_write(request.request)) {
     response = kv::UnknownOutcome{
         "the transaction was applied, but its results were dropped because this server is sending "
         "too many large responses"};
@@ -63,14 +92,17 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
     return;
   }
   tracer_.trace_response(ctx, request, response);
+  const Revision pinned = revision_to_pin(request.request, response);
   respond_to_client(ctx, request.id, std::move(response));
+  if (pinned != Revision{}) {
+    ctx.out.responses.back().pin = pins_.pin(pinned);
+  }
 }
 
 void Responder::defer(PendingId pending_id, kv::TxnResponse&& response) {
-  const auto* request = std::get_if<kv::TxnRequest>(&pending_.at(pending_id).request);
   kv::DeferredReads reads(std::move(response.result),
                           std::move(response.deferred_reads),
-                          request != nullptr ? request->read_bytes_max : 0);
+                          kv::result_budget(is_paged(pending_.at(pending_id).request)));
   pending_.set_phase(pending_id,
                      phase::Collecting{std::make_shared<phase::Collecting::State>(
                          phase::Collecting::State{response.index, response.revision, std::move(reads)})});
@@ -122,6 +154,11 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
         kv::ErrorCode::unavailable,
         "the server was unreachable or did not catch up before the timeout; the quorum "
         "is unchanged"};
+  }
+  if (std::holds_alternative<phase::Scanning>(request.phase)) {
+    return kv::Error{kv::ErrorCode::busy,
+                     "the read did not finish before its timeout; read or compare fewer keys in "
+                     "one request, or try again later"};
   }
   if (std::holds_alternative<phase::Transferring>(request.phase)) {
     return kv::Error{kv::ErrorCode::unavailable,

@@ -6,6 +6,7 @@
 #include "core/replica/options.hpp"
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/request_tracer.hpp"
+#include "core/replica/revision_pins.hpp"
 
 namespace graftd::replica {
 
@@ -48,6 +49,9 @@ class Responder {
   // `has_leader`, whether this member knows a leader, selects the error message.
   void respond_timed_out(StepContext& ctx, PendingId pending_id, bool has_leader);
 
+  // Returns the pinned revisions. respond() pins the revision of a paged result that is cut short.
+  RevisionPins& pins() { return pins_; }
+
  private:
   // Moves a request whose response lacks the results of some reads to phase::Collecting.
   void defer(PendingId pending_id, kv::TxnResponse&& response);
@@ -58,6 +62,7 @@ class Responder {
   const AppliedState& state_;
   PendingRequests& pending_;
   RequestTracer& tracer_;
+  RevisionPins pins_;
   const std::uint64_t batch_bytes_max_;
   std::uint64_t batch_bytes_ = 0;  // The size of the responses that have not been sent.
 };

@@ -222,7 +222,7 @@ bool involves_leader(const kv::Request& request) {
                  [](const kv::MembersRequest& read) { return read.consistency != local; },
                  [](const kv::PutRequest&) { return true; },
                  [](const kv::DeleteRequest&) { return true; },
-                 [](const kv::TxnRequest&) { return true; },
+                 [](const kv::TxnRequest& txn) { return txn.consistency != local; },
                  [](const kv::KeepAliveRequest&) { return true; },
                  [](const kv::CompactRequest&) { return true; },
                  [](const kv::AlarmRequest&) { return true; },

@@ -2,14 +2,10 @@
 
 #include "net/etcd/handler.hpp"
 
-#include <cstdint>
 #include <utility>
 #include <variant>
 
 namespace graftd::etcd {
-
-// The size of a transaction's results beyond which no gRPC message can hold them.
-constexpr std::uint64_t txn_read_bytes_max = std::uint64_t{2} << 30;
 
 // Submits `txn` to the replica. Once it is applied, calls `on_success(response, txn_response)`,
 // even if its comparisons were false. `response` is a ProtoResponse with only the header filled in;
@@ -20,7 +16,7 @@ void submit_txn(ServiceContext& context,
                 kv::Txn txn,
                 const Responder<ProtoResponse>& respond,
                 Callback on_success) {
-  context.submit(kv::TxnRequest{.txn = std::move(txn), .read_bytes_max = txn_read_bytes_max},
+  context.submit(kv::TxnRequest{std::move(txn)},
                  [self = context.shared_from_this(), respond, on_success = std::move(on_success)](
                      const replica::ClientResponse& result) {
                    const auto* txn_response = std::get_if<kv::TxnResponse>(&result.body);

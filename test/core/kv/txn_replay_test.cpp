@@ -50,7 +50,7 @@ class ReplayStore {
       return std::nullopt;
     }
     WorkBudget unlimited;
-    return DeferredReads(*replayed->txn_result, replayed->deferred_reads, 1 << 20)
+    return DeferredReads(*replayed->txn_result, replayed->deferred_reads, {})
         .run(state, unlimited);
   }
 

@@ -1,0 +1,213 @@
+#include "core/kv/read_view.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace graftd::kv {
+
+namespace {
+
+// KeyMap::count() passes over this many keys in the time in which a scan visits one.
+constexpr std::size_t keys_counted_per_scan = 2048;
+
+// Returns the number of tombstones in `range` if it is small, or else the number of all tombstones.
+std::uint64_t estimate_tombstones(const History& history, const KeyRange& range) {
+  constexpr std::uint64_t visited_max = 16;
+  const auto& tombstones = history.tombstones();
+  auto tombstone = tombstones.lower_bound(range.from);
+  for (std::uint64_t visited = 0; visited < visited_max; ++visited, ++tombstone) {
+    if (tombstone == tombstones.end() || !range.contains(tombstone->first)) {
+      return visited;
+    }
+  }
+  return tombstones.size();
+}
+
+}  // namespace
+
+// Follows the key's changes back to the first one that the read must undo.
+std::optional<const VersionedValue*> KeyScan::find_old_value(const History& history,
+                                                             std::string_view key,
+                                                             Revision last_change,
+                                                             const VersionedValue* current,
+                                                             WorkBudget& work) {
+  if (next_change_ == Revision{}) {
+    next_change_ = last_change;
+  }
+  const auto& changes = history.changes();
+  while (!work.is_spent()) {
+    work.charge_lookup();
+    std::size_t index = history.index_of(next_change_, key);
+    if (next_change_ > point_.revision && changes[index].previous_revision >= point_.first_undone()) {
+      next_change_ = changes[index].previous_revision;
+      continue;
+    }
+    const Revision revision = std::exchange(next_change_, {});
+    for (; revision == point_.revision && changes[index].order < point_.operations; ++index) {
+      if (!history.has_repeat_change(index)) {
+        return history.value_after(index, current);
+      }
+    }
+    return changes[index].old_value ? &*changes[index].old_value : nullptr;
+  }
+  return std::nullopt;
+}
+
+void KeyCount::start(const StateMachine& store, WorkBudget& work) {
+  const KeyMap& keys = store.keys();
+  const History& history = store.history();
+  count_ = keys.count(keys.lower_bound(range_->from),
+                      range_->to ? keys.lower_bound(*range_->to) : keys.end());
+  work.charge_scans(count_ / keys_counted_per_scan);
+  changes_ = history.size() - history.index_of(point_.first_undone());
+  if (changes_ > 0 && changes_ / 2 > count_ + estimate_tombstones(history, *range_)) {
+    count_ = 0;
+    scan_.emplace(*range_, point_);
+  }
+}
+
+bool KeyCount::advance(const StateMachine& store, WorkBudget& work) {
+  if (!std::exchange(is_started_, true)) {
+    start(store, work);
+  }
+  if (scan_) {
+    return scan_->advance(store, work, [this](std::string_view, const VersionedValue&) {
+      ++count_;
+      return true;
+    });
+  }
+  const History& history = store.history();
+  const std::size_t first = history.index_of(point_.first_undone());
+  while (changes_undone_ < changes_ && !work.is_spent()) {
+    const KeyChange& change = history.changes()[first + changes_undone_++];
+    const bool is_undone = change.revision > point_.revision || change.order >= point_.operations;
+    work.charge_scan();
+    // The count can wrap below zero here; the remaining changes bring it back.
+    if (is_undone && (change.deleted || !change.old_value) && range_->contains(change.key)) {
+      count_ = change.deleted ? count_ + 1 : count_ - 1;
+    }
+  }
+  return changes_undone_ == changes_;
+}
+
+bool RangeRead::advance(const StateMachine& store, WorkBudget& work, ResultBudget& budget) {
+  const auto collect = [&](std::string_view key, const VersionedValue& versioned) {
+    const bool is_at_limit = options_.limit != 0 && result_.kvs.size() >= options_.limit;
+    if (is_at_limit || budget.bytes == 0 || budget.keys == 0) {
+      result_.more = true;
+      result_.rest_at = is_at_limit ? std::nullopt : std::optional(options_.point);
+      return false;
+    }
+    result_.kvs.push_back({std::string(key),
+                           {options_.keys_only ? SharedBytes() : versioned.value,
+                            versioned.mod_revision,
+                            versioned.metadata}});
+    budget.bytes -=
+        std::min<std::uint64_t>(budget.bytes, approximate_bytes(key, result_.kvs.back().versioned));
+    --budget.keys;
+    work.charge_lookup();
+    return true;
+  };
+  has_keys_ = has_keys_ || options_.mode == RangeMode::count || keys_.advance(store, work, collect);
+  if (!has_keys_ || options_.mode == RangeMode::keys) {
+    return has_keys_;
+  }
+  if (options_.mode == RangeMode::keys_and_count && !result_.more) {
+    result_.count = result_.kvs.size();
+    return true;
+  }
+  const bool is_counted = count_.advance(store, work);
+  result_.count = is_counted ? count_.result() : 0;
+  return is_counted;
+}
+
+bool ComparisonRead::advance(const StateMachine& store, WorkBudget& work) {
+  return keys_.advance(store, work, [&](std::string_view, const VersionedValue& versioned) {
+    work.charge_scans(comparison_->value.size() / 512);
+    result_ = satisfies(&versioned, *comparison_);
+    return *result_;
+  });
+}
+
+TxnRead::TxnRead(const Txn& txn, const Revisions& revisions)
+    : revisions_(revisions), oldest_(revisions.current) {
+  levels_.push_back({&txn});
+  find_oldest_revision(txn);
+}
+
+void TxnRead::find_oldest_revision(const Txn& txn) {
+  for (const std::vector<Operation>* branch : {&txn.then_ops, &txn.else_ops}) {
+    for (const Operation& operation : *branch) {
+      if (const auto* nested = std::get_if<NestedTxn>(&operation)) {
+        find_oldest_revision(nested->nested.front());
+      } else if (const Revision revision = std::get<RangeOp>(operation).revision;
+                 revision != Revision{} && revision >= revisions_.compacted) {
+        oldest_ = std::min(oldest_, revision);
+      }
+    }
+  }
+}
+
+bool TxnRead::advance(const StateMachine& store, WorkBudget& work, ResultBudget& budget) {
+  for (;;) {
+    Level& level = levels_.back();
+    const bool is_comparing =
+        level.result.succeeded && level.comparisons_done < level.txn->comparisons.size();
+    const auto& branch = level.result.succeeded ? level.txn->then_ops : level.txn->else_ops;
+    const std::size_t next = level.result.results.size();
+    if (!is_comparing && next == branch.size()) {
+      if (levels_.size() == 1) {
+        return true;
+      }
+      NestedTxnResult nested{vector_of(std::move(level.result))};
+      levels_.pop_back();
+      levels_.back().result.results.emplace_back(std::move(nested));
+    } else if (work.is_spent()) {
+      return false;
+    } else if (is_comparing) {
+      evaluate_next_comparison(store, work);
+    } else if (const auto* nested = std::get_if<NestedTxn>(&branch[next])) {
+      levels_.push_back({&nested->nested.front()});
+    } else if (const TxnError error =
+                   read_range(std::get<RangeOp>(branch[next]), store, work, budget);
+               error != TxnError::none) {
+      result() = {.succeeded = false, .results = {}, .error = error};
+      return true;
+    }
+  }
+}
+
+void TxnRead::evaluate_next_comparison(const StateMachine& store, WorkBudget& work) {
+  Level& level = levels_.back();
+  if (!comparison_) {
+    comparison_.emplace(level.txn->comparisons[level.comparisons_done], revisions_.current);
+  }
+  if (comparison_->advance(store, work)) {
+    work.charge_lookup();
+    level.result.succeeded = comparison_->result();
+    ++level.comparisons_done;
+    comparison_.reset();
+  }
+}
+
+TxnError TxnRead::read_range(const RangeOp& op,
+                             const StateMachine& store,
+                             WorkBudget& work,
+                             ResultBudget& budget) {
+  const Revision revision = op.revision == Revision{} ? revisions_.current : op.revision;
+  if (revision > revisions_.current || revision < revisions_.compacted) {
+    return revision > revisions_.current ? TxnError::future_revision : TxnError::compacted;
+  }
+  if (!range_) {
+    range_.emplace(op.range, RangeRead::Options{op.limit, {revision}, op.mode});
+  }
+  if (range_->advance(store, work, budget)) {
+    work.charge_lookup();
+    levels_.back().result.results.emplace_back(std::move(range_->result()));
+    range_.reset();
+  }
+  return TxnError::none;
+}
+
+}  // namespace graftd::kv

@@ -1,0 +1,66 @@
+#pragma once
+
+#include "core/kv/read_view.hpp"
+#include "core/replica/applied_state.hpp"
+#include "core/replica/effects.hpp"
+#include "core/replica/options.hpp"
+#include "core/replica/pending_requests.hpp"
+#include "core/replica/responder.hpp"
+
+#include <list>
+#include <optional>
+#include <variant>
+
+namespace graftd::replica {
+
+// Executes range reads and read-only transactions in slices (core/kv/read_view.hpp), so that no
+// read delays Raft or other clients for longer than one slice.
+//
+// A read sees the revision that this member had when the read started. Its first slice runs at
+// once, and most reads need no other. A longer read pins its revision and then takes turns with the
+// other long reads: each Tick runs one slice, and other inputs are handled in between.
+class ReadViews {
+ public:
+  // Keeps references to all arguments, which must outlive this object.
+  ReadViews(const Options& options,
+            const AppliedState& state,
+            PendingRequests& pending,
+            Responder& responder)
+      : options_(options), state_(state), pending_(pending), responder_(responder) {}
+
+  // Starts a pending RangeRequest or read-only TxnRequest on the applied state. The caller must
+  // have checked that this state is recent enough for the request.
+  void start(StepContext& ctx, PendingId pending_id);
+
+  // Runs one slice of the read whose turn it is, if there is one.
+  void run_next_slice(StepContext& ctx);
+
+  // Returns the time at which run_next_slice() should be called, or nullopt if no read is waiting.
+  std::optional<Instant> next_deadline() const {
+    return views_.empty() ? std::nullopt : std::optional(next_slice_at_);
+  }
+
+ private:
+  struct View {
+    PendingId pending_id;
+    std::variant<kv::RangeRead, kv::TxnRead> read;  // Refers to the pending request.
+    kv::ResultBudget budget;
+    Revision current_revision;  // The state's revision and index when the read started.
+    Index index;
+    RevisionPin pin{};
+  };
+
+  // Runs the first slice, and queues the view unless that completes it.
+  void open(StepContext& ctx, View&& view);
+  // Returns true if the read is complete and has been answered.
+  bool run_slice(StepContext& ctx, View& view);
+
+  const Options& options_;
+  const AppliedState& state_;
+  PendingRequests& pending_;
+  Responder& responder_;
+  std::list<View> views_;  // In the order of their next turns.
+  Instant next_slice_at_{};
+};
+
+}  // namespace graftd::replica

@@ -1,0 +1,36 @@
+#include "core/replica/revision_pins.hpp"
+
+namespace graftd::replica {
+
+RevisionPin RevisionPins::pin(Revision revision) {
+  Pinned& pinned = pins_[revision];
+  RevisionPin holder = pinned.holders.lock();
+  if (holder == nullptr) {
+    holder = std::make_shared<const Revision>(revision);
+    pinned.holders = holder;
+  }
+  return holder;
+}
+
+// Only the oldest pin matters, so a later one that has ended is removed when it becomes the oldest.
+Revision RevisionPins::oldest_pinned(const kv::History& history, Instant now) {
+  for (; !pins_.empty(); pins_.erase(pins_.begin())) {
+    const auto& [revision, oldest] = *pins_.begin();
+    if (revision < history.compacted() && (!oldest.limits || compacted_ != history.compacted())) {
+      compacted_ = history.compacted();
+      const Limits limits{now + grace_period, history.bytes() + growth_bytes_max};
+      for (auto it = pins_.begin(); it != pins_.end() && it->first < compacted_; ++it) {
+        it->second.limits = it->second.limits.value_or(limits);
+      }
+    }
+    const bool exceeds_limits =
+        oldest.limits &&
+        (now >= oldest.limits->expires_at || history.bytes() > oldest.limits->history_bytes_max);
+    if (!oldest.holders.expired() && !exceeds_limits) {
+      return revision;
+    }
+  }
+  return {json_safe_limit};
+}
+
+}  // namespace graftd::replica

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "core/kv/history.hpp"
+#include "core/replica/effects.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+
+namespace graftd::replica {
+
+// The revisions whose history this member keeps in memory for reads in progress, even if they are
+// compacted meanwhile. Pins are local to the member and do not delay the compaction itself.
+//
+// A pin ends when its last copy is destroyed. So that a slow client cannot fill the memory, it also
+// ends when its revision has been compacted for `grace_period`, or when the history has grown by
+// `growth_bytes_max` since that compaction.
+class RevisionPins {
+ public:
+  static constexpr Duration grace_period = std::chrono::minutes(2);
+  static constexpr std::uint64_t growth_bytes_max = 256 << 20;
+
+  // Returns a pin for `revision`. It cannot bring back history that is already freed.
+  RevisionPin pin(Revision revision);
+
+  // Removes pins that have ended, and returns the oldest pinned revision. Returns a revision that
+  // no store reaches if there is none.
+  Revision oldest_pinned(const kv::History& history, Instant now);
+
+ private:
+  struct Limits {
+    Instant expires_at;
+    std::uint64_t history_bytes_max = 0;
+  };
+
+  struct Pinned {
+    std::weak_ptr<const Revision> holders{};
+    std::optional<Limits> limits{};  // Set once the revision is compacted.
+  };
+
+  std::map<Revision, Pinned> pins_;
+  Revision compacted_;  // The compacted revision when limits were last set.
+};
+
+}  // namespace graftd::replica
