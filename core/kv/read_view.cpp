@@ -39,7 +39,8 @@ std::optional<const VersionedValue*> KeyScan::find_old_value(const History& hist
   while (!work.is_spent()) {
     work.charge_lookup();
     std::size_t index = history.index_of(next_change_, key);
-    if (next_change_ > point_.revision && changes[index].previous_revision >= point_.first_undone()) {
+    if (next_change_ > point_.revision &&
+        changes[index].previous_revision >= point_.first_undone()) {
       next_change_ = changes[index].previous_revision;
       continue;
     }
@@ -103,8 +104,9 @@ bool RangeRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
                            {options_.keys_only ? SharedBytes() : versioned.value,
                             versioned.mod_revision,
                             versioned.metadata}});
-    budget.bytes -=
-        std::min<std::uint64_t>(budget.bytes, approximate_bytes(key, result_.kvs.back().versioned));
+    const bool counts_value = options_.counts_values && !options_.keys_only;
+    budget.bytes -= std::min<std::uint64_t>(
+        budget.bytes, approximate_key_bytes(key.size(), counts_value ? versioned.value.size() : 0));
     --budget.keys;
     work.charge_lookup();
     return true;

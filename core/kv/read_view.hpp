@@ -47,17 +47,17 @@ class KeyScan {
 
   // Calls `visit(key, versioned)` for the next keys. The scan is done at the end of the range, or
   // when `visit` returns false.
-  template <class Visitor>
-  bool advance(const StateMachine& store, WorkBudget& work, const Visitor& visit);
+  template <class Callback>
+  bool advance(const StateMachine& store, WorkBudget& work, const Callback& visit);
 
  private:
   // Returns the value that `key` had at point_, or null if it did not exist. Returns nullopt if
-  // the budget was spent first. `last_change` is the revision of the key's latest change, and `current`
-  // its latest value or null.
+  // the budget was spent first. `last_change` is the revision of the key's latest change, and
+  // `current` its latest value or null.
   std::optional<const VersionedValue*> find_old_value(const History& history,
                                                       std::string_view key,
                                                       Revision last_change,
- const VersionedValue* current,
+                                                      const VersionedValue* current,
                                                       WorkBudget& work);
 
   const KeyRange* range_;
@@ -99,6 +99,7 @@ class RangeRead {
     ReadPoint point{};
     RangeMode mode = RangeMode::keys;
     bool keys_only = false;
+    bool counts_values = true;
   };
 
   RangeRead(const KeyRange& range, const Options& options)
@@ -177,8 +178,8 @@ class TxnRead {
 };
 
 // A key of the revision either exists now or has a tombstone, so this merges those two lists.
-template <class Visitor>
-bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Visitor& visit) {
+template <class Callback>
+bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callback& visit) {
   const History& history = store.history();
   const auto& tombstones = history.tombstones();
   const std::string_view from = next_key_ ? *next_key_ : range_->from;
@@ -202,7 +203,8 @@ bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Visitor
     const VersionedValue* current = is_deleted ? nullptr : &item->versioned;
     std::optional<const VersionedValue*> value;
     if (!work.is_spent()) {
-      value = last_change < first_undone ? current : find_old_value(history, key, last_change, current, work);
+      value = last_change < first_undone ? current
+                                         : find_old_value(history, key, last_change, current, work);
     }
     if (!value) {
       next_key_ = std::string(key);

@@ -68,6 +68,9 @@ struct RangeRequest {
   // page_budget (read_view.hpp). If that cuts it short, the member pins RangeResult::rest_at for as
   // long as the caller keeps replica::ClientResponse::pin.
   bool is_paged = false;
+  // False if the caller does not keep the values, so that only the keys count toward the size
+  // limit.
+  bool counts_values = true;
   // Set to RangeResult::rest_at, instead of `revision`, for a further page, which must be a local
   // read. It may read a compacted revision, and fails with `unavailable` if the pin has ended.
   std::optional<ReadPoint> continue_at{};

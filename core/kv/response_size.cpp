@@ -20,11 +20,12 @@ class ReadEstimator {
     return found != nullptr ? found->value.size() : 0;
   }
 
-  // A read of a compacted or future revision fails, unless it is pinned, and counts as 0.
+  // A read of a compacted or future revision fails, and counts as 0.
   std::uint64_t of_range(const KeyRange& range, const RangeRead::Options& options = {}) {
     const Revision current = store_.revisions().current;
-    const Revision revision = options.point.revision == Revision{} ? current : options.point.revision;
-    if (revision > current || revision < store_.history().retained()) {
+    const Revision revision =
+        options.point.revision == Revision{} ? current : options.point.revision;
+    if (revision > current || revision < store_.history().compacted()) {
       return 0;
     }
     if (revision == current && is_one_key(range)) {
@@ -147,9 +148,11 @@ std::uint64_t estimate_response_bytes(const StateMachine& store, const Request& 
   return std::visit(
       Overloaded{[&](const GetRequest& get) { return estimator.of_key(get.key); },
                  [&](const RangeRequest& read) {
- const ReadPoint point = read.continue_at.value_or(ReadPoint{read.revision});
- return estimator.of_range(read.range, {read.limit, point, read.mode});
- },
+                   return read.continue_at
+                              ? StateMachine::range_bytes_max
+                              : estimator.of_range(read.range,
+                                                   {read.limit, {read.revision}, read.mode});
+                 },
                  [&](const TxnRequest& txn) { return estimator.of_txn(txn.txn); },
                  [&](const LeasesRequest& leases) { return estimator.of_leases(leases.lease); },
                  [](const auto&) { return std::uint64_t{0}; }},

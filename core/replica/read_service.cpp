@@ -22,7 +22,7 @@ void ReadService::serve(StepContext& ctx, PendingId pending_id) {
     pending_.set_phase(pending_id, phase::AwaitingRevision{});
   } else if (std::optional<kv::Error> error = check_guard(pending)) {
     responder_.respond(ctx, pending_id, *std::move(error));
-  } else if (responder_.is_batch_full() &&
+  } else if (responder_.is_batch_full() && !is_paged(pending.request) &&
              kv::estimate_response_bytes(state_.store(), pending.request) >
                  Responder::small_response_bytes_max) {
     responder_.respond(ctx,

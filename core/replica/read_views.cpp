@@ -28,7 +28,8 @@ void ReadViews::start(StepContext& ctx, PendingId pending_id) {
                  state_.index()});
   }
   const auto& range = std::get<kv::RangeRequest>(request);
-  const kv::ReadPoint point = range.continue_at.value_or(kv::ReadPoint{range.revision == Revision{} ? revisions.current : range.revision});
+  const kv::ReadPoint point = range.continue_at.value_or(
+      kv::ReadPoint{range.revision == Revision{} ? revisions.current : range.revision});
   const Revision revision = point.revision;
   if (revision > revisions.current) {
     return responder_.respond(ctx, pending_id, future_revision_error(revision, revisions));
@@ -38,7 +39,8 @@ void ReadViews::start(StepContext& ctx, PendingId pending_id) {
   }
   open(ctx,
        {pending_id,
-        kv::RangeRead(range.range, {range.limit, point, range.mode, range.keys_only}),
+        kv::RangeRead(range.range,
+                      {range.limit, point, range.mode, range.keys_only, range.counts_values}),
         kv::result_budget(range.is_paged),
         revisions.current,
         state_.index()});

@@ -18,7 +18,7 @@ Revision oldest_rest(const kv::TxnResult& txn, Revision oldest) {
       oldest = oldest_rest(nested->result.front(), oldest);
     } else if (const auto* range = std::get_if<kv::RangeResult>(&result);
                range != nullptr && range->rest_at) {
- const Revision revision = range->rest_at->revision;
+      const Revision revision = range->rest_at->revision;
       oldest = oldest == Revision{} ? revision : std::min(oldest, revision);
     }
   }
@@ -63,7 +63,7 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
     return defer(pending_id, std::move(*txn));
   }
   const PendingRequest request = pending_.remove(pending_id);
-  const std::uint64_t bytes = kv::approximate_read_bytes(response);
+  const std::uint64_t bytes = is_paged(request.request) ? 0 : kv::approximate_read_bytes(response);
   if (is_batch_full() && bytes > small_response_bytes_max &&
       std::holds_alternative<kv::TxnResponse>(response) && is_write(request.request)) {
     response = kv::UnknownOutcome{
@@ -103,9 +103,10 @@ void Responder::defer(PendingId pending_id, kv::TxnResponse&& response) {
   kv::DeferredReads reads(std::move(response.result),
                           std::move(response.deferred_reads),
                           kv::result_budget(is_paged(pending_.at(pending_id).request)));
-  pending_.set_phase(pending_id,
-                     phase::Collecting{std::make_shared<phase::Collecting::State>(
-                         phase::Collecting::State{response.index, response.revision, std::move(reads)})});
+  pending_.set_phase(
+      pending_id,
+      phase::Collecting{std::make_shared<phase::Collecting::State>(
+          phase::Collecting::State{response.index, response.revision, std::move(reads)})});
 }
 
 void Responder::respond_to_client(StepContext& ctx, kv::RequestId id, kv::Response response) {

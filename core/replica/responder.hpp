@@ -31,7 +31,7 @@ class Responder {
   // Returns true if the unsent responses are so large that no further large one may be added. The
   // caller then rejects large reads, and respond() drops the large results of transactions. Nodes
   // pace requests by their estimated responses, so this happens only if keys grow while many reads
-  // of them are in progress.
+  // of them are in progress. Paged requests are exempt, because a page has a fixed size.
   bool is_batch_full() const { return batch_bytes_ >= batch_bytes_max_; }
 
   // Completes a pending request with `response`, which invalidates `pending_id` and all references

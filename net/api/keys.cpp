@@ -186,6 +186,7 @@ ParseResult parse_range(const RouteRequest& input) {
   input.format.ndjson = accepts_ndjson(input.http_request);
   input.format.keys_only = find_parameter(input, "keys") != nullptr;
   input.format.count_only = find_parameter(input, "count") != nullptr;
+  request.keys_only = input.format.keys_only;
   request.mode = input.format.count_only ? kv::RangeMode::count : kv::RangeMode::keys;
   return with_consistency(input, std::move(request));
 }

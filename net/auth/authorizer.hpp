@@ -21,7 +21,7 @@ class AuthContext;
 // Why a request is made, which affects how it is scheduled under load.
 enum class RequestPurpose : std::uint8_t {
   ordinary,
-  next_page,  // Continues a read whose earlier pages are held in memory.
+  next_page,  // Continues a read at its pinned revision.
   cleanup,    // Undoes an earlier request, and is executed even if the connection has closed.
 };
 

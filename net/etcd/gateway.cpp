@@ -59,6 +59,22 @@ http::Response stream_response(std::shared_ptr<Handler> handler, std::string fir
   return response;
 }
 
+// Returns a chunked response for a message in pieces, of which `first` is the first.
+http::Response piecewise_response(std::shared_ptr<Handler> handler, std::string first) {
+  http::Response response = verbatim_response(200, std::move(first));
+  response.next_chunk = [handler = std::move(handler)](const http::ChunkWriter& write_chunk) {
+    handler->pull([write_chunk](grpc::Output output) {
+      // After an error, dropping `write_chunk` closes the connection, so the client cannot mistake
+      // the response for a complete one.
+      if (auto* piece = std::get_if<grpc::MessagePiece>(&output)) {
+        piece->bytes += piece->is_last ? "\n" : "";
+        write_chunk({.bytes = std::move(piece->bytes), .last = piece->is_last});
+      }
+    });
+  };
+  return response;
+}
+
 // Returns the response for a unary call that can wait indefinitely. The response owns the handler,
 // so closing the connection cancels the call.
 http::Response deferred_response(std::shared_ptr<Handler> handler) {
@@ -79,6 +95,9 @@ void respond_with_output(const Method& method,
   // The first output determines the HTTP status. It arrives within a timeout; until then the
   // callback, which the handler stores, keeps the handler alive.
   handler->pull([handler, respond, streams = method.is_streaming](grpc::Output output) {
+    if (auto* piece = std::get_if<grpc::MessagePiece>(&output)) {
+      return respond(piecewise_response(handler, std::move(piece->bytes)));
+    }
     if (!streams) {
       return respond(unary_response(std::move(output)));
     }

@@ -202,9 +202,15 @@ void Handler::pull(grpc::OutputCallback callback) {
 }
 
 void Handler::send_message(const ProtoMessage& response) {
-  if (!status_ && (account_ == nullptr || !account_->is_evicted())) {
-    send_output(wire_format_ == WireFormat::json ? to_json(response)
-                                                 : response.SerializeAsString());
+  if (!status_) {
+    send_encoded(wire_format_ == WireFormat::json ? to_json(response)
+                                                  : response.SerializeAsString());
+  }
+}
+
+void Handler::send_encoded(grpc::Output response) {
+  if (account_ == nullptr || !account_->is_evicted()) {
+    send_output(std::move(response));
   } else {
     finish({grpc::StatusCode::unavailable, "graftd: the connection is being closed"});
   }

@@ -26,14 +26,15 @@
 //   request_limits.hpp            the limits on the size and structure of requests
 //   service_context.hpp           access to the replica, response headers, error mapping
 //   ranges.hpp, transactions.hpp  the KV service (with txn_convert.hpp and submit_txn.hpp)
+//   result_handler.hpp            responses with keys (with range_output.hpp, response_encoder.hpp)
 //   watches.hpp, leases.hpp       the Watch and Lease services
 //   cluster.hpp, snapshots.hpp    the Cluster and Maintenance services
 //   auth.hpp, lock_election.hpp   the Auth, Lock and Election services
 //
 // Each RPC is served by one handler object, whichever transport it arrived by. A method with state
-// of its own derives from UnaryHandler or StreamHandler. The other methods are handle_*()
-// functions, which methods.cpp wraps in a UnaryHandler; each calls its Responder exactly once,
-// immediately or later. The base class Handler does what is common to all methods:
+// of its own derives from UnaryHandler, StreamHandler or ResultHandler. The other methods are
+// handle_*() functions, which methods.cpp wraps in a UnaryHandler; each calls its Responder exactly
+// once, immediately or later. The base class Handler does what is common to all methods:
 //
 // * It authenticates the client. The transport parses no request until that has succeeded.
 // * It enforces etcd's "hasleader" metadata.
@@ -132,6 +133,9 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
 
   // Like send_message(), for a response that is already encoded in wire_format().
   void send_parts(net::OutputParts response);
+
+  // Like send_message(), for a response or a piece of one that is encoded in wire_format().
+  void send_encoded(grpc::Output response);
 
   // Returns the encoding of this call's messages. Not available in constructors.
   WireFormat wire_format() const { return wire_format_; }

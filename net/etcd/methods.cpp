@@ -65,18 +65,28 @@ constexpr Method unary(auth::RequiredPermission required,
           .alias_path = alias_path};
 }
 
+// Describes a unary method that has a handler class of its own.
+template <class Request>
+constexpr Method with_handler(auth::RequiredPermission required,
+                              std::string_view name,
+                              std::string_view path,
+                              std::shared_ptr<Handler> (*make_handler)()) {
+  return {.required = required,
+          .name = name,
+          .path = path,
+          .request_prototype = []() -> const ProtoMessage& { return Request::default_instance(); },
+          .make_handler = make_handler};
+}
+
 // Describes a method with a stream of responses.
 template <class Request>
 constexpr Method stream(auth::RequiredPermission required,
                         std::string_view name,
                         std::string_view path,
                         std::shared_ptr<Handler> (*make_handler)()) {
-  return {.required = required,
-          .name = name,
-          .path = path,
-          .request_prototype = []() -> const ProtoMessage& { return Request::default_instance(); },
-          .make_handler = make_handler,
-          .is_streaming = true};
+  Method method = with_handler<Request>(required, name, path, make_handler);
+  method.is_streaming = true;
+  return method;
 }
 
 // Describes a method, unary or streaming, that can wait indefinitely for a response.
@@ -93,11 +103,19 @@ constexpr Method blocking(auth::RequiredPermission required,
 }
 
 constexpr std::array methods = {
-    unary<handle_range>(auth::RequiredPermission::keys, "/etcdserverpb.KV/Range", "/kv/range"),
+    with_handler<pb::RangeRequest>(
+        auth::RequiredPermission::keys, "/etcdserverpb.KV/Range", "/kv/range", make_range_handler),
+    stream<pb::RangeRequest>(auth::RequiredPermission::keys,
+                             "/etcdserverpb.KV/RangeStream",
+                             "",
+                             make_range_stream_handler),
     unary<handle_put>(auth::RequiredPermission::keys, "/etcdserverpb.KV/Put", "/kv/put"),
-    unary<handle_delete_range>(
-        auth::RequiredPermission::keys, "/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
-    unary<handle_txn>(auth::RequiredPermission::keys, "/etcdserverpb.KV/Txn", "/kv/txn"),
+    with_handler<pb::DeleteRangeRequest>(auth::RequiredPermission::keys,
+                                         "/etcdserverpb.KV/DeleteRange",
+                                         "/kv/deleterange",
+                                         make_delete_range_handler),
+    with_handler<pb::TxnRequest>(
+        auth::RequiredPermission::keys, "/etcdserverpb.KV/Txn", "/kv/txn", make_txn_handler),
     unary<handle_compact>(
         auth::RequiredPermission::admin, "/etcdserverpb.KV/Compact", "/kv/compaction"),
     blocking<pb::WatchRequest>(auth::RequiredPermission::keys,

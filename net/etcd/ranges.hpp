@@ -2,11 +2,13 @@
 
 #include "core/kv/transaction.hpp"
 #include "net/etcd/handler.hpp"
+#include "net/etcd/response_encoder.hpp"
 
+#include <memory>
 #include <optional>
 
-// The Range method of etcd's KV service, and the conversions of key ranges and key-value pairs that
-// other methods share.
+// The Range and RangeStream methods of etcd's KV service, and the conversions of key ranges and
+// key-value pairs that other methods share.
 
 namespace graftd::etcd {
 
@@ -25,19 +27,20 @@ std::optional<grpc::Status> validate_range(const etcdserverpb::RangeRequest& req
 
 // Converts a validated range request to the read that the store executes. The read has no limit if
 // the request has a sort order or a revision filter, because etcd applies those before the limit.
-// write_range_response() does the sorting and filtering.
 kv::RangeOp to_range_op(const etcdserverpb::RangeRequest& request);
-// Fills in `out`, except for its header, from `range`, the result of to_range_op(request). Applies
-// the request's revision filters, sort order, limit and keys_only option.
-void write_range_response(etcdserverpb::RangeResponse& out,
-                          const etcdserverpb::RangeRequest& request,
-                          kv::RangeResult range);
+// Adds the fields of a RangeResponse that follow its header. `read` is the result of to_range_op(),
+// and `first_page` is what the store returned for it.
+void add_range_fields(ResponseEncoder& out,
+                      const RangeOptions& options,
+                      kv::RangeOp read,
+                      const kv::RangeResult& first_page);
 
-// Handles KV.Range: reads a key or key range at a single revision, linearizably unless the request
-// is serializable. Fails with RESOURCE_EXHAUSTED if the range exceeds about 64 MiB, and with
-// OUT_OF_RANGE for a compacted or future revision.
-void handle_range(ServiceContext& context,
-                  const etcdserverpb::RangeRequest& request,
-                  const Responder<etcdserverpb::RangeResponse>& respond);
+// Creates a handler for KV.Range, which reads a key or key range at a single revision, linearizably
+// unless the request is serializable. It fails with RESOURCE_EXHAUSTED if the response exceeds
+// 2 GiB, and with OUT_OF_RANGE for a compacted or future revision.
+std::shared_ptr<Handler> make_range_handler();
+// Creates a handler for KV.RangeStream (etcd 3.7), which returns the result of Range, of any size,
+// in several messages. As in etcd, sorting and revision filters fail with UNIMPLEMENTED.
+std::shared_ptr<Handler> make_range_stream_handler();
 
 }  // namespace graftd::etcd

@@ -1,5 +1,7 @@
 #include "net/etcd/transactions.hpp"
 
+#include "net/etcd/ranges.hpp"
+#include "net/etcd/result_handler.hpp"
 #include "net/etcd/submit_txn.hpp"
 #include "net/etcd/txn_convert.hpp"
 
@@ -12,30 +14,82 @@ namespace pb = etcdserverpb;
 
 namespace {
 
-grpc::Status response_too_large_error() {
-  return {grpc::StatusCode::resource_exhausted,
-          "graftd: the request was applied, but the data it read is larger than 2 GiB; read large "
-          "ranges in separate requests"};
-}
+class DeleteRangeHandler final : public ResultHandler {
+  void dispatch(const ProtoMessage& message) override {
+    request_ = static_cast<const pb::DeleteRangeRequest&>(message);
+    kv::TxnRequest txn{.txn = {}, .is_paged = true};
+    if (ValidationError error = add_operation(txn.txn.then_ops, request_, context().options())) {
+      return finish(*std::move(error));
+    }
+    context().submit(std::move(txn), if_alive([this](const replica::ClientResponse& result) {
+                       on_result(result);
+                     }));
+  }
 
-// Submits the `operations` of one put or delete as an unconditional transaction, and responds with
-// their result.
-template <class ProtoResponse, class ProtoRequest>
-void submit_single_op(ServiceContext& context,
-                      // NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved.
-                      std::vector<kv::Operation> operations,
-                      const ProtoRequest& request,
-                      const Responder<ProtoResponse>& respond) {
-  submit_txn<ProtoResponse>(
-      context,
-      {.comparisons = {}, .then_ops = std::move(operations), .else_ops = {}},
-      respond,
-      [request, respond](ProtoResponse response, const kv::TxnResponse& txn_response) {
-        ResultCursor results(txn_response.result);
-        write_result(response, request, results);
-        results.is_complete() ? respond(std::move(response)) : respond(response_too_large_error());
-      });
-}
+  void on_result(const replica::ClientResponse& result) {
+    const auto* txn = std::get_if<kv::TxnResponse>(&result.body);
+    if (txn == nullptr) {
+      return finish(to_grpc_status(result.body));
+    }
+    add_header(response(), result, txn->revision);
+    add_result_fields(response(), request_, txn->result.results);
+    send_response(result, true);
+  }
+
+  pb::DeleteRangeRequest request_;
+};
+
+class TxnHandler final : public ResultHandler {
+  void dispatch(const ProtoMessage& message) override {
+    const auto& request = static_cast<const pb::TxnRequest&>(message);
+    kv::TxnRequest txn{.txn = {}, .is_paged = true};
+    if (ValidationError error = convert_txn(txn.txn, request, context().options())) {
+      return finish(*std::move(error));
+    }
+    can_write_ = !kv::is_read_only(txn.txn);
+    if (!can_write_ && is_serializable(request)) {
+      txn.consistency = kv::ReadConsistency::local;
+    }
+    copy_response_options(request_, request);
+    context().submit(std::move(txn), if_alive([this](const replica::ClientResponse& result) {
+                       on_result(result);
+                     }));
+  }
+
+  void on_result(const replica::ClientResponse& result) {
+    const auto* txn = std::get_if<kv::TxnResponse>(&result.body);
+    if (txn == nullptr) {
+      return finish(to_grpc_status(result.body));
+    }
+    add_header(response(), result, txn->revision);
+    add_result_fields(response(), request_, txn->result, txn->revision);
+    pb::TxnRequest().Swap(&request_);
+    send_response(result, can_write_);
+  }
+
+  // Copies what determines the response, which excludes the comparisons and the values.
+  static void copy_response_options(pb::TxnRequest& out, const pb::TxnRequest& request) {
+    const auto copy = [](pb::RequestOp& to, const pb::RequestOp& op) {
+      if (op.has_request_txn()) {
+        copy_response_options(*to.mutable_request_txn(), op.request_txn());
+      } else if (!op.has_request_put()) {
+        to = op;
+      } else if (pb::PutRequest& put = *to.mutable_request_put(); op.request_put().prev_kv()) {
+        put.set_key(op.request_put().key());
+        put.set_prev_kv(true);
+      }
+    };
+    for (const pb::RequestOp& op : request.success()) {
+      copy(*out.add_success(), op);
+    }
+    for (const pb::RequestOp& op : request.failure()) {
+      copy(*out.add_failure(), op);
+    }
+  }
+
+  pb::TxnRequest request_;
+  bool can_write_ = false;
+};
 
 // Submits a write that is not a transaction, and responds with only a header that has the write's
 // revision.
@@ -72,39 +126,24 @@ void handle_put(ServiceContext& context,
     put.pairs.push_back(std::move(*op));
     return submit_write(context, std::move(put), respond);
   }
-  pb::PutRequest response_options;  // Only prev_kv affects the response; avoid copying the value.
-  response_options.set_prev_kv(request.prev_kv());
-  submit_single_op(context, std::move(operations), response_options, respond);
-}
-
-void handle_delete_range(ServiceContext& context,
-                         const pb::DeleteRangeRequest& request,
-                         const Responder<pb::DeleteRangeResponse>& respond) {
-  std::vector<kv::Operation> operations;
-  if (ValidationError error = add_operation(operations, request, context.options())) {
-    return respond(*std::move(error));
-  }
-  submit_single_op(context, std::move(operations), request, respond);
-}
-
-void handle_txn(ServiceContext& context,
-                const pb::TxnRequest& request,
-                const Responder<pb::TxnResponse>& respond) {
-  kv::Txn txn;
-  if (ValidationError error = convert_txn(txn, request, context.options())) {
-    return respond(*std::move(error));
-  }
-  submit_txn<pb::TxnResponse>(
+  submit_txn<pb::PutResponse>(
       context,
-      std::move(txn),
+      {.comparisons = {}, .then_ops = std::move(operations), .else_ops = {}},
       respond,
-      [request, respond](pb::TxnResponse response, const kv::TxnResponse& txn_response) {
-        if (write_result(response, request, txn_response.result, txn_response.revision)) {
-          return respond(std::move(response));
+      [respond](pb::PutResponse response, const kv::TxnResponse& txn) {
+        const auto* previous = std::get_if<kv::RangeResult>(&txn.result.results.front());
+        if (previous != nullptr && !previous->kvs.empty()) {
+          write_key_value(*response.mutable_prev_kv(), previous->kvs.front());
         }
-        respond(response_too_large_error());
+        respond(std::move(response));
       });
 }
+
+std::shared_ptr<Handler> make_delete_range_handler() {
+  return std::make_shared<DeleteRangeHandler>();
+}
+
+std::shared_ptr<Handler> make_txn_handler() { return std::make_shared<TxnHandler>(); }
 
 void handle_compact(ServiceContext& context,
                     const pb::CompactionRequest& request,

@@ -180,33 +180,16 @@ ValidationError convert_txn(kv::Txn& out,
   return add_operations(out.else_ops, request.failure(), options, depth);
 }
 
-// The store truncates reads at a size limit (2 GiB), regardless of the requested number of keys.
-const kv::RangeResult& ResultCursor::next_range(std::uint64_t limit) {
-  const kv::RangeResult& range = next<kv::RangeResult>();
-  if (range.more && (limit == 0 || range.kvs.size() < limit)) {
-    mark_truncated();
-  }
-  return range;
-}
-
-void write_result(pb::PutResponse& out, const pb::PutRequest& request, ResultCursor& results) {
+void add_result_fields(ResponseEncoder& out,
+                       const pb::DeleteRangeRequest& request,
+                       std::span<const kv::OperationResult> results) {
+  out.add_number({2, "deleted"}, std::get<kv::DeleteResult>(results.back()).deleted);
   if (request.prev_kv()) {
-    for (const kv::KeyValue& kv : results.next_range().kvs) {
-      write_key_value(*out.mutable_prev_kv(), kv);
-    }
+    out.add_keys({3, "prev_kvs", true},
+                 RangeOutput({},
+                             {.range = to_key_range(request.key(), request.range_end())},
+                             std::get<kv::RangeResult>(results.front())));
   }
-  results.skip();
-}
-
-void write_result(pb::DeleteRangeResponse& out,
-                  const pb::DeleteRangeRequest& request,
-                  ResultCursor& results) {
-  if (request.prev_kv()) {
-    for (const kv::KeyValue& kv : results.next_range().kvs) {
-      write_key_value(*out.add_prev_kvs(), kv);
-    }
-  }
-  out.set_deleted(static_cast<std::int64_t>(results.next<kv::DeleteResult>().deleted));
 }
 
 namespace {
@@ -225,59 +208,88 @@ bool changes_keys(const kv::OperationResult& result) {
 // the new one from then on.
 class TxnResponseWriter {
  public:
-  explicit TxnResponseWriter(Revision revision) : revision_(revision) {}
+  TxnResponseWriter(ResponseEncoder& out, Revision revision) : out_(out), revision_(revision) {}
 
-  bool write(pb::TxnResponse& out, const pb::TxnRequest& request, const kv::TxnResult& txn_result) {
-    out.set_succeeded(txn_result.succeeded);
-    ResultCursor results(txn_result);
+  void write(const pb::TxnRequest& request, const kv::TxnResult& txn_result) {
+    out_.add_flag({2, "succeeded"}, txn_result.succeeded);
+    std::span<const kv::OperationResult> results = txn_result.results;
     for (const pb::RequestOp& op : txn_result.succeeded ? request.success() : request.failure()) {
-      write(*out.add_responses(), op, results);
+      const bool reads_first = op.request_put().prev_kv() || op.request_delete_range().prev_kv();
+      const std::size_t count = reads_first ? 2 : 1;
+      out_.open({3, "responses", true});
+      write(op, results.first(count));
+      out_.close();
+      results = results.subspan(count);
     }
-    return results.is_complete();
   }
 
  private:
-  void write(pb::ResponseOp& out, const pb::RequestOp& request, ResultCursor& results) {
-    if (request.has_request_range()) {
-      write_range_response(*out.mutable_response_range(),
-                           request.request_range(),
-                           results.next_range(to_range_op(request.request_range()).limit));
-      out.mutable_response_range()->mutable_header()->set_revision(current_revision());
-    } else if (request.has_request_put()) {
+  void write(const pb::RequestOp& op, std::span<const kv::OperationResult> results) {
+    if (op.has_request_range()) {
+      open_response({1, "response_range"}, current_revision());
+      add_range_fields(out_,
+                       RangeOptions(op.request_range()),
+                       to_range_op(op.request_range()),
+                       std::get<kv::RangeResult>(results.front()));
+    } else if (op.has_request_put()) {
       has_changed_ = true;
-      write_result(*out.mutable_response_put(), request.request_put(), results);
-      out.mutable_response_put()->mutable_header()->set_revision(current_revision());
-    } else if (request.has_request_delete_range()) {
-      pb::DeleteRangeResponse& response = *out.mutable_response_delete_range();
-      write_result(response, request.request_delete_range(), results);
-      has_changed_ = has_changed_ || response.deleted() > 0;
-      response.mutable_header()->set_revision(current_revision());
-    } else {
-      out.mutable_response_txn()->mutable_header();
-      const kv::TxnResult& nested = results.next<kv::NestedTxnResult>().result.front();
-      if (!write(*out.mutable_response_txn(), request.request_txn(), nested)) {
-        results.mark_truncated();
+      open_response({2, "response_put"}, current_revision());
+      if (op.request_put().prev_kv()) {
+        out_.add_keys({2, "prev_kv"},
+                      RangeOutput({},
+                                  {.range = kv::single_key_range(op.request_put().key())},
+                                  std::get<kv::RangeResult>(results.front())));
       }
+    } else if (op.has_request_delete_range()) {
+      has_changed_ = has_changed_ || changes_keys(results.back());
+      open_response({3, "response_delete_range"}, current_revision());
+      add_result_fields(out_, op.request_delete_range(), results);
+    } else {
+      open_response({4, "response_txn"}, Revision{});
+      write(op.request_txn(), std::get<kv::NestedTxnResult>(results.front()).result.front());
     }
+    out_.close();
   }
 
-  std::int64_t current_revision() const {
-    return static_cast<std::int64_t>((has_changed_ ? revision_ : revision_.prev()).value);
+  void open_response(const Field& field, Revision revision) {
+    out_.open(field);
+    out_.open({1, "header"});
+    out_.add_number({3, "revision"}, revision.value);
+    out_.close();
   }
 
+  Revision current_revision() const { return has_changed_ ? revision_ : revision_.prev(); }
+
+  ResponseEncoder& out_;
   const Revision revision_;  // The revision that the transaction's changes have, or would have.
   bool has_changed_ = false;
 };
 
+// Returns false if an operation is not a serializable range. Sets `has_range` if there is a range.
+bool has_only_serializable_ranges(const pb::TxnRequest& request, bool& has_range) {
+  const auto qualifies = [&has_range](const pb::RequestOp& op) {
+    has_range = has_range || op.has_request_range();
+    return op.has_request_txn() ? has_only_serializable_ranges(op.request_txn(), has_range)
+                                : op.request_range().serializable();
+  };
+  return std::all_of(request.success().begin(), request.success().end(), qualifies) &&
+         std::all_of(request.failure().begin(), request.failure().end(), qualifies);
+}
+
 }  // namespace
 
-bool write_result(pb::TxnResponse& out,
-                  const pb::TxnRequest& request,
-                  const kv::TxnResult& txn_result,
-                  Revision revision) {
+// etcd also serves a transaction with only comparisons from stale data, which no client asked for.
+bool is_serializable(const pb::TxnRequest& request) {
+  bool has_range = false;
+  return has_only_serializable_ranges(request, has_range) && has_range;
+}
+
+void add_result_fields(ResponseEncoder& out,
+                       const pb::TxnRequest& request,
+                       const kv::TxnResult& txn_result,
+                       Revision revision) {
   const bool has_changes = std::ranges::any_of(txn_result.results, changes_keys);
-  return TxnResponseWriter(has_changes ? revision : revision.next())
-      .write(out, request, txn_result);
+  TxnResponseWriter(out, has_changes ? revision : revision.next()).write(request, txn_result);
 }
 
 }  // namespace graftd::etcd

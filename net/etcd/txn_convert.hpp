@@ -2,10 +2,10 @@
 
 #include "core/kv/transaction.hpp"
 #include "net/etcd/handler.hpp"
+#include "net/etcd/response_encoder.hpp"
 
-#include <cstddef>
-#include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 // Converts etcd's put, delete and transaction requests to store operations, and their results back
@@ -38,57 +38,20 @@ ValidationError convert_txn(kv::Txn& out,
                             const Options& options,
                             int depth = 0);
 
-// Iterates once over the operation results of a transaction, in order, and records whether any read
-// was truncated. The TxnResult must outlive the cursor.
-class ResultCursor {
- public:
-  // Creates a cursor at the first operation result of `txn_result`, which must outlive the cursor.
-  explicit ResultCursor(const kv::TxnResult& txn_result) : txn_result_(txn_result) {}
+// Returns true if `request` has a range, and all its operations are serializable ranges or nested
+// transactions of such ranges.
+bool is_serializable(const etcdserverpb::TxnRequest& request);
 
-  // Returns the next result and advances. Requires: there is one, and its type is `Result`.
-  template <class Result>
-  const Result& next() {
-    return std::get<Result>(txn_result_.results.at(next_++));
-  }
-
-  // Returns the next result, which must be that of a range read, and advances. `limit` is the
-  // number of keys that the client asked for, or 0 for all. If the store's size limit truncated the
-  // result to fewer keys, is_complete() becomes false.
-  const kv::RangeResult& next_range(std::uint64_t limit = 0);
-
-  // Advances past the next result without reading it.
-  void skip() { ++next_; }
-
-  // Makes is_complete() return false, for example because a read in a nested transaction was
-  // truncated.
-  void mark_truncated() { is_complete_ = false; }
-
-  // Returns false if a read seen so far was truncated because it exceeded the store's size limit.
-  bool is_complete() const { return is_complete_; }
-
- private:
-  const kv::TxnResult& txn_result_;
-  std::size_t next_ = 0;
-  bool is_complete_ = true;
-};
-
-// Fills in `out`, except for its header, for the put `request`: sets the previous key-value pair if
-// prev_kv was requested. Advances `results` past the results of the put's store operations.
-void write_result(etcdserverpb::PutResponse& out,
-                  const etcdserverpb::PutRequest& request,
-                  ResultCursor& results);
-// Fills in `out`, except for its header, for the delete `request`: sets the number of deleted keys,
-// and their previous values if prev_kv was requested. Advances `results` past the results of the
-// delete's store operations.
-void write_result(etcdserverpb::DeleteRangeResponse& out,
-                  const etcdserverpb::DeleteRangeRequest& request,
-                  ResultCursor& results);
-// Writes the responses of the executed branch of `request` to `out`, but not the top-level header.
-// `revision` is the store's revision after the transaction. Returns false if a read exceeded the
-// store's size limit, so that `out` is incomplete.
-bool write_result(etcdserverpb::TxnResponse& out,
-                  const etcdserverpb::TxnRequest& request,
-                  const kv::TxnResult& txn_result,
-                  Revision revision);
+// Adds the fields of a DeleteRangeResponse that follow its header. `results` are those of the
+// operations that add_operation() made from `request`.
+void add_result_fields(ResponseEncoder& out,
+                       const etcdserverpb::DeleteRangeRequest& request,
+                       std::span<const kv::OperationResult> results);
+// Adds the fields of a TxnResponse that follow its header. `revision` is the store's revision after
+// the transaction.
+void add_result_fields(ResponseEncoder& out,
+                       const etcdserverpb::TxnRequest& request,
+                       const kv::TxnResult& txn_result,
+                       Revision revision);
 
 }  // namespace graftd::etcd

@@ -41,9 +41,17 @@ struct Status {
   bool operator==(const Status&) const = default;
 };
 
-// The next output of a call: a serialized response message, in one piece or in parts, or the status
-// that ends the call.
-using Output = std::variant<std::string, net::OutputParts, Status>;
+// A piece of a message that is produced as the client receives it. A call must send all pieces of
+// the message in a row, or end with an error.
+struct MessagePiece {
+  std::string bytes;
+  std::uint64_t message_bytes = 0;  // In the first piece, the size of the whole message; then 0.
+  bool is_last = false;
+};
+
+// The next output of a call: a serialized response message, whole or in shared parts; a piece of
+// one; or the status that ends the call.
+using Output = std::variant<std::string, net::OutputParts, MessagePiece, Status>;
 // Receives the output that Call::pull() requested. Must be called on the connection's thread.
 using OutputCallback = std::function<void(Output)>;
 
@@ -72,7 +80,7 @@ class Call {
 
   // Requests the next output. The handler calls `callback` at most once, immediately or later, and
   // may do so before its first message. The connection pulls again only after it has sent the
-  // previous message, so at most one message per call waits in the connection for a slow client.
+  // previous message or piece, so at most one per call waits in the connection for a slow client.
   virtual void pull(OutputCallback callback) = 0;
 };
 

@@ -59,11 +59,14 @@ void Connection::on_output(Stream& stream, Output&& output) {
   if (stream.final_status) {
     return;
   }
-  auto* bytes = std::get_if<std::string>(&output);
+  auto* piece = std::get_if<MessagePiece>(&output);
+  auto* bytes = piece != nullptr ? &piece->bytes : std::get_if<std::string>(&output);
   net::OutputParts message = bytes != nullptr ? net::OutputParts{.prefix = std::move(*bytes)}
                                               : std::get<net::OutputParts>(std::move(output));
   const std::size_t size = message.size();
-  stream.output.begin_message(size);
+  if (piece == nullptr || piece->message_bytes != 0) {
+    stream.output.begin_message(piece != nullptr ? piece->message_bytes : size);
+  }
   stream.output.set_piece(std::move(message));
   stream.output_progress_at = now_;
   update_usage(stream);

@@ -1,0 +1,159 @@
+#include "net/etcd/result_handler.hpp"
+
+#include "core/ensure.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <utility>
+
+namespace graftd::etcd {
+
+namespace {
+
+// The largest message that gRPC clients accept.
+constexpr std::uint64_t response_bytes_max = std::numeric_limits<std::int32_t>::max();
+// A piece ends with a page, or else at this size. A response of one page fits in one piece.
+constexpr std::size_t piece_bytes_max = 512 << 10;
+// A page needs no quorum, but it may wait for the pages of many other reads.
+constexpr Duration page_timeout = std::chrono::seconds(30);
+// The HTTP/1.1 server does not notice a disconnect before the response starts.
+constexpr std::uint64_t pages_per_disconnect_check = 1024;
+
+grpc::Status response_too_large_error() {
+  return {grpc::StatusCode::resource_exhausted,
+          "graftd: the response is larger than 2 GiB, the limit of gRPC; set a limit and read the "
+          "keys in pages, or use RangeStream"};
+}
+
+}  // namespace
+
+void ResultHandler::add_header(ResponseEncoder& out,
+                               const replica::ClientResponse& result,
+                               Revision revision) const {
+  etcdserverpb::ResponseHeader header;
+  context().write_header(header, result, revision);
+  out.open({1, "header"});
+  out.add_number({1, "cluster_id"}, header.cluster_id());
+  out.add_number({2, "member_id"}, header.member_id());
+  out.add_number({3, "revision"}, revision.value);
+  out.add_number({4, "raft_term"}, header.raft_term());
+  out.close();
+}
+
+void ResultHandler::send_response(const replica::ClientResponse& result, bool was_applied) {
+  pin_ = result.pin;
+  was_applied_ = was_applied;
+  measure_response();
+}
+
+void ResultHandler::read_page(kv::RangeRequest request, PageCallback on_page) {
+  const net::ClientAccount* client = context().account().get();
+  const bool checks_socket = ++pages_read_ % pages_per_disconnect_check == 0 && sent_bytes_ == 0;
+  if (client != nullptr && (checks_socket ? client->is_abandoned() : client->is_gone())) {
+    return fail({grpc::StatusCode::unavailable, "graftd: the connection is being closed"});
+  }
+  const auto on_response = [this,
+                            on_page = std::move(on_page)](const replica::ClientResponse& result) {
+    const auto* error = std::get_if<kv::Error>(&result.body);
+    if (const auto* page = std::get_if<kv::RangeResponse>(&result.body)) {
+      on_page(page->result);
+    } else if (error != nullptr && error->code == kv::ErrorCode::unavailable) {
+      fail({grpc::StatusCode::unavailable, "graftd: " + error->message});
+    } else {
+      fail(to_grpc_status(result.body));
+    }
+  };
+  context().submit(
+      std::move(request), page_timeout, if_alive(on_response), auth::RequestPurpose::next_page);
+}
+
+void ResultHandler::measure_response() {
+  RangeOutput* range = response_encoder_.next_unmeasured();
+  if (range == nullptr) {
+    message_bytes_ = response_encoder_.compute_size();
+    return message_bytes_ > response_bytes_max ? fail(response_too_large_error())
+                                               : send_next_piece();
+  }
+  if (response_encoder_.measured_bytes() > response_bytes_max) {
+    return fail(response_too_large_error());
+  }
+  if (!charge_response(true)) {
+    return fail({grpc::StatusCode::resource_exhausted,
+                 "graftd: the range has too many keys to sort; set a limit: " +
+                     account().describe_refusal(net::Resource::memory)});
+  }
+  read_page(range->next_request(), [this, range](const kv::RangeResult& page) {
+    range->add_page(page);
+    measure_response();
+  });
+}
+
+void ResultHandler::on_writable() {
+  if (std::exchange(awaits_transport_, false)) {
+    send_next_piece();
+  }
+}
+
+// The transport may pull the next piece from within send_encoded().
+void ResultHandler::send_next_piece() {
+  const bool is_json = wire_format() == WireFormat::json;
+  const std::uint64_t expected_bytes = is_json ? 2 * message_bytes_ : message_bytes_ - sent_bytes_;
+  std::string piece;
+  piece.reserve(
+      std::min<std::uint64_t>({expected_bytes, response_encoder_.held_bytes(), piece_bytes_max}));
+  RangeOutput* range = response_encoder_.encode(wire_format(), piece, piece_bytes_max);
+  if (range != nullptr && piece.empty()) {
+    return read_page(range->next_request(), [this, range](const kv::RangeResult& page) {
+      range->add_page(page);
+      send_next_piece();
+    });
+  }
+  const bool is_first = sent_bytes_ == 0;
+  sent_bytes_ += piece.size();
+  if (!response_encoder_.is_done()) {
+    charge_response(false);
+    awaits_transport_ = true;
+    return send_encoded(grpc::MessagePiece{std::move(piece), is_first ? message_bytes_ : 0});
+  }
+  ensure(is_json || sent_bytes_ == message_bytes_, "a response has the size that was measured");
+  pin_.reset();
+  charge_.reset();
+  if (is_first) {
+    send_encoded(std::move(piece));
+  } else {
+    send_encoded(grpc::MessagePiece{.bytes = std::move(piece), .is_last = true});
+  }
+  finish({});
+}
+
+// Only a sorted range grows after the first charge.
+bool ResultHandler::charge_response(bool may_refuse) {
+  if (context().account() == nullptr) {
+    return true;
+  }
+  const std::size_t bytes = response_encoder_.held_bytes();
+  if (!charge_) {
+    charge_ = account().charge(net::Resource::memory, bytes);
+  } else if (may_refuse && bytes > charge_.amount() &&
+             !account().try_charge(net::Resource::memory, bytes - charge_.amount())) {
+    return false;
+  }
+  charge_.resize(bytes);
+  return true;
+}
+
+void ResultHandler::fail(grpc::Status status) {
+  response_encoder_ = {};
+  pin_.reset();
+  charge_.reset();
+  if (was_applied_) {
+    const bool is_too_large = status.code == grpc::StatusCode::resource_exhausted;
+    status = {is_too_large ? status.code : grpc::StatusCode::unknown,
+              "graftd: the request was applied, but its results could not be sent (" +
+                  status.message + ")"};
+  }
+  finish(std::move(status));
+}
+
+}  // namespace graftd::etcd
