@@ -183,6 +183,15 @@ class ByteReader {
     return value;
   }
 
+  // Like text(), but returns an empty string after skip_values().
+  std::string_view value() {
+    const std::string_view bytes = text();
+    return skips_values_ ? std::string_view() : bytes;
+  }
+
+  // Makes value() discard what it reads, so that a decoder can validate input without copying it.
+  void skip_values() { skips_values_ = true; }
+
   // Reads the length of a list whose encoded items take at least `item_bytes_min` (> 0) bytes each.
   // Fails the reader and returns 0 if the remaining input cannot hold that many items or the
   // reader's item limit is exceeded. The caller can therefore safely allocate for the returned
@@ -208,6 +217,7 @@ class ByteReader {
   std::string_view input_;
   std::uint64_t items_left_;
   bool ok_ = true;
+  bool skips_values_ = false;
 };
 
 }  // namespace graftd

@@ -2,6 +2,7 @@
 
 #include "cmd/node/http.hpp"
 #include "cmd/node/node.hpp"
+#include "core/replica/write_throttle.hpp"
 #include "net/api/routes.hpp"
 #include "store/heap.hpp"
 
@@ -38,6 +39,14 @@ void add_raft(metrics::TextWriter& out, const kv::StatusResponse& status) {
   }
   out.counter(
       "graftd_leader_changes_total", "Leader changes seen by this node.", status.leader_changes);
+  out.gauge("graftd_log_bytes", "Size of the Raft log in memory.", status.log_bytes);
+  out.gauge("graftd_delayed_writes",
+            "Writes that the leader is delaying because commits or snapshots do not keep up.",
+            status.delayed_writes);
+  out.counter(
+      "graftd_write_delay_seconds_total",
+      "Time for which this node, as the leader, has delayed writes, summed over all writes.");
+  out.sample({}, static_cast<double>(status.write_delay.count()) / 1e6);
   out.gauge("graftd_term", "Current Raft term.", status.term.value);
   out.gauge("graftd_commit_index",
             "Index of the last entry known to be committed.",
@@ -209,7 +218,7 @@ void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
       Queue{"http_requests", input.http.in_flight_bytes, clients.request_bytes},
       Queue{"peer_messages", input.peers.queue_bytes, input.peers.queue_bytes_max},
       Queue{"uncommitted", status.uncommitted_bytes, replica.uncommitted_bytes_max},
-      Queue{"log", status.log_bytes, replica.log_bytes_max}};
+      Queue{"unsaved", status.unsaved_bytes, replica::SnapshotPacer::backlog_bytes_max(replica)}};
   const auto add = [&out](const auto& queues, std::uint64_t Queue::*value) {
     for (const Queue& queue : queues) {
       out.sample({{"queue", queue.name}}, queue.*value);

@@ -67,9 +67,7 @@ RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
   const replica::Options defaults;
   const std::uint64_t requests =
       std::max(options.pending_requests_max, defaults.pending_requests_max);
-  const std::uint64_t bytes =
-      std::max(std::min(options.pending_bytes_max, options.uncommitted_bytes_max),
-               defaults.pending_bytes_max);
+  const std::uint64_t bytes = std::max(options.pending_bytes_max, defaults.pending_bytes_max);
   // By default 2, 3 and 5 MiB. The large lane holds two range reads of the maximum size.
   lanes_[small_lane] = {.requests_max = requests / 8, .bytes_max = bytes / 64 * 2};
   lanes_[medium_lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 3};

@@ -41,6 +41,7 @@ void randomize_snapshots(Plan& plan, Rng& rng) {
   options.snapshot_threshold = rng.skewed(2, 1000);
   options.snapshot_interval = rng.skewed_duration(milliseconds(5), milliseconds(10'000));
   options.snapshot_bytes_max = rng.skewed(100, 1 << 20);
+  options.unsaved_bytes_max = 16 << 10;  // Low enough for writes to be delayed.
   options.trailing_logs = rng.chance(300'000) ? 0 : rng.skewed(1, 300);
   options.trailing_bytes_max = rng.skewed(1, 1 << 16);
   options.snapshot_chunk_bytes_max = rng.skewed(1, 4096);

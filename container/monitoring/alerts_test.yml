@@ -50,9 +50,9 @@ tests:
         values: '8000x20'
       - series: graftd_queue_items_max{instance="a", queue="requests"}
         values: '8192x20'
-      - series: graftd_queue_bytes{instance="a", queue="log"}
+      - series: graftd_queue_bytes{instance="a", queue="unsaved"}
         values: '460x20'
-      - series: graftd_queue_bytes_max{instance="a", queue="log"}
+      - series: graftd_queue_bytes_max{instance="a", queue="unsaved"}
         values: '500x20'
       - series: graftd_queue_bytes{instance="a", queue="uncommitted"}
         values: '10x20'
@@ -66,9 +66,9 @@ tests:
             exp_annotations:
               summary: 'queue requests on a is at 97.66% of its limit'
               runbook: docs/operations/monitoring.md#graftdqueuefillsup
-          - exp_labels: {severity: warning, instance: a, queue: log}
+          - exp_labels: {severity: warning, instance: a, queue: unsaved}
             exp_annotations:
-              summary: 'queue log on a is at 92% of its limit'
+              summary: 'queue unsaved on a is at 92% of its limit'
               runbook: docs/operations/monitoring.md#graftdqueuefillsup
 
   - name: a client that asks for nonsense is no failure of the cluster

@@ -17,6 +17,16 @@ using Kind = CommandKind;
 
 void write_kind(ByteWriter& out, Kind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
 
+void write_guard_prefix(ByteWriter& out, const std::optional<AuthGuard>& guard) {
+  if (guard) {
+    std::string bytes;
+    ByteWriter guard_out(bytes);
+    write_guard(guard_out, *guard);
+    write_kind(out, Kind::guarded);
+    out.text(bytes);
+  }
+}
+
 Put read_put(ByteReader& in) {
   Put put;
   put.pairs.resize(in.list_size(2));
@@ -181,14 +191,23 @@ std::string_view without_guard(std::string_view payload) {
 
 std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard) {
   std::string payload;
+  append_command(payload, command, guard);
+  return payload;
+}
+
+void append_txn_command(std::string& payload,
+                        const Txn& txn,
+                        const std::optional<AuthGuard>& guard) {
   ByteWriter out(payload);
-  if (guard) {
-    std::string bytes;
-    ByteWriter guard_out(bytes);
-    write_guard(guard_out, *guard);
-    write_kind(out, Kind::guarded);
-    out.text(bytes);
-  }
+  write_guard_prefix(out, guard);
+  encode_write(out, txn);
+}
+
+void append_command(std::string& payload,
+                    const Command& command,
+                    const std::optional<AuthGuard>& guard) {
+  ByteWriter out(payload);
+  write_guard_prefix(out, guard);
   std::visit(Overloaded{
                  [&](const Noop&) { write_kind(out, Kind::noop); },
                  [&](const Put& put) { encode_write(out, put); },
@@ -218,7 +237,6 @@ std::string encode_command(const Command& command, const std::optional<AuthGuard
                  [&](const Txn& txn) { encode_write(out, txn); },
              },
              command);
-  return payload;
 }
 
 Digest digest_of_write(const SessionWrite& command, const HashKey& hash_key) {
@@ -250,7 +268,9 @@ std::optional<Command> decode_command(std::string_view payload) {
 
 bool is_decodable(std::string_view payload) {
   if (is_configuration_entry(payload) || needs_decoding(payload)) {
-    return decode_command(payload).has_value();
+    ByteReader in(without_guard(payload));
+    in.skip_values();
+    return read_command(in).has_value() && in.finished() && has_valid_guard(payload);
   }
   return has_valid_guard(payload) &&
          for_each_write(

@@ -158,6 +158,14 @@ using Command = std::variant<Noop,
 // the authorization conditions to check when the entry is applied; if given, it is encoded as a
 // prefix before that byte. The encoding is part of the storage and wire formats.
 std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard = {});
+// Appends the result of encode_command() to `payload`.
+void append_command(std::string& payload,
+                    const Command& command,
+                    const std::optional<AuthGuard>& guard);
+// Like append_command(), but does not copy the transaction into a Command first.
+void append_txn_command(std::string& payload,
+                        const Txn& txn,
+                        const std::optional<AuthGuard>& guard);
 // Returns the AuthGuard that prefixes an encoded command, or nullopt if there is none. Requires:
 // is_decodable(payload).
 std::optional<AuthGuard> guard_of(std::string_view payload);
@@ -175,8 +183,7 @@ Digest digest_of_write(const SessionWrite& command, const HashKey& hash_key);
 // Decodes a log entry payload, skipping its AuthGuard. Returns nullopt if the command or the guard
 // is malformed or of an unknown kind.
 std::optional<Command> decode_command(std::string_view payload);
-// Returns true if decode_command() would accept `payload`. Puts and deletes are checked without
-// copying their keys and values.
+// Returns true if decode_command() would accept `payload`. Values are not copied.
 bool is_decodable(std::string_view payload);
 // Appends one KeyWrite to `writes` for each key of the encoded Put or Delete command in `payload`.
 // Each KeyWrite gets `revision` and empty metadata, and points into `payload`. Appends nothing for

@@ -327,6 +327,9 @@ struct StatusResponse {
   std::uint64_t leases = 0;
   std::uint64_t pending_bytes = 0;      // The approximate size of the pending requests.
   std::uint64_t uncommitted_bytes = 0;  // Entries appended but not known to be committed.
+  std::uint64_t unsaved_bytes = 0;      // Applied entries that no snapshot on disk includes yet.
+  std::uint64_t delayed_writes = 0;     // Writes that wait because of backpressure.
+  Duration write_delay{};               // The sum of all such waits since this member started.
   std::uint64_t leader_changes = 0;     // Leader changes seen since this member started.
   // The number of peer messages rejected as invalid since this member started
   // (core/raft/validation.cpp).

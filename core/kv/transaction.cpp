@@ -109,7 +109,7 @@ void write_operation(ByteWriter& out, const Operation& operation) {
 UpdateOp read_update_op(ByteReader& in) {
   UpdateOp update{.key = std::string(in.text()), .value = {}, .lease = {}};
   if (in.boolean()) {
-    update.value = in.text();
+    update.value = in.value();
   }
   if (in.boolean()) {
     update.lease = {in.varint()};
@@ -124,7 +124,7 @@ Operation read_operation(ByteReader& in, int depth) {
     case OperationKind::put_with_lease: {
       PutOp put;
       put.key = in.text();
-      put.value = in.text();
+      put.value = in.value();
       put.lease = {kind == OperationKind::put_with_lease ? in.varint() : 0};
       return put;
     }

@@ -84,6 +84,7 @@ void write_body(ByteWriter& out, const AppendReply& reply) {
   out.varint(reply.hint_term.value);
   out.varint(reply.round);
   out.varint(reply.lost_incarnation.value);
+  out.varint(reply.write_rate + 1);  // unlimited_rate wraps around to 0, which takes one byte.
 }
 
 AppendReply read_append_reply(ByteReader& in) {
@@ -94,6 +95,7 @@ AppendReply read_append_reply(ByteReader& in) {
   reply.hint_term = {in.varint()};
   reply.round = in.varint();
   reply.lost_incarnation = {in.varint()};
+  reply.write_rate = in.varint() - 1;
   return reply;
 }
 

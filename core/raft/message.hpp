@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/entry.hpp"
+#include "core/raft/options.hpp"
 #include "core/types.hpp"
 
 #include <optional>
@@ -41,6 +42,8 @@ struct AppendReply {
   // If the sender knows that its data directory was rolled back to an older copy, the incarnation
   // (process start) that the copy lacks (core/raft/incarnations.cpp). Otherwise 0.
   Incarnation lost_incarnation{};
+  // The bytes of entries per second that the sender can sustain (Raft::set_write_rate()).
+  std::uint64_t write_rate = unlimited_rate;
 };
 
 // The InstallSnapshot RPC: one chunk of the leader's snapshot, for a follower that needs entries

@@ -6,6 +6,9 @@
 
 namespace graftd::raft {
 
+// The write rate of a server that needs no backpressure. See Raft::set_write_rate().
+constexpr std::uint64_t unlimited_rate = ~std::uint64_t{0};
+
 // The timeouts and limits of the Raft protocol. replica::Options (core/replica/options.hpp) adds
 // those of the key-value store. The simulator draws both from its seed.
 struct Options {

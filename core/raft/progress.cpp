@@ -14,6 +14,9 @@ bool Progress::can_send(const Options& options) const {
   if (state_ == State::probe) {
     return !probe_sent_;
   }
+  if (write_rate == 0) {
+    return false;
+  }
   return inflight_.size() < options.inflight_messages_max &&
          inflight_bytes_ < options.inflight_bytes_max;
 }

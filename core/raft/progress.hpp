@@ -110,6 +110,8 @@ class Progress {
   std::uint64_t acked_round = 0;        // The highest heartbeat round that a reply has echoed.
   Duration slowest_write{};             // The longest recent disk wait reported by WriteInProgress.
   Instant slowest_write_at{};           // When slowest_write was reported.
+  // The latest AppendReply::write_rate. While it is 0, no entries are pipelined.
+  std::uint64_t write_rate = unlimited_rate;
 
  private:
   // An unacknowledged AppendEntries request: the index of its last entry, and its size.

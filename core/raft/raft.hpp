@@ -209,7 +209,16 @@ class Raft {
   // Returns the approximate total size of the entries after the commit index.
   std::uint64_t uncommitted_bytes() const { return uncommitted_bytes_; }
 
+  // Returns the bytes of entries per second that this server and a quorum of the voters can
+  // sustain, or unlimited_rate. A voter that the quorum does not need lowers the result no further
+  // than to `minority_rate_min`. Voters that are not being replicated to are ignored.
+  std::uint64_t sustainable_write_rate(Instant now, std::uint64_t minority_rate_min) const;
+
   // ---- Operations in any role ----
+
+  // Sets the bytes of entries per second that this server can sustain, or unlimited_rate. A
+  // follower reports the rate to the leader, which sends it no entries while the rate is 0.
+  void set_write_rate(std::uint64_t rate) { write_rate_ = rate; }
 
   bool is_leader() const { return std::holds_alternative<Leader>(role_); }
 
@@ -311,6 +320,7 @@ class Raft {
   bool knows_configuration_at(Index applied) const {
     return !configurations_.empty() && configurations_.front().index <= applied;
   }
+
   // Reports that a snapshot up to `position` is durable, which allows compact() to remove the
   // entries that it includes. Ignored if a newer snapshot was reported before.
   void on_snapshot_written(Position position);
@@ -623,7 +633,7 @@ class Raft {
   // Sends `reply`, at once if it depends only on durable state and otherwise after the pending
   // write. If that write has already taken more than a heartbeat interval, sends WriteInProgress
   // first.
-  void reply_to_append(StepContext& ctx, const NodeId& leader, const AppendReply& reply);
+  void reply_to_append(StepContext& ctx, const NodeId& leader, AppendReply reply);
   // Handles a peer's notice that its disk is slow. A candidate extends its election timer. A leader
   // counts the notice as contact and as an acknowledgment of the heartbeat round.
   void on_write_in_progress(StepContext& ctx,
@@ -737,6 +747,7 @@ class Raft {
   Index compact_to_;   // The index that compact() works toward, one batch at a time.
   std::uint64_t uncommitted_bytes_ = 0;
   DiskSpace disk_space_ = DiskSpace::enough;
+  std::uint64_t write_rate_ = unlimited_rate;
 
   std::variant<Follower, PreCandidate, Candidate, Leader> role_;
   std::optional<NodeId> leader_;                // The leader of the current term, once known.

@@ -3,6 +3,7 @@
 #include "core/raft/raft.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace graftd::raft {
@@ -53,6 +54,32 @@ void Raft::end_batch(StepContext& ctx) {
 
 bool Raft::needs_batch_end() const {
   return is_leader() && (leader_state().has_unsent_proposals || can_start_read_round());
+}
+
+std::uint64_t Raft::sustainable_write_rate(Instant now, std::uint64_t minority_rate_min) const {
+  std::uint64_t rate = write_rate_;
+  if (std::ranges::all_of(leader_state().peers, [](const auto& peer) {
+        return peer.second.write_rate == unlimited_rate;
+      })) {
+    return rate;
+  }
+  std::size_t voters = 0;
+  std::vector<std::uint64_t> rates;
+  for_each_voter([&](const Progress* peer) {
+    ++voters;
+    if (peer == nullptr) {
+      rates.push_back(write_rate_);
+    } else if (peer->state() == Progress::State::replicate && peer->last_contact &&
+               now - *peer->last_contact < options_.election_timeout) {
+      rates.push_back(peer->write_rate);
+      if (peer->write_rate > 0) {
+        rate = std::min(rate, std::max(peer->write_rate, minority_rate_min));
+      }
+    }
+  });
+  std::ranges::sort(rates, std::greater());
+  const std::size_t needed = std::min(quorum_size(voters), rates.size());
+  return needed == 0 ? rate : std::min(rate, rates[needed - 1]);
 }
 
 void Raft::append_as_leader(StepContext& ctx,
@@ -215,7 +242,8 @@ void Raft::on_append_request(StepContext& ctx,
                   .lost_incarnation = is_rolled_back() ? lost_incarnation_ : Incarnation{}});
 }
 
-void Raft::reply_to_append(StepContext& ctx, const NodeId& leader, const AppendReply& reply) {
+void Raft::reply_to_append(StepContext& ctx, const NodeId& leader, AppendReply reply) {
+  reply.write_rate = write_rate_;
   const bool waits_for_disk = !is_durable(reply.accepted ? reply.match : Index{});
   const Duration waited = ctx.now.mono - write_pending_since_.value_or(ctx.now.mono);
   if (waits_for_disk && waited > options_.heartbeat_interval && disk_space_ != DiskSpace::none &&
@@ -338,6 +366,7 @@ void Raft::on_append_reply(StepContext& ctx, const Message& message, const Appen
     return;
   }
   progress->acked_round = std::max(progress->acked_round, reply.round);
+  progress->write_rate = reply.write_rate;
   if (reply.lost_incarnation != Incarnation{}) {
     fence(ctx,
           message.from,

@@ -10,11 +10,11 @@ namespace graftd::replica {
 
 // All settings of a replica: Raft's own, and the limits on requests, snapshots and the store.
 struct Options : raft::Options {
-  // The leader rejects writes with `busy` while this many bytes are appended but not committed.
-  std::uint64_t uncommitted_bytes_max = 64 << 20;
-  // The leader rejects writes with `busy` while the log, in memory and on disk, has this size. That
-  // happens only if snapshots do not keep up.
-  std::uint64_t log_bytes_max = 512 << 20;
+  // The leader delays client writes while this many bytes are appended but not committed.
+  std::uint64_t uncommitted_bytes_max = 16 << 20;
+  // The limit on the applied entries that no snapshot on disk includes yet. Client writes are
+  // slowed from a quarter of this size on (core/replica/write_throttle.hpp).
+  std::uint64_t unsaved_bytes_max = 64 << 20;
   // Bytes of the data directory's file system that are reserved for votes and for entries that
   // other members commit. With less free space, a leader transfers leadership and rejects writes
   // with `no_space` until twice this much is free. 0 disables the reserve.

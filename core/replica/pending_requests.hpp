@@ -31,6 +31,9 @@ struct Forwarded {
   MessageId message;
 };
 
+// The phase of a client write that the leader holds back until the WriteThrottle admits it.
+struct Delayed {};
+
 // The phase of a request that was appended to the log at `index` in `term`. It waits until any
 // entry at that index is applied, and has succeeded only if that entry has the same term.
 struct Proposed {
@@ -90,6 +93,7 @@ struct Collecting {
 // The current phase of a pending request, which says what the request is waiting for.
 using Phase = std::variant<phase::Queued,
                            phase::Forwarded,
+                           phase::Delayed,
                            phase::Proposed,
                            phase::Reading,
                            phase::Scanning,
@@ -203,6 +207,18 @@ class PendingRequests {
   template <class P>
   bool any_in_phase() const {
     return !ids_in_phase<P>().empty();
+  }
+
+  // Returns the number of requests in phase P, which must not be Proposed, Reading or Applying.
+  template <class P>
+  std::size_t count_in_phase() const {
+    return ids_in_phase<P>().size();
+  }
+
+  // Returns the oldest request in phase P. Requires: any_in_phase<P>().
+  template <class P>
+  PendingId oldest_in_phase() const {
+    return *ids_in_phase<P>().begin();
   }
 
  private:

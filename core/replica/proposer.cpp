@@ -8,38 +8,60 @@
 
 namespace graftd::replica {
 
+namespace {
+
+// A buffer that a large command has grown beyond this capacity is freed.
+constexpr std::size_t retained_encoding_bytes_max = 4 << 20;
+
+}  // namespace
+
 void Proposer::propose(StepContext& ctx, PendingId pending_id, const kv::Command& command) {
-  if (raft_.log().bytes() >= options_.log_bytes_max) {
-    responder_.respond(
-        ctx,
-        pending_id,
-        kv::Error{kv::ErrorCode::busy,
-                  "the Raft log has reached its size limit because snapshots do not keep up; "
-                  "check the disk latency"});
-    return;
-  }
-  if (raft_.uncommitted_bytes() >= options_.uncommitted_bytes_max) {
-    responder_.respond(
-        ctx,
-        pending_id,
-        kv::Error{kv::ErrorCode::busy,
-                  "too many uncommitted writes; check that a majority of the voters is running"});
-    return;
-  }
-  const PendingRequest& request = pending_.at(pending_id);
-  const Position position =
-      raft_.propose(ctx, kv::encode_command(command, request.guard), request.op_id);
+  kv::append_command(encoded_, command, pending_.at(pending_id).guard);
+  append_encoded(ctx, pending_id);
+}
+
+void Proposer::append_encoded(StepContext& ctx, PendingId pending_id) {
+  const Position position = raft_.propose(ctx, encoded_, pending_.at(pending_id).op_id);
   pending_.set_phase(pending_id, phase::Proposed{position.index, position.term});
+  encoded_.clear();
+  if (encoded_.capacity() > retained_encoding_bytes_max) {
+    encoded_.shrink_to_fit();
+  }
 }
 
 void Proposer::propose_write(StepContext& ctx, PendingId pending_id) {
+  if (!pending_.any_in_phase<phase::Delayed>() &&
+      throttle_.try_admit(ctx.now.mono, pending_.at(pending_id).bytes)) {
+    append_write(ctx, pending_id);
+  } else {
+    pending_.set_phase(pending_id, phase::Delayed{});
+  }
+}
+
+void Proposer::advance(StepContext& ctx) {
+  resume_at_.reset();
+  total_delay_ += delayed_writes_ * (ctx.now.mono - std::exchange(previous_step_at_, ctx.now.mono));
+  while (pending_.any_in_phase<phase::Delayed>() && raft_.is_leader() && !raft_.is_transferring() &&
+         raft_.disk_space() == DiskSpace::enough) {
+    const PendingId oldest = pending_.oldest_in_phase<phase::Delayed>();
+    if (!throttle_.try_admit(ctx.now.mono, pending_.at(oldest).bytes)) {
+      resume_at_ = throttle_.retry_at();
+      break;
+    }
+    append_write(ctx, oldest);
+  }
+  delayed_writes_ = static_cast<std::int64_t>(pending_.count_in_phase<phase::Delayed>());
+}
+
+void Proposer::append_write(StepContext& ctx, PendingId pending_id) {
   std::optional<kv::SessionKey> session = find_session_key(pending_.at(pending_id).request);
   if (const auto* txn = std::get_if<kv::TxnRequest>(&pending_.at(pending_id).request)) {
     if (session) {
       propose(
           ctx, pending_id, kv::SessionWrite{*std::move(session), session_stamp(ctx.now), txn->txn});
     } else {
-      propose(ctx, pending_id, txn->txn);
+      kv::append_txn_command(encoded_, txn->txn, pending_.at(pending_id).guard);
+      append_encoded(ctx, pending_id);
     }
     return;
   }

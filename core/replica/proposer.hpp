@@ -6,6 +6,10 @@
 #include "core/replica/options.hpp"
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/responder.hpp"
+#include "core/replica/write_throttle.hpp"
+
+#include <optional>
+#include <string>
 
 namespace graftd::replica {
 
@@ -23,14 +27,23 @@ class Proposer {
 
   // Appends `command` to the log for the pending request and moves the request to phase::Proposed.
   // The entry carries the request's kv::AuthGuard, so that its authorization is checked again when
-  // it is applied. Responds with `busy` instead if the log or its uncommitted part is at its size
-  // limit. Leader only.
+  // it is applied. The command is never delayed. Leader only.
   void propose(StepContext& ctx, PendingId pending_id, const kv::Command& command);
 
-  // Appends the command for a pending put, delete or transaction request to the log, or responds
-  // with `busy` if the log is at a size limit. A write in a session is stamped with the leader's
-  // session clock and limits, so that all members expire sessions alike. Leader only.
+  // Appends the command for a pending put, delete or transaction request to the log. Under
+  // backpressure (write_throttle.hpp), moves the request to phase::Delayed instead. A write in a
+  // session is stamped with the leader's session clock and limits, so that all members expire
+  // sessions alike. Leader only.
   void propose_write(StepContext& ctx, PendingId pending_id);
+
+  // Proposes the delayed writes that may proceed, oldest first. Call it at the end of every step.
+  void advance(StepContext& ctx);
+
+  // Returns when advance() must run next, or nullopt if no write waits for a point in time.
+  std::optional<Instant> next_deadline() const { return resume_at_; }
+
+  // Returns the time that writes have spent in phase::Delayed, summed over all writes.
+  Duration total_delay() const { return total_delay_; }
 
   // Responds to the requests that were proposed at the index of `entry`, which has just been
   // applied with the result `response`. A request that was proposed in another term fails with
@@ -43,6 +56,9 @@ class Proposer {
   bool abandon(StepContext& ctx, PendingId pending_id);
 
  private:
+  void append_write(StepContext& ctx, PendingId pending_id);
+  // Appends the command in encoded_ to the log for the pending request.
+  void append_encoded(StepContext& ctx, PendingId pending_id);
   kv::SessionStamp session_stamp(const Timestamps& now) const;
 
   const Options& options_;
@@ -50,6 +66,12 @@ class Proposer {
   const AppliedState& state_;
   PendingRequests& pending_;
   Responder& responder_;
+  WriteThrottle throttle_{options_, raft_};
+  std::optional<Instant> resume_at_;
+  Duration total_delay_{};
+  std::int64_t delayed_writes_ = 0;  // At the end of the previous step.
+  Instant previous_step_at_{};
+  std::string encoded_;  // Reused, so that encoding a command allocates no memory.
 };
 
 }  // namespace graftd::replica

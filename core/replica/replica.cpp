@@ -132,9 +132,9 @@ class Replica::Impl {
   SnapshotSender snapshot_sender_{options_, raft_, state_};
   SnapshotManager snapshots_;
   LeaderTracker leader_;
-  Index sliced_commit_index_;           // The commit index at the last apply_committed().
-  std::optional<Instant> next_slice_;   // When unfinished work continues.
-  bool has_caught_up_ = false;          // is_caught_up() has been true.
+  Index sliced_commit_index_;                     // The commit index at the last apply_committed().
+  std::optional<Instant> next_slice_;             // When unfinished work continues.
+  bool has_caught_up_ = false;                    // is_caught_up() has been true.
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
 };
 
@@ -192,6 +192,7 @@ Instant Replica::Impl::deadline() const {
                    next_discard_.value_or(due),
                    pending_.next_deadline().value_or(due),
                    read_views_.next_deadline().value_or(due),
+                   proposer_.next_deadline().value_or(due),
                    lessor_.next_deadline().value_or(due),
                    leader_.next_deadline().value_or(due)});
 }
@@ -235,6 +236,9 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.revisions = state_.store().revisions();
   response.pending_bytes = pending_.bytes();
   response.uncommitted_bytes = raft_.uncommitted_bytes();
+  response.unsaved_bytes = snapshots_.backlog_bytes();
+  response.delayed_writes = pending_.count_in_phase<phase::Delayed>();
+  response.write_delay = proposer_.total_delay();
   response.leader_changes = leader_.leader_changes();
   response.rejected_messages = raft_.rejected_messages();
   response.diverged = raft_.has_diverged();
@@ -590,6 +594,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   txn_results_.advance(ctx, options_.apply_slice_work, is_tick);
   membership_.advance(ctx);
   expire_requests(ctx);
+  proposer_.advance(ctx);
   if (state_.index() >= raft_.commit_index() && !txn_results_.has_work()) {
     next_slice_.reset();
   } else if (is_tick || !next_slice_) {
@@ -679,6 +684,9 @@ void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& p
         pending_.retry(pending_id);
       }
     }
+  }
+  for (const PendingId pending_id : pending_.in_phase<phase::Delayed>()) {
+    pending_.set_phase(pending_id, phase::Queued{});
   }
   if (previous.leader != view.leader) {
     forwarder_.on_leader_changed();

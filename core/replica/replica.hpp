@@ -24,6 +24,7 @@
 //   Forwarder             sends a follower's requests to the leader; drops duplicates there
 //   Proposer              the write path: from request to log entry to response
 //   TxnResultReader       executes the large reads of applied write transactions
+//   WriteThrottle         delays client writes while commits or snapshots fall behind
 //   ReadService           the read path: local reads, ReadIndex and keep-alives
 //   ReadViews             executes range reads and read-only transactions in slices
 //   WatchHub              serves watches from the MVCC history

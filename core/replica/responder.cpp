@@ -143,6 +143,12 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
     return kv::UnknownOutcome{
         "timed out waiting for a quorum to commit the change; it may still be applied"};
   }
+  if (std::holds_alternative<phase::Delayed>(request.phase)) {
+    return kv::Error{
+        kv::ErrorCode::busy,
+        "the write timed out while the leader delayed it, because commits or snapshots "
+        "do not keep up; it was not applied; check the disks and the followers"};
+  }
   if (std::holds_alternative<phase::Reconfiguring>(request.phase)) {
     const auto* join = std::get_if<kv::JoinRequest>(&request.request);
     if (join != nullptr && raft_.configuration().contains(join->id)) {

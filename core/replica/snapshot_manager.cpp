@@ -56,6 +56,7 @@ void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_af
   if (!superseded_ && can_take_snapshot(raft_, state_) && check_save_due(ctx.now) && !in_flight_) {
     save(ctx);
   }
+  raft_.set_write_rate(pacer_.write_rate(ctx.now.mono, unsaved_bytes_));
   raft_.compact(ctx, keep_log_after);
   if (!replaced_stores_.empty() && replaced_stores_.back().discard_batch(keys_freed_per_step)) {
     replaced_stores_.pop_back();
@@ -104,7 +105,7 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
 
 void SnapshotManager::save(StepContext& ctx) {
   kv::SnapshotMetadata metadata = make_snapshot_metadata(raft_, state_);
-  unsaved_bytes_ = 0;
+  pacer_.on_save_started(ctx.now.mono, std::exchange(unsaved_bytes_, 0));
   recorder_.record(
       ctx, event::SnapshotBegin{.position = metadata.position, .state_hash = metadata.state_hash});
   in_flight_ = DeltaWrite{metadata.position, metadata.state_hash};
@@ -114,6 +115,7 @@ void SnapshotManager::save(StepContext& ctx) {
 void SnapshotManager::on_delta_written(StepContext& ctx,
                                        const DeltaWrite& delta,
                                        const SnapshotWritten& written) {
+  pacer_.on_save_finished(ctx.now.mono);
   raft_.on_snapshot_written(delta.position);
   recorder_.record(ctx,
                    event::SnapshotEnd{.position = delta.position,
@@ -276,8 +278,8 @@ void SnapshotManager::install(StepContext& ctx,
       ctx, snapshot.from, {.transfer_id = snapshot.transfer_id, .match = metadata.position.index});
 }
 
-// Until the log is applied up to the snapshot, those entries must not be compacted, and a save would
-// write an older state over the snapshot.
+// Until the log is applied up to the snapshot, those entries must not be compacted, and a save
+// would write an older state over the snapshot.
 void SnapshotManager::adopt_superseded(StepContext& ctx) {
   const Position position = superseded_->metadata->position;
   if (state_.index() < position.index || state_.is_applying()) {

@@ -5,6 +5,7 @@
 #include "core/replica/effects.hpp"
 #include "core/replica/options.hpp"
 #include "core/replica/payloads.hpp"
+#include "core/replica/write_throttle.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -66,6 +67,9 @@ class SnapshotManager {
   void on_snapshot_written(StepContext& ctx,
                            const SnapshotWritten& written,
                            const std::function<void()>& on_restored);
+
+  // Returns the size of the applied entries that no snapshot on disk includes yet.
+  std::uint64_t backlog_bytes() const { return pacer_.saving_bytes() + unsaved_bytes_; }
 
   // Returns true while a snapshot is being received.
   bool is_receiving() const { return incoming_.has_value(); }
@@ -130,6 +134,7 @@ class SnapshotManager {
   AppliedState& state_;
   event::Recorder& recorder_;
 
+  SnapshotPacer pacer_{options_};
   Instant next_check_;
   std::uint64_t unsaved_bytes_ = 0;
   std::optional<DiskWrite> in_flight_;

@@ -14,8 +14,9 @@ namespace graftd::peers {
 namespace {
 
 constexpr std::size_t buffer_bytes_min = std::size_t{64} << 10;
-// A buffer that a large frame has grown beyond this size is freed once it is empty.
-constexpr std::size_t retained_buffer_bytes_max = std::size_t{1} << 20;
+// A buffer that a large frame has grown beyond this size is freed once it is empty. Full
+// AppendEntries messages stay below it, so sustained replication reuses one buffer.
+constexpr std::size_t retained_buffer_bytes_max = std::size_t{4} << 20;
 constexpr std::size_t space_bytes_min = std::size_t{4} << 10;
 
 void put_u32(std::uint32_t value, char* out) {

@@ -213,8 +213,8 @@ TEST_CASE("an invalid command line is rejected with a message that says what to 
        "-election-timeout 299ms is less than three times -heartbeat 100ms"},
       {base_args_with({"-vizor", "localhost:8090"}),
        "-vizor: \"localhost:8090\" is not a valid URL"},
-      {base_args_with({"-log-bytes-max", "1GB"}),
-       "-log-bytes-max: \"1GB\" has an unsupported unit; "
+      {base_args_with({"-unsaved-bytes-max", "1GB"}),
+       "-unsaved-bytes-max: \"1GB\" has an unsupported unit; "
        "write 1GiB"},
       {base_args_with({"-disk-reserve", "64 m"}),
        "-disk-reserve: \"64 m\" has an unsupported unit; write 64MiB"},

@@ -17,7 +17,7 @@ std::vector<MessageBody> sample_bodies() {
       AppendRequest{{6}, {2}, {5}, 41, {entry}},
       AppendRequest{},
       AppendReply{true, {7}, {0}, {0}, 41},
-      AppendReply{false, {6}, {4}, {2}, 41},
+      AppendReply{false, {6}, {4}, {2}, 41, {}, 1000},
       InstallSnapshotRequest{3, 0, position, false, 2, std::string("chu\0nk", 6)},
       InstallSnapshotRequest{3, 1, position, true, 0, ""},
       InstallSnapshotReply{3, 1, {0}},

@@ -25,13 +25,18 @@ TEST_CASE_FIXTURE(MemberFixture,
   CHECK(error_code(response()) == kv::ErrorCode::not_leader);
 }
 
-TEST_CASE_FIXTURE(MemberFixture, "G1: a write is rejected while too much is uncommitted") {
+TEST_CASE_FIXTURE(MemberFixture, "G1: a write is delayed while too much is uncommitted") {
   elect();
   options.uncommitted_bytes_max = 1;
   proposer.propose_write(ctx, add(kv::DeleteRequest{"a"}));
   proposer.propose_write(ctx, add(kv::DeleteRequest{"b"}));
-  CHECK(error_code(response()) == kv::ErrorCode::busy);
-  CHECK(pending.size() == 1);
+  proposer.advance(ctx);
+  CHECK(raft.log().last_index() == Index{3});
+  CHECK(out.responses.empty());
+  commit();
+  proposer.advance(ctx);
+  commit();
+  CHECK(std::get<kv::AppliedResponse>(response()).index == Index{4});
 }
 
 TEST_CASE_FIXTURE(MemberFixture, "an abandoned proposal is retried only if it is in a session") {
