@@ -24,7 +24,7 @@
 namespace graftd::client {
 namespace {
 
-constexpr std::size_t value_bytes_max = 64 << 20;  // The highest limit that a node can have.
+constexpr std::size_t value_bytes_max = 16 << 20;  // The highest limit that a node can have.
 
 // Reads all of `in` as a value. `source` names the input in error messages.
 std::string read_value(std::istream& in, const std::string& source) {
@@ -43,7 +43,7 @@ std::string read_value(std::istream& in, const std::string& source) {
   }
   if (value.size() > value_bytes_max) {
     throw cli::UsageError(
-        fmt::format("put: {} exceeds 64 MiB, the largest value that a node can accept", source));
+        fmt::format("put: {} exceeds 16 MiB, the largest value that a node can accept", source));
   }
   return value;
 }

@@ -40,15 +40,16 @@ Target::Target(cli::ClusterClient& cluster) : cluster_(cluster) {
     throw std::runtime_error("cannot get the status of a node at -endpoints; nothing was copied");
   }
   const json::value limits = json::parse(status->body).at("limits");
-  key_bytes_max_ = limits.at("key_bytes_max").to_number<std::size_t>();
-  value_bytes_max_ = limits.at("value_bytes_max").to_number<std::size_t>();
+  request_bytes_max_ = limits.at("request_bytes_max").to_number<std::size_t>();
 }
 
 bool Target::put(const KeyValue& kv) {
-  if (decoded_size(kv.key) > key_bytes_max_) {
+  // In a transaction, the tags and lengths of a put take up to 20 bytes, and its lease another 11.
+  const std::size_t bytes_without_value = decoded_size(kv.key) + (kv.lease.empty() ? 20 : 31);
+  if (bytes_without_value > request_bytes_max_) {
     return false;
   }
-  if (decoded_size(kv.value) > value_bytes_max_) {
+  if (bytes_without_value + decoded_size(kv.value) > request_bytes_max_) {
     delete_key(kv.key);  // Otherwise the previous value would look current.
     return false;
   }
@@ -58,14 +59,14 @@ bool Target::put(const KeyValue& kv) {
   }
   json::object operation;
   operation["request_put"] = std::move(put);
-  add(kv.key, std::move(operation), kv.value.size());
+  add(kv.key, std::move(operation), kv.key.size() + kv.value.size());
   return true;
 }
 
 void Target::delete_key(const std::string& key) {
   json::object operation;
   operation["request_delete_range"] = json::object{{"key", key}};
-  add(key, std::move(operation), 0);
+  add(key, std::move(operation), key.size());
 }
 
 void Target::flush() {
@@ -84,7 +85,7 @@ bool Target::has_capacity(std::size_t count) const {
 }
 
 void Target::add(const std::string& key, json::object operation, std::size_t bytes) {
-  if (!has_capacity(1) || is_buffered(key) || buffered_bytes_ + bytes > batch_bytes_max) {
+  if (!has_capacity(1) || is_buffered(key) || buffered_bytes_ + bytes > std::min(batch_bytes_max, request_bytes_max_ / 2)) {
     flush();
   }
   operations_.emplace_back(std::move(operation));

@@ -21,11 +21,11 @@ namespace graftd::migrate {
 // rejects a request. Not thread-safe.
 class Target {
  public:
-  // Fetches the cluster's key and value size limits; throws std::runtime_error if no node responds.
+  // Fetches the cluster's request size limit; throws std::runtime_error if no node responds.
   // `cluster` must outlive this object.
   explicit Target(cli::ClusterClient& cluster);
 
-  // Buffers a put of `kv` and returns true. Returns false if the key or value exceeds the cluster's
+  // Buffers a put of `kv` and returns true. Returns false if the key and value exceed the cluster's
   // size limit; for an oversized value it buffers a delete of the key, so that no stale value
   // remains. May call flush() first, which blocks and can throw std::runtime_error.
   bool put(const KeyValue& kv);
@@ -56,8 +56,7 @@ class Target {
   boost::json::object call_checked(const std::string& path, const boost::json::object& body);
 
   cli::ClusterClient& cluster_;
-  std::size_t key_bytes_max_ = 0;
-  std::size_t value_bytes_max_ = 0;
+  std::size_t request_bytes_max_ = 0;
   boost::json::array operations_;
   std::set<std::string> buffered_keys_;
   std::size_t buffered_bytes_ = 0;

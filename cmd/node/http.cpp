@@ -51,15 +51,14 @@ api::NodeInfo make_node_info(const Options& options) {
   const http::ServerOptions http = make_http_options(options);
   return {.version = GRAFTD_VERSION,
           .uptime = {},
-          .limits = {{"key_bytes_max", replica.key_bytes_max},
-                     {"value_bytes_max", replica.value_bytes_max},
+          .limits = {{"request_bytes_max", replica.request_bytes_max},
                      {"txn_ops_max", replica.txn_ops_max},
                      {"body_bytes_max", http.body_bytes_max},
                      {"header_bytes_max", http.header_bytes_max},
                      {"target_bytes_max", http.target_bytes_max},
                      {"connections_max", make_budget_options(options).limits.connections},
                      {"requests_max", replica.pending_requests_max},
-                     {"request_bytes_max", replica.pending_bytes_max},
+                     {"pending_bytes_max", replica.pending_bytes_max},
                      {"uncommitted_bytes_max", replica.uncommitted_bytes_max},
                      {"sessions_max", replica.sessions_max}},
           .settings = {{"election-timeout", format_milliseconds(replica.election_timeout)},
@@ -147,8 +146,7 @@ void InFlightRequests::complete(const replica::ClientResponse& response) {
 
 api::Limits make_api_limits(const Options& options) {
   api::Limits limits;
-  limits.key_bytes_max = options.replica.key_bytes_max;
-  limits.value_bytes_max = options.replica.value_bytes_max;
+  limits.request_bytes_max = options.replica.request_bytes_max;
   limits.pairs_max = options.replica.txn_ops_max;
   return limits;
 }
@@ -167,11 +165,13 @@ http::ServerOptions make_http_options(const Options& options) {
   http::ServerOptions http;
   http.origin_check.hosts = options.allowed_hosts;
   http.response_headers = {{std::string(http::served_by_header), options.id.text}};
-  http.body_limit_for_path = [](const std::string& path) -> std::optional<std::size_t> {
+  const std::size_t request_bytes_max = options.replica.request_bytes_max;
+  http.body_bytes_max = std::max(http.body_bytes_max, 2 * request_bytes_max);
+  http.body_limit_for_path = [request_bytes_max](const std::string& path) -> std::optional<std::size_t> {
     if (api::is_chaos_path(path) || path == "/health") {
       return api::priority_body_bytes_max;
     }
-    return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max : api::body_limit_for(path);
+    return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max(request_bytes_max) : api::body_limit_for(path);
   };
   http.is_priority = [](const std::string& path) {
     return api::is_chaos_path(path) || path == "/health" || api::is_priority_path(path);
@@ -202,9 +202,8 @@ HttpRouter::HttpRouter(const Options& options,
           etcd::Options{.node_id = options.id,
                         .leader_contact = callbacks_.leader_contact,
                         .election_timeout = options.replica.election_timeout,
-                        .key_bytes_max = options.replica.key_bytes_max,
-                        .value_bytes_max = options.replica.value_bytes_max,
-                        .txn_ops_max = options.replica.txn_ops_max,
+                        .request_bytes_max = options.replica.request_bytes_max,
+.nested_ops_max = options.replica.nested_ops_max,
                         .scheme = options.certs_directory.empty() ? "http://" : "https://",
                         .call_at = callbacks_.call_at})) {}
 
@@ -290,7 +289,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     return;
   }
   if (call.route.kind == api::RouteKind::auth) {
-    return api::handle_auth_call(std::move(call), limits_, auth_context, respond);
+    return api::handle_auth_call(std::move(call), auth_context, respond);
   }
   if (!call.request) {
     respond(api::render_local(call.route, node_info_));
@@ -413,6 +412,8 @@ HttpRouter& ClientServer::router_of(const asio::io_context& worker_loop) {
 http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop) {
   return [&router = router_of(worker_loop)](http::ConnectionHandoff connection) {
     grpc::Limits limits;
+    limits.message_bytes_max = etcd::message_bytes_max(router.etcd()->options().request_bytes_max);
+    limits.message_size_flag = "-request-bytes-max";
     limits.logger = logging::detail_logger(logging::Level::warn, "gRPC server problem");
     return grpc::serve(std::move(connection), limits, etcd::make_call_factory(router.etcd()));
   };

@@ -16,8 +16,14 @@ namespace {
 constexpr std::uint64_t gibibyte = std::uint64_t{1} << 30;
 
 constexpr std::array<LimitFlag, 19> limit_flag_table = {{
-    {"key-bytes-max", &replica::Options::key_bytes_max, 1 << 16, "maximum key size"},
-    {"value-bytes-max", &replica::Options::value_bytes_max, 64 << 20, "maximum value size"},
+    {"request-bytes-max",
+     &replica::Options::request_bytes_max,
+     replica::request_bytes_ceiling,
+     "maximum size of a write in the etcd API, and of a key with its value in the HTTP API"},
+    {"nested-ops-max",
+     &replica::Options::nested_ops_max,
+     150'000,
+     "maximum comparisons plus operations in all transactions that are nested in one"},
     {"txn-ops-max",
      &replica::Options::txn_ops_max,
      100'000,
@@ -26,7 +32,7 @@ constexpr std::array<LimitFlag, 19> limit_flag_table = {{
      &replica::Options::pending_requests_max,
      1'000'000,
      "reject requests with 429 busy when N client requests are pending"},
-    {"request-bytes-max",
+    {"pending-bytes-max",
      &replica::Options::pending_bytes_max,
      16 * gibibyte,
      "reject requests with 429 busy when pending client requests reach this size"},

@@ -79,6 +79,15 @@ const Configuration& current_members(const replica::Replica& replica,
   return replica.configuration().members.empty() ? known_members : replica.configuration();
 }
 
+// A log entry can hold the key of a request four times: a delete that returns the previous value
+// has two ranges, each with two ends.
+peers::Limits make_peer_limits(const replica::Options& options) {
+  peers::Limits limits;
+  limits.message_bytes_max = std::max<std::size_t>(limits.message_bytes_max, 5 * options.request_bytes_max);
+  limits.queue_bytes_max = std::max(limits.queue_bytes_max, 2 * limits.message_bytes_max);
+  return limits;
+}
+
 }  // namespace
 
 RunningNode::RunningNode(const Options& options,
@@ -100,7 +109,7 @@ RunningNode::RunningNode(const Options& options,
             event::append_json_line(event, cluster_id, out);
           },
           [this](const event::TraceGap& gap) { asio::post(loop_, [this, gap] { emit(gap); }); }),
-      peers_(loop, identity_, peers::Limits{}, peer_callbacks(), options_.certificates),
+      peers_(loop, identity_, make_peer_limits(options_.replica), peer_callbacks(), options_.certificates),
       replica_(identity_, options_.replica, std::move(opened.recovered), timestamps_now()),
       operator_log_(identity_.node, make_log_thresholds(options_), logging::log_at),
       stats_({options_, replica_, peers_, client_server, requests, events_, pauses_}),

@@ -40,6 +40,15 @@ RangeSet::Ends::const_iterator RangeSet::find(std::string_view key) const {
   return !end || key < *end ? std::prev(next) : ends_.end();
 }
 
+std::optional<std::string_view> RangeSet::find_any(const std::set<std::string_view>& keys) const {
+  for (const auto& [from, to] : ends_) {
+    if (const auto key = keys.lower_bound(from); key != keys.end() && (!to || *key < *to)) {
+      return *key;
+    }
+  }
+  return std::nullopt;
+}
+
 bool RangeSet::covers(const KeyRange& range) const {
   const auto found = find(range.from);
   return found != ends_.end() && (!found->second || (range.to && *range.to <= *found->second));

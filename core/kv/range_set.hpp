@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 
 namespace graftd::kv {
@@ -22,6 +23,12 @@ class RangeSet {
 
   // Returns true if the set contains `range.from` and all further keys of `range`.
   bool covers(const KeyRange& range) const;
+
+  // Returns one of `keys` that is in the set, or nullopt. Takes one lookup for each range.
+  std::optional<std::string_view> find_any(const std::set<std::string_view>& keys) const;
+
+  // Returns the number of disjoint ranges.
+  std::size_t size() const { return ends_.size(); }
 
  private:
   using End = std::optional<std::string_view>;  // nullopt means that there is no upper bound.

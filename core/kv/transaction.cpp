@@ -335,6 +335,17 @@ bool is_read_only(const Txn& txn) {
          std::ranges::all_of(txn.else_ops, only_reads);
 }
 
+std::size_t count_operations(const Txn& txn) {
+  std::size_t count = txn.comparisons.size() + txn.then_ops.size() + txn.else_ops.size();
+  for (const std::vector<Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
+    for (const Operation& operation : *operations) {
+      const auto* nested = std::get_if<NestedTxn>(&operation);
+      count += nested != nullptr ? count_operations(nested->nested.front()) : 0;
+    }
+  }
+  return count;
+}
+
 const std::string* key_written_by(const Operation& operation) {
   const auto* put = std::get_if<PutOp>(&operation);
   const auto* update = std::get_if<UpdateOp>(&operation);

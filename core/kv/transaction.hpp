@@ -155,7 +155,10 @@ inline bool NestedTxn::operator==(const NestedTxn& other) const { return nested 
 
 // The maximum nesting depth of transactions. Decoding rejects deeper ones, so all members must use
 // the same value.
-constexpr int txn_depth_max = 16;
+constexpr int txn_depth_max = 128;
+
+// Returns the number of comparisons and operations in both branches, including nested transactions.
+std::size_t count_operations(const Txn& txn);
 
 // Returns true if both branches of `txn`, and of its nested transactions, only read ranges.
 bool is_read_only(const Txn& txn);

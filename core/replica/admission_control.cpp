@@ -1,5 +1,6 @@
 #include "core/replica/admission_control.hpp"
 
+#include "core/kv/auth_key.hpp"
 #include "core/kv/range_set.hpp"
 
 #include <algorithm>
@@ -16,11 +17,19 @@ namespace {
 constexpr Duration lease_ttl_min = std::chrono::seconds(1);
 constexpr Duration lease_ttl_max = std::chrono::seconds(9'000'000'000);  // As in etcd.
 
-std::string format_limit_error(std::string_view quantity,
-                               std::uint64_t value,
-                               std::uint64_t limit) {
-  return std::string(quantity) + " is " + std::to_string(value) + ", the limit is " +
-         std::to_string(limit);
+kv::Error limit_error(std::string_view quantity,
+                      std::uint64_t value,
+                      std::uint64_t limit,
+                      std::string_view advice) {
+  return {kv::ErrorCode::bad_request,
+          std::string(quantity) + " is " + std::to_string(value) + ", the limit is " +
+              std::to_string(limit) + "; " + std::string(advice)};
+}
+
+std::string quote_key(std::string_view key) {
+  constexpr std::size_t quoted_bytes_max = 1024;
+  return '"' + std::string(key.substr(0, quoted_bytes_max)) +
+         (key.size() > quoted_bytes_max ? "...\"" : "\"");
 }
 
 // Checks that a transaction puts no key twice, and puts no key that it also deletes. A watch can
@@ -56,41 +65,52 @@ class WriteSet {
     std::optional<std::string> error = branches[0].add(nested.then_ops);
     error = error ? error : branches[1].add(nested.else_ops);
     for (const WriteSet& branch : branches) {
-      for (auto key = branch.put_keys_.begin(); key != branch.put_keys_.end() && !error; ++key) {
-        error = check_put(*key);
-      }
+      error = error ? error : check_puts(branch.put_keys_);
     }
-    for (const WriteSet& branch : branches) {
-      put_keys_.insert(branch.put_keys_.begin(), branch.put_keys_.end());
+    // The smaller set is merged into the larger one, so deep nesting does not multiply the work.
+    for (WriteSet& branch : branches) {
+      if (branch.put_keys_.size() > put_keys_.size()) {
+        std::swap(put_keys_, branch.put_keys_);
+      }
+      put_keys_.merge(branch.put_keys_);
+      if (branch.deleted_ranges_.size() > deleted_ranges_.size()) {
+        std::swap(deleted_ranges_, branch.deleted_ranges_);
+      }
       deleted_ranges_.add(branch.deleted_ranges_);
     }
     return error;
   }
 
+  // Looks up the elements of the smaller set in the larger one.
+  std::optional<std::string> check_puts(const std::set<std::string_view>& keys) const {
+    if (keys.size() <= put_keys_.size() + deleted_ranges_.size()) {
+      std::optional<std::string> error;
+      for (auto key = keys.begin(); key != keys.end() && !error; ++key) {
+        error = check_put(*key);
+      }
+      return error;
+    }
+    for (const std::string_view key : put_keys_) {
+      if (keys.contains(key)) {
+        return check_put(key);
+      }
+    }
+    const std::optional<std::string_view> deleted = deleted_ranges_.find_any(keys);
+    return deleted ? check_put(*deleted) : std::nullopt;
+  }
+
   std::optional<std::string> check_put(std::string_view key) const {
     if (put_keys_.contains(key)) {
-      return "the transaction puts \"" + std::string(key) + "\" twice";
+      return "the transaction puts " + quote_key(key) + " twice";
     }
     return deleted_ranges_.contains(key)
-               ? std::optional("the transaction both puts and deletes \"" + std::string(key) + "\"")
+               ? std::optional("the transaction both puts and deletes " + quote_key(key))
                : std::nullopt;
   }
 
   std::set<std::string_view> put_keys_;
   kv::RangeSet deleted_ranges_;
 };
-
-// Returns the number of comparisons and operations in both branches, including nested transactions.
-std::size_t count_operations(const kv::Txn& txn) {
-  std::size_t count = txn.comparisons.size() + txn.then_ops.size() + txn.else_ops.size();
-  for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
-    for (const kv::Operation& operation : *operations) {
-      const auto* nested = std::get_if<kv::NestedTxn>(&operation);
-      count += nested != nullptr ? count_operations(nested->nested.front()) : 0;
-    }
-  }
-  return count;
-}
 
 }  // namespace
 
@@ -107,12 +127,10 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
   }
   if (const auto* put = std::get_if<kv::PutRequest>(&request)) {
     if (put->pairs.size() > options_.txn_ops_max) {
-      return kv::Error{
-          kv::ErrorCode::bad_request,
-          format_limit_error("the number of pairs", put->pairs.size(), options_.txn_ops_max)};
+      return limit_error("the number of pairs", put->pairs.size(), options_.txn_ops_max, "raise -txn-ops-max");
     }
     for (const kv::PutOp& op : put->pairs) {
-      if (std::optional<kv::Error> error = check_put_op(op)) {
+      if (std::optional<kv::Error> error = check_size(op.key, op.value.size())) {
         return error;
       }
     }
@@ -123,25 +141,27 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
   return std::nullopt;
 }
 
-std::optional<kv::Error> AdmissionControl::check_put_op(const kv::PutOp& op) const {
-  if (op.key.size() > options_.key_bytes_max) {
-    return kv::Error{
-        kv::ErrorCode::bad_request,
-        format_limit_error("the key size in bytes", op.key.size(), options_.key_bytes_max)};
+std::optional<kv::Error> AdmissionControl::check_size(std::string_view key, std::size_t value_bytes) const {
+  const std::size_t bytes = key.size() + value_bytes;
+  if (bytes <= options_.request_bytes_max) {
+    return std::nullopt;
   }
-  if (op.value.size() > options_.value_bytes_max) {
-    return kv::Error{
-        kv::ErrorCode::bad_request,
-        format_limit_error("the value size in bytes", op.value.size(), options_.value_bytes_max)};
+  if (key != kv::auth_state_key) {
+    return limit_error("the size of the key and the value in bytes", bytes, options_.request_bytes_max, "raise -request-bytes-max");
+  }
+  if (bytes > request_bytes_ceiling) {
+    return limit_error("the size of all users, roles and tokens in bytes", bytes, request_bytes_ceiling, "delete some of them");
   }
   return std::nullopt;
 }
 
 std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {
-  if (const std::size_t count = count_operations(txn); count > options_.txn_ops_max) {
-    return kv::Error{kv::ErrorCode::bad_request,
-                     format_limit_error(
-                         "the number of comparisons and operations", count, options_.txn_ops_max)};
+  const std::size_t own = txn.comparisons.size() + txn.then_ops.size() + txn.else_ops.size();
+  if (own > options_.txn_ops_max) {
+    return limit_error("the number of comparisons and operations", own, options_.txn_ops_max, "raise -txn-ops-max");
+  }
+  if (const std::size_t all = kv::count_operations(txn); all - own > options_.nested_ops_max) {
+    return limit_error("the number of comparisons and operations in nested transactions", all - own, options_.nested_ops_max, "raise -nested-ops-max");
   }
   for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
     if (std::optional<kv::Error> error = check_operations(*operations)) {
@@ -166,10 +186,10 @@ std::optional<kv::Error> AdmissionControl::check_operations(
 
 std::optional<kv::Error> AdmissionControl::check_operation(const kv::Operation& operation) const {
   if (const auto* op = std::get_if<kv::PutOp>(&operation)) {
-    return check_put_op(*op);
+    return check_size(op->key, op->value.size());
   }
   if (const auto* update = std::get_if<kv::UpdateOp>(&operation)) {
-    return check_put_op({.key = update->key, .value = update->value.value_or("")});
+    return check_size(update->key, update->value ? update->value->size() : 0);
   }
   if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
     const std::optional<kv::Error> error = check_operations(nested->nested.front().then_ops);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 namespace graftd::replica {
@@ -31,7 +32,7 @@ class AdmissionControl {
   std::optional<kv::Error> check(const kv::Request& request, const Load& load) const;
 
  private:
-  std::optional<kv::Error> check_put_op(const kv::PutOp& op) const;
+  std::optional<kv::Error> check_size(std::string_view key, std::size_t value_bytes) const;
   std::optional<kv::Error> check_txn(const kv::Txn& txn) const;
   std::optional<kv::Error> check_operations(const std::vector<kv::Operation>& operations) const;
   std::optional<kv::Error> check_operation(const kv::Operation& operation) const;

@@ -8,6 +8,10 @@
 
 namespace graftd::replica {
 
+// The highest Options::request_bytes_max, and the size limit of the auth state. Whatever is stored
+// therefore fits into a snapshot chunk and a backup chunk, even after the option is lowered.
+constexpr std::uint64_t request_bytes_ceiling = 16 << 20;
+
 // All settings of a replica: Raft's own, and the limits on requests, snapshots and the store.
 struct Options : raft::Options {
   // The leader delays client writes while this many bytes are appended but not committed.
@@ -48,9 +52,11 @@ struct Options : raft::Options {
   Duration read_slice_pause{1};
 
   // A request that exceeds one of these limits is rejected with `bad_request`.
-  std::uint64_t key_bytes_max = 1024;
-  std::uint64_t value_bytes_max = 1 << 20;
+  // Here, request_bytes_max applies to each key with its value. The APIs apply it to whole requests.
+  std::uint64_t request_bytes_max = 3 << 19;
   std::uint64_t txn_ops_max = 1000;  // Pairs of a put; comparisons and operations of a transaction.
+  // The comparisons and operations of all transactions that are nested in one transaction.
+  std::uint64_t nested_ops_max = 100'000;
 
   // The work that one step may spend on applying entries, in the units of kv::WorkBudget. The
   // default takes a millisecond or two. Members may use different values.

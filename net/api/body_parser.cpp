@@ -18,13 +18,6 @@ namespace {
 namespace json = boost::json;
 using boost::system::error_code;
 
-http::Response too_large_error(std::string_view subject, std::size_t limit) {
-  return http::json_error(
-      413,
-      "too_large",
-      fmt::format("{} is longer than {} bytes; nothing was written", subject, limit));
-}
-
 // A Boost.JSON SAX handler that collects the key-value pairs. It builds no tree, and stops parsing
 // as soon as the body proves to be invalid or too large.
 class PairsHandler {
@@ -54,8 +47,8 @@ class PairsHandler {
   bool on_array_end(std::size_t /*size*/, error_code& /*ec*/) { return true; }
 
   bool on_key_part(std::string_view part, std::size_t size, error_code& ec) {
-    if (size > limits_.key_bytes_max) {
-      return reject(too_large_error("a key", limits_.key_bytes_max), ec);
+    if (size > limits_.request_bytes_max) {
+      return reject(pair_too_large_error(limits_), ec);
     }
     key_.append(part);
     return true;
@@ -72,7 +65,7 @@ class PairsHandler {
       return reject(
           http::json_error(413,
                            "too_large",
-                           fmt::format("more than {} pairs in one request; nothing was written",
+                           fmt::format("more than {} pairs in one request (-txn-ops-max); nothing was written",
                                        limits_.pairs_max)),
           ec);
     }
@@ -84,8 +77,8 @@ class PairsHandler {
     if (!in_object_) {
       return reject_type("a string", ec);
     }
-    if (size > limits_.value_bytes_max) {
-      return reject(too_large_error("a value", limits_.value_bytes_max), ec);
+    if (pairs.back().key.size() + size > limits_.request_bytes_max) {
+      return reject(pair_too_large_error(limits_), ec);
     }
     pairs.back().value.append(part);
     return true;
@@ -128,7 +121,7 @@ class PairsHandler {
 
   bool reject_type(std::string_view found, error_code& ec) {
     const std::string location =
-        pairs.empty() ? "" : fmt::format(" for the key \"{}\"", pairs.back().key);
+        pairs.empty() ? "" : fmt::format(" for the key \"{:.1024}\"", pairs.back().key);
     return reject(
         http::bad_request("the body must be an object of strings like {\"user\":\"kj\"}; found " +
                           std::string(found) + location),
@@ -184,6 +177,11 @@ std::optional<std::string> extract_field(std::vector<kv::PutOp>& pairs, std::str
 
 }  // namespace
 
+http::Response pair_too_large_error(const Limits& limits) {
+  return http::json_error(413, "too_large",
+      fmt::format("a key and its value are together longer than {} bytes (-request-bytes-max); nothing was written", limits.request_bytes_max));
+}
+
 std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,
                                                                  const Limits& limits) {
   json::basic_parser<PairsHandler> parser(json::parse_options{}, limits);
@@ -204,7 +202,7 @@ std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_vie
   }
   if (const std::optional<std::string> duplicate = find_duplicate_key(pairs)) {
     return http::bad_request(
-        fmt::format("the key \"{}\" appears twice; nothing was written", *duplicate));
+        fmt::format("the key \"{:.1024}\" appears twice; nothing was written", *duplicate));
   }
   return pairs;
 }

@@ -12,6 +12,9 @@
 
 namespace graftd::api {
 
+// Returns the 413 response for a key and a value that exceed Limits::request_bytes_max.
+http::Response pair_too_large_error(const Limits& limits);
+
 // Parses a JSON object of strings, {"k":"v",...}, into one put per pair. Stops at the first error
 // and returns the response for it: 413 if a key, a value or the number of pairs exceeds `limits`,
 // and 400 for malformed JSON, an empty object, an empty or duplicate key, or a non-string value.

@@ -15,24 +15,9 @@ namespace graftd::api {
 
 namespace {
 
-std::optional<http::Response> validate_key(const std::string& key, const Limits& limits) {
+std::optional<http::Response> validate_key(const std::string& key) {
   if (key.empty()) {
     return http::bad_request("the key is missing; put it after the last '/', as in /key/user");
-  }
-  if (key.size() > limits.key_bytes_max) {
-    return http::json_error(
-        413, "too_large", fmt::format("the key is longer than {} bytes", limits.key_bytes_max));
-  }
-  return std::nullopt;
-}
-
-// Checks the size of the query parameters that contain a key or a prefix.
-std::optional<http::Response> validate_key_parameters(const RouteRequest& input) {
-  for (const char* name : {"prefix", "after"}) {
-    const std::string* key = find_parameter(input, name);
-    if (key != nullptr && key->size() > input.limits.key_bytes_max) {
-      return validate_key(*key, input.limits);
-    }
   }
   return std::nullopt;
 }
@@ -110,14 +95,11 @@ ParseResult parse_put(const RouteRequest& input) {
 }
 
 ParseResult parse_put_raw(const RouteRequest& input) {
-  if (auto error = validate_key(input.path_param, input.limits)) {
+  if (auto error = validate_key(input.path_param)) {
     return *std::move(error);
   }
-  if (input.http_request.body.size() > input.limits.value_bytes_max) {
-    return http::json_error(413,
-                            "too_large",
-                            fmt::format("the value is longer than {} bytes; nothing was written",
-                                        input.limits.value_bytes_max));
+  if (input.path_param.size() + input.http_request.body.size() > input.limits.request_bytes_max) {
+    return pair_too_large_error(input.limits);
   }
   auto lease_option = parse_lease_option(input);
   if (http::Response* error = std::get_if<http::Response>(&lease_option)) {
@@ -139,7 +121,7 @@ ParseResult parse_put_raw(const RouteRequest& input) {
 }
 
 ParseResult parse_get(const RouteRequest& input) {
-  if (auto error = validate_key(input.path_param, input.limits)) {
+  if (auto error = validate_key(input.path_param)) {
     return *std::move(error);
   }
   const std::string* revision = find_parameter(input, "revision");
@@ -155,7 +137,7 @@ ParseResult parse_get(const RouteRequest& input) {
 }
 
 ParseResult parse_delete(const RouteRequest& input) {
-  if (auto error = validate_key(input.path_param, input.limits)) {
+  if (auto error = validate_key(input.path_param)) {
     return *std::move(error);
   }
   if (has_precondition(input)) {
@@ -167,9 +149,6 @@ ParseResult parse_delete(const RouteRequest& input) {
 }
 
 ParseResult parse_range(const RouteRequest& input) {
-  if (auto error = validate_key_parameters(input)) {
-    return *std::move(error);
-  }
   const std::string* prefix = find_parameter(input, "prefix");
   kv::RangeRequest request{.range = kv::prefix_range(prefix == nullptr ? "" : *prefix)};
   if (const std::string* after = find_parameter(input, "after")) {
@@ -203,9 +182,6 @@ ParseResult parse_compact(const RouteRequest& input) {
 }
 
 ParseResult parse_delete_prefix(const RouteRequest& input) {
-  if (auto error = validate_key_parameters(input)) {
-    return *std::move(error);
-  }
   const std::string* prefix = find_parameter(input, "prefix");
   if (prefix == nullptr) {
     return http::bad_request(

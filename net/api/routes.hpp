@@ -50,9 +50,8 @@ namespace graftd::api {
 
 // The size and timeout limits that the HTTP API enforces while it parses a request.
 struct Limits {
-  // A request that exceeds one of these three limits gets 413 `too_large` and writes nothing.
-  std::size_t key_bytes_max = 1024;
-  std::size_t value_bytes_max = 1 << 20;
+  // A request that exceeds one of these two limits gets 413 `too_large` and writes nothing.
+  std::size_t request_bytes_max = 3 << 19;  // The size of a key together with its value.
   std::size_t pairs_max = 1000;  // Key-value pairs in one POST /key.
   // A request that exceeds one of the following maximums gets 400.
   std::size_t node_id_bytes_max = 64;

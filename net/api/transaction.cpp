@@ -87,9 +87,9 @@ class TxnFieldReader {
   // Like extract_bytes(), for a key or a prefix.
   std::optional<std::string> extract_key(const std::string& name) {
     std::optional<std::string> key = extract_bytes(name);
-    if (key && key->size() > limits_.key_bytes_max) {
+    if (key && key->size() > limits_.request_bytes_max) {
       throw TxnParseError(fmt::format(
-          "the key size in bytes is {}, the limit is {}", key->size(), limits_.key_bytes_max));
+          "the key size in bytes is {}, the limit is {}; raise -request-bytes-max", key->size(), limits_.request_bytes_max));
     }
     return key;
   }

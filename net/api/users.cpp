@@ -217,7 +217,6 @@ http::Response render_failure(const kv::Response& failure) {
 }
 
 void handle_auth_call(Call call,
-                      const Limits& limits,
                       const std::shared_ptr<auth::AuthContext>& auth_context,
                       const http::Responder& respond) {
   const http::Responder respond_with_route = [respond,
@@ -233,8 +232,7 @@ void handle_auth_call(Call call,
   call.auth_handler({op,
                      std::move(call.route.key),
                      std::move(call.body),
-                     respond_with_route,
-                     limits.key_bytes_max});
+                     respond_with_route});
 }
 
 void handle_login(const AuthCall& call) {
@@ -309,10 +307,6 @@ void handle_set_role(const AuthCall& call) {
   for (const std::string_view mode : {"read", "write"}) {
     for (const std::string& prefix :
          body.string_set_field(mode).value_or(std::set<std::string>())) {
-      if (prefix.size() > call.key_bytes_max) {
-        return call.respond(http::bad_request("a prefix is longer than the maximum key size, " +
-                                              std::to_string(call.key_bytes_max) + " bytes"));
-      }
       permissions.grants.push_back({kv::prefix_range(prefix), true, mode == "write"});
     }
   }

@@ -30,14 +30,12 @@ struct AuthCall {
   std::string name;        // The user name, role name or token ID in the path; may be empty.
   std::string body;        // The unparsed request body.
   http::Responder respond;
-  std::size_t key_bytes_max = 0;  // Also limits the prefixes of a role.
 };
 
 // Serves a parsed request to a login, user, role or token route (RouteKind::auth) by running
 // `call.auth_handler`, which responds through `respond`. Requires: `auth_context` is not null, and
 // its authenticate() has succeeded.
 void handle_auth_call(Call call,
-                      const Limits& limits,
                       const std::shared_ptr<auth::AuthContext>& auth_context,
                       const http::Responder& respond);
 

@@ -44,7 +44,6 @@ using CallAtFunction = std::function<void(Instant, std::function<void()>)>;
 
 // The settings of a WatchFeed.
 struct WatchFeedOptions {
-  std::size_t key_bytes_max = 0;  // The limit for both ends of a watch's range.
   std::function<replica::LeaderContact()> leader_contact;
   CallAtFunction call_at;
 };

@@ -20,6 +20,10 @@ constexpr std::size_t set_overhead = 2048;
 constexpr std::size_t watch_overhead = 640;
 constexpr std::size_t held_event_overhead = 256;
 
+// The larger watches of one stream may together take this part of the memory for clients.
+constexpr std::size_t small_watch_bytes_max = 8 << 10;
+constexpr std::size_t large_watch_share = 16;
+
 // The cost of one step and of one event in an output, in the units of WatchFeed::work_left_.
 constexpr std::int64_t step_work = 16;
 constexpr std::int64_t event_work = 4;
@@ -58,16 +62,14 @@ WatchSet::~WatchSet() {
 
 // ---- Adding and removing watches ----
 
-// The end of the range of a single key is one byte longer than the key.
-std::optional<kv::Error> WatchSet::check_size(const kv::KeyRange& range) const {
-  const std::size_t limit = feed_->options().key_bytes_max;
-  if (range.from.size() <= limit && (!range.to || range.to->size() <= limit + 1)) {
+std::optional<kv::Error> WatchSet::check_size(std::size_t bytes) const {
+  const std::size_t limit = account_->budget().options().limits.memory / large_watch_share;
+  if (bytes <= small_watch_bytes_max || large_watch_bytes_ == 0 || large_watch_bytes_ + bytes <= limit) {
     return std::nullopt;
   }
   return kv::Error{
       kv::ErrorCode::bad_request,
-      fmt::format("the key or range end of the watch is longer than {} bytes (-key-bytes-max)",
-                  limit)};
+      fmt::format("the long keys of this stream's watches exceed {} bytes; use another stream, or raise -client-memory", limit)};
 }
 
 std::optional<kv::Error> WatchSet::add(std::int64_t id,
@@ -97,7 +99,9 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   if (range.from == kv::auth_state_key) {
     range.from.assign(1, '\0');  // The first key that a client can use.
   }
-  std::optional<kv::Error> error = check_size(range);
+  const std::size_t bytes =
+      watch_overhead + range.from.capacity() + (range.to ? range.to->capacity() : 0);
+  std::optional<kv::Error> error = check_size(bytes);
   if (error || (error = authorize(range))) {
     return error;
   }
@@ -110,8 +114,6 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   if (is_new && !(count_charge = account_->try_charge(net::Resource::watches))) {
     return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::watches)};
   }
-  const std::size_t bytes =
-      watch_overhead + range.from.capacity() + (range.to ? range.to->capacity() : 0);
   net::Charge memory_charge = is_new ? account_->try_charge(net::Resource::memory, bytes)
                                      : account_->charge(net::Resource::memory, bytes);
   if (!memory_charge) {
@@ -125,6 +127,7 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   watch.starts_in_future = start > following;
   watch.count_charge = std::move(count_charge);
   watch.memory_charge = std::move(memory_charge);
+  large_watch_bytes_ += bytes > small_watch_bytes_max ? bytes : 0;
   ++feed_->watch_count_;
   if (watch.starts_in_future) {
     future_starts_.insert(start);
@@ -143,6 +146,8 @@ bool WatchSet::remove(std::int64_t id) {
   }
   WatchCursor& watch = found->second;
   feed_->unpark(watch);
+  const std::size_t bytes = watch.memory_charge.amount();
+  large_watch_bytes_ -= bytes > small_watch_bytes_max ? bytes : 0;
   --feed_->watch_count_;
   set_progress_time(watch, std::nullopt);
   if (watch.starts_in_future) {

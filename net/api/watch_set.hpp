@@ -53,9 +53,6 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   WatchSet(const WatchSet&) = delete;
   WatchSet& operator=(const WatchSet&) = delete;
 
-  // Returns a `bad_request` error if an end of `range` is longer than a key may be.
-  std::optional<kv::Error> check_size(const kv::KeyRange& range) const;
-
   // Adds the watch `id`, which must not be in use. `state` is a recent response of the replica,
   // such as that of WatchFeed::read_revisions(). Returns nullopt, or else `bad_request`, a denial,
   // `compacted`, or `busy` if the client's share of the budget is used up. Call run() afterward.
@@ -126,6 +123,8 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
                                   WatchOptions options,
                                   const replica::ClientResponse& state,
                                   net::Charge count_charge);
+  // Returns a `bad_request` error if there is no room for a watch that takes `bytes` of memory.
+  std::optional<kv::Error> check_size(std::size_t bytes) const;
   std::optional<kv::Error> authorize(const kv::KeyRange& range);
   // Authorizes one watch again if the users or roles have changed, or a token may have expired.
   // Returns true if there was a watch to check.
@@ -163,6 +162,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   const net::Charge charge_;
 
   std::map<std::int64_t, WatchCursor> watches_;
+  std::size_t large_watch_bytes_ = 0;  // The memory of the watches with long keys.
   Queue behind_;
   Queue ready_;
   Queue held_back_;  // Ready watches whose next event is after the barrier.

@@ -3,7 +3,6 @@
 #include "net/auth/auth_edits.hpp"
 #include "net/auth/auth_operations.hpp"
 #include "net/etcd/ranges.hpp"
-#include "net/etcd/request_limits.hpp"
 
 #include <utility>
 
@@ -321,10 +320,6 @@ void handle_role_grant_permission(ServiceContext& context,
   if (!request.has_perm() || !pb::Permission::Type_IsValid(request.perm().permtype())) {
     return respond(etcd_error(grpc::StatusCode::invalid_argument, "permission not given"));
   }
-  if (std::optional<grpc::Status> error =
-          check_key_size(context.options(), request.perm().key(), request.perm().range_end())) {
-    return respond(*std::move(error));
-  }
   const auth::KeyGrant grant{
       .range = granted_range(request.perm().key(), request.perm().range_end()),
       .read = request.perm().permtype() != pb::Permission::WRITE,
@@ -337,10 +332,6 @@ void handle_role_grant_permission(ServiceContext& context,
 void handle_role_revoke_permission(ServiceContext& context,
                                    const pb::AuthRoleRequest& request,
                                    const AuthResponder& respond) {
-  if (std::optional<grpc::Status> error =
-          check_key_size(context.options(), request.key(), request.range_end())) {
-    return respond(*std::move(error));
-  }
   UpdateCall(context, respond).update_state([request](auth::AuthState& state) {
     return set_grant(
         state, request.role(), {.range = granted_range(request.key(), request.range_end())});

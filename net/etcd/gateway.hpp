@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/etcd/request_limits.hpp"
 #include "net/etcd/service_context.hpp"
 #include "net/http/server.hpp"
 
@@ -11,8 +12,11 @@
 
 namespace graftd::etcd {
 
-// The size limit for a request body: etcd's 1.5 MiB in base64, plus room for the JSON around it.
-inline constexpr std::size_t gateway_body_bytes_max = (2 << 20) + (128 << 10);
+// Returns the size limit for a request body: the largest gRPC message in base64, plus room for the
+// JSON around it.
+constexpr std::size_t gateway_body_bytes_max(std::size_t request_bytes_max) {
+  return message_bytes_max(request_bytes_max) / 3 * 4 + (128 << 10);
+}
 
 // Returns true if handle_gateway_request() serves the HTTP path `path`: it is "/health" or starts
 // with "/v3/", "/v3beta/" or "/v3alpha/".

@@ -151,7 +151,7 @@ class FieldSetter {
     }
     const std::string_view text = value.get_string();
     const bool is_bytes = field_.type() == FieldDescriptor::TYPE_BYTES;
-    if (text.size() > (is_bytes ? request_bytes_max / 3 * 4 : text_field_bytes_max)) {
+    if (!is_bytes && text.size() > text_field_bytes_max) {
       return request_too_large_error();
     }
     std::optional<std::string> content = is_bytes ? net::decode_base64(text) : std::string(text);
@@ -189,16 +189,22 @@ class FieldSetter {
 
 ConversionError add_request(JsonRequests& requests,
                             const ProtoMessage& prototype,
-                            const json::object& object) {
+                            const json::object& object, const Options& options) {
   std::unique_ptr<ProtoMessage> request(prototype.New());
   if (ConversionError error = FieldSetter::set_all(*request, object)) {
     return error;
   }
-  if (request->ByteSizeLong() > request_bytes_max) {
-    return request_too_large_error();
+  if (ConversionError error = check_request_size(*request, request->ByteSizeLong(), options)) {
+    return error;
   }
   requests.push_back(std::move(request));
   return std::nullopt;
+}
+
+bool may_have_nested_txn(std::string_view body, const ProtoMessage& prototype) {
+  return prototype.GetDescriptor() == etcdserverpb::TxnRequest::descriptor() &&
+         (body.find("\"request_txn\"") != std::string_view::npos ||
+          body.find("\"requestTxn\"") != std::string_view::npos);
 }
 
 // ---- To JSON ----
@@ -282,8 +288,9 @@ std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view bo
   const ProtoMessage& prototype = method.request_prototype();
   const std::size_t values_max = method.is_streaming
                                      ? json_requests_max * values_per_streamed_request
-                                     : request_fields_max(options);
-  if (net::has_more_json_values_than(body, values_max)) {
+                                     : request_fields_max;
+  if (net::has_more_json_values_than(body, values_max) &&
+      (!may_have_nested_txn(body, prototype) || net::has_more_json_values_than(body, nested_txn_fields_max(options)))) {
     return too_many_fields_error(prototype);
   }
   std::string_view remaining =
@@ -292,7 +299,9 @@ std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view bo
     remaining = "{}";
   }
   std::array<unsigned char, 4096> scratch;  // Saves the parser an allocation for small documents.
-  json::stream_parser parser({}, {}, scratch.data(), scratch.size());
+  json::parse_options parse_options;
+  parse_options.max_depth = 2 * message_depth_max;  // A list of messages adds a level of its own.
+  json::stream_parser parser({}, parse_options, scratch.data(), scratch.size());
   JsonRequests requests;
   while (!remaining.empty()) {
     if (remaining.front() != '{') {
@@ -315,7 +324,7 @@ std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view bo
     if (ec) {
       return invalid_json_error("invalid JSON: " + ec.message());
     }
-    if (ConversionError error = add_request(requests, prototype, parser.release().get_object())) {
+    if (ConversionError error = add_request(requests, prototype, parser.release().get_object(), options)) {
       return *std::move(error);
     }
   }

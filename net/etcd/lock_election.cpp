@@ -3,7 +3,6 @@
 #include "core/json_writer.hpp"
 #include "net/api/watch_set.hpp"
 #include "net/etcd/ranges.hpp"
-#include "net/etcd/request_limits.hpp"
 #include "net/etcd/shared_response.hpp"
 #include "net/etcd/submit_txn.hpp"
 
@@ -284,10 +283,6 @@ template <class Request, class Response>
 class AcquireHandler final : public UnaryHandler<Request, Response> {
   void on_request(const Request& request) override {
     this->pause_requests();  // The method has one request.
-    if (std::optional<grpc::Status> error =
-            check_key_size(this->context().options(), request.name())) {
-      return this->respond(*std::move(error));
-    }
     // The transport does not count long-lived calls as requests, but this one begins with a write.
     std::shared_ptr<const void> charges = this->try_charge_request(request.ByteSizeLong());
     if (charges == nullptr) {
@@ -327,9 +322,6 @@ void submit_if_leader(ServiceContext& context,
                       const pb::LeaderKey& leader,
                       kv::Operation operation,
                       const Responder<ProtoResponse>& respond) {
-  if (std::optional<grpc::Status> error = check_key_size(context.options(), leader.key())) {
-    return respond(*std::move(error));
-  }
   kv::Txn txn;
   txn.comparisons.push_back(
       create_revision_equals(leader.key(), static_cast<std::uint64_t>(leader.rev())));
@@ -349,9 +341,6 @@ void submit_if_leader(ServiceContext& context,
 // leader, it continues only when the client has received that response.
 class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderResponse> {
   void on_request(const pb::LeaderRequest& request) override {
-    if (std::optional<grpc::Status> error = check_key_size(context().options(), request.name())) {
-      return finish(*std::move(error));
-    }
     if (!candidates_) {  // The method has one request; any others are ignored.
       candidates_ = waiter_range(request.name());
       read_candidates();
@@ -441,9 +430,6 @@ std::shared_ptr<Handler> make_lock_handler() {
 void handle_unlock(ServiceContext& context,
                    const pb::UnlockRequest& request,
                    const Responder<pb::UnlockResponse>& respond) {
-  if (std::optional<grpc::Status> error = check_key_size(context.options(), request.key())) {
-    return respond(*std::move(error));
-  }
   submit_txn(context, kv::DeleteRangeOp{.range = kv::single_key_range(request.key())}, respond);
 }
 
@@ -464,9 +450,6 @@ void handle_proclaim(ServiceContext& context,
 void handle_leader(ServiceContext& context,
                    const pb::LeaderRequest& request,
                    const Responder<pb::LeaderResponse>& respond) {
-  if (std::optional<grpc::Status> error = check_key_size(context.options(), request.name())) {
-    return respond(*std::move(error));
-  }
   context.submit(
       kv::RangeRequest{.range = waiter_range(request.name())},
       [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {

@@ -1,6 +1,5 @@
 #include "net/etcd/ranges.hpp"
 
-#include "net/etcd/request_limits.hpp"
 #include "net/etcd/result_handler.hpp"
 
 #include <algorithm>
@@ -33,7 +32,7 @@ kv::RangeRequest first_page_request(const pb::RangeRequest& request, kv::RangeOp
 class RangeHandler final : public ResultHandler {
   void dispatch(const ProtoMessage& message) override {
     const auto& request = static_cast<const pb::RangeRequest&>(message);
-    if (std::optional<grpc::Status> error = validate_range(request, context().options())) {
+    if (std::optional<grpc::Status> error = validate_range(request)) {
       return finish(*std::move(error));
     }
     options_ = RangeOptions(request);
@@ -63,7 +62,7 @@ class RangeStreamHandler final : public ResultHandler {
       return;  // The method has one request; any others are ignored.
     }
     const auto& request = static_cast<const pb::RangeRequest&>(message);
-    if (std::optional<grpc::Status> error = validate_range(request, context().options())) {
+    if (std::optional<grpc::Status> error = validate_range(request)) {
       return finish(*std::move(error));
     }
     const RangeOptions options(request);
@@ -149,8 +148,7 @@ void write_key_value(pb::KeyValue& out, const kv::KeyValue& kv) {
   out.set_lease(static_cast<std::int64_t>(versioned.metadata.lease.value));
 }
 
-std::optional<grpc::Status> validate_range(const pb::RangeRequest& request,
-                                           const Options& options) {
+std::optional<grpc::Status> validate_range(const pb::RangeRequest& request) {
   if (request.key().empty()) {
     return etcd_error(grpc::StatusCode::invalid_argument, "key is not provided");
   }
@@ -158,7 +156,7 @@ std::optional<grpc::Status> validate_range(const pb::RangeRequest& request,
       !pb::RangeRequest::SortTarget_IsValid(request.sort_target())) {
     return etcd_error(grpc::StatusCode::invalid_argument, "invalid sort option");
   }
-  return check_key_size(options, request.key(), request.range_end());
+  return std::nullopt;
 }
 
 kv::RangeOp to_range_op(const pb::RangeRequest& request) {

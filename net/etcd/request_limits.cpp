@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/io/coded_stream.h>
 
 namespace graftd::etcd {
 
@@ -16,12 +17,15 @@ class FieldScanner {
  public:
   enum class Result : std::uint8_t { ok, malformed, too_many_fields, text_too_long };
 
-  explicit FieldScanner(std::size_t fields_max) : fields_max_(fields_max) {}
+  explicit FieldScanner(const Options& options) : options_(options) {}
 
   Result scan(std::string_view bytes, const google::protobuf::Descriptor& type, int depth = 0) {
     ByteReader in(bytes);
-    while (in.remaining() > 0) {
-      if (++fields_ > fields_max_ || depth > depth_max) {
+    if (depth > 0 && &type == etcdserverpb::TxnRequest::descriptor()) {
+      fields_max_ = nested_txn_fields_max(options_);
+    }
+    for (std::size_t direct_fields = 1; in.remaining() > 0; ++direct_fields) {
+      if (++fields_ > fields_max_ || direct_fields > request_fields_max || depth > message_depth_max) {
         return Result::too_many_fields;
       }
       const std::uint64_t tag = in.varint();
@@ -38,7 +42,6 @@ class FieldScanner {
  private:
   using Field = google::protobuf::FieldDescriptor;
 
-  static constexpr int depth_max = 64;
   static constexpr std::uint64_t field_number_max = (1 << 29) - 1;
   // The wire types of protobuf, except for groups, which proto3 does not have.
   static constexpr std::uint64_t varint_type = 0;
@@ -75,7 +78,8 @@ class FieldScanner {
     return fields_ > fields_max_ ? Result::too_many_fields : Result::ok;
   }
 
-  const std::size_t fields_max_;
+  const Options& options_;
+  std::size_t fields_max_ = request_fields_max;
   std::size_t fields_ = 0;
 };
 
@@ -84,12 +88,33 @@ grpc::Status malformed_request_error() {
           "grpc: cannot parse the request message for this method"};
 }
 
+// Returns true for the requests that can carry long keys and that etcd serves without its log.
+bool is_read(const google::protobuf::Message& request) {
+  namespace pb = etcdserverpb;
+  if (const auto* txn = dynamic_cast<const pb::TxnRequest*>(&request)) {
+    return std::ranges::all_of(txn->success(), &pb::RequestOp::has_request_range) &&
+           std::ranges::all_of(txn->failure(), &pb::RequestOp::has_request_range);
+  }
+  const google::protobuf::Descriptor* type = request.GetDescriptor();
+  return type == pb::RangeRequest::descriptor() || type == pb::WatchRequest::descriptor();
+}
+
+// protobuf's default limit on the nesting depth is lower than etcd's, but parsing with it is faster.
+bool parse_message(std::string_view bytes, google::protobuf::Message& request) {
+  const auto size = static_cast<int>(bytes.size());
+  if (request.ParseFromArray(bytes.data(), size)) {
+    return true;
+  }
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()), size);
+  in.SetRecursionLimit(message_depth_max);
+  return request.ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
+}
+
 }  // namespace
 
-// A range read in a transaction has 15 fields. With a low -txn-ops-max, the default still applies
-// here, so that the error names the limit on operations.
-std::size_t request_fields_max(const Options& options) {
-  return 16 * std::max(options.txn_ops_max, Options().txn_ops_max);
+// A put with a lease has five fields, counting those that enclose it.
+std::size_t nested_txn_fields_max(const Options& options) {
+  return request_fields_max + 5 * options.nested_ops_max;
 }
 
 grpc::Status request_too_large_error() {
@@ -102,24 +127,21 @@ grpc::Status too_many_fields_error(const google::protobuf::Message& request) {
              : request_too_large_error();
 }
 
-std::optional<grpc::Status> check_key_size(const Options& options,
-                                           std::string_view key,
-                                           std::string_view range_end) {
-  const std::size_t limit = options.key_bytes_max + (range_end.empty() ? 0 : 1);
-  return std::max(key.size(), range_end.size()) > limit ? std::optional(request_too_large_error())
-                                                        : std::nullopt;
+std::optional<grpc::Status> check_request_size(const google::protobuf::Message& request,
+                                               std::size_t bytes,
+                                               const Options& options) {
+  const bool fits = bytes <= options.request_bytes_max ||
+                    (bytes <= message_bytes_max(options.request_bytes_max) && is_read(request));
+  return fits ? std::nullopt : std::optional(request_too_large_error());
 }
 
 std::optional<grpc::Status> parse_request(std::string_view bytes,
                                           const Options& options,
                                           google::protobuf::Message& request) {
   constexpr std::size_t unscanned_bytes_max = 512;  // Most requests, which cannot be expensive.
-  if (bytes.size() > request_bytes_max) {
-    return request_too_large_error();
-  }
   const bool is_small = bytes.size() <= unscanned_bytes_max;
   switch (is_small ? FieldScanner::Result::ok
-                   : FieldScanner(request_fields_max(options)).scan(bytes, *request.GetDescriptor())) {
+                   : FieldScanner(options).scan(bytes, *request.GetDescriptor())) {
     case FieldScanner::Result::ok:
       break;
     case FieldScanner::Result::malformed:
@@ -129,13 +151,13 @@ std::optional<grpc::Status> parse_request(std::string_view bytes,
     case FieldScanner::Result::text_too_long:
       return request_too_large_error();
   }
-  if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+  if (!parse_message(bytes, request)) {
     return malformed_request_error();
   }
   if (!is_small) {
     request.DiscardUnknownFields();
   }
-  return std::nullopt;
+  return check_request_size(request, bytes.size(), options);
 }
 
 }  // namespace graftd::etcd

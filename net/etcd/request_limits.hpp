@@ -11,15 +11,24 @@
 
 namespace graftd::etcd {
 
-// The maximum size of a request in protobuf's binary format. This is etcd's default, 1.5 MiB.
-constexpr std::size_t request_bytes_max = 3 << 19;
+// Returns the maximum size of a gRPC message for the given Options::request_bytes_max. As in etcd,
+// it is 512 KiB larger, and it is the only limit on requests that write nothing.
+constexpr std::size_t message_bytes_max(std::size_t request_bytes_max) {
+  return request_bytes_max + (512 << 10);
+}
+
+// The maximum nesting depth of messages in a request. A nested transaction adds two levels.
+constexpr int message_depth_max = 2 * kv::txn_depth_max + 4;
 
 // The maximum size of a text field, such as a user name, a password or a URL.
 constexpr std::size_t text_field_bytes_max = 4096;
 
-// Returns the maximum number of fields in one request, including those of nested messages. The
-// largest transaction that the store accepts stays below it.
-std::size_t request_fields_max(const Options& options);
+// The maximum number of fields in one request, including those of nested messages. With nested
+// transactions, it applies to the direct fields of each message instead.
+constexpr std::size_t request_fields_max = 16'000;
+
+// Returns the maximum number of fields in a request that has nested transactions.
+std::size_t nested_txn_fields_max(const Options& options);
 
 // Returns etcd's INVALID_ARGUMENT error "request is too large".
 grpc::Status request_too_large_error();
@@ -27,12 +36,10 @@ grpc::Status request_too_large_error();
 // Returns the error for a request of the same type as `request` that has too many fields.
 grpc::Status too_many_fields_error(const google::protobuf::Message& request);
 
-// Returns an error if etcd's `key` or `range_end` is too long, otherwise nullopt. The bounds of a
-// range may be one byte longer than a key, because clients append a zero byte to continue after a
-// key.
-std::optional<grpc::Status> check_key_size(const Options& options,
-                                           std::string_view key,
-                                           std::string_view range_end = {});
+// Returns an error if `request`, which has `bytes` in protobuf's binary format, is too large.
+std::optional<grpc::Status> check_request_size(const google::protobuf::Message& request,
+                                               std::size_t bytes,
+                                               const Options& options);
 
 // Parses `bytes`, in protobuf's binary format, into `request` and drops unknown fields. Returns an
 // error if the request is malformed or exceeds a limit. The fields are counted first, because two

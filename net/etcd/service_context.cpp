@@ -20,8 +20,7 @@ ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
       member_id_(to_etcd_id(options_.node_id.text)),
       watch_feed_(std::make_shared<api::WatchFeed>(
           authorizer,
-          api::WatchFeedOptions{.key_bytes_max = options_.key_bytes_max,
-                                .leader_contact = options_.leader_contact,
+          api::WatchFeedOptions{.leader_contact = options_.leader_contact,
                                 .call_at = options_.call_at})) {
   // libprotobuf would write a line to stderr for each message with invalid UTF-8.
   static std::once_flag silenced;

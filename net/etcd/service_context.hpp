@@ -29,10 +29,9 @@ struct Options {
   };
   // How long a new stream with etcd's "hasleader" metadata waits for an election to finish.
   Duration election_timeout = std::chrono::milliseconds(500);
-  // A request with a longer key or value is rejected with "request is too large".
-  std::size_t key_bytes_max = 1024;
-  std::size_t value_bytes_max = 1 << 20;
-  std::size_t txn_ops_max = 1000;  // The store's limit, which includes nested transactions.
+  // A larger write, in protobuf's binary format, is rejected with "request is too large".
+  std::size_t request_bytes_max = 3 << 19;
+  std::size_t nested_ops_max = 100'000;  // As in replica::Options.
   std::string scheme = "http://";  // The prefix of the URLs in member lists.
   // The timer for progress notifications and throttled watches. By default it never fires.
   api::CallAtFunction call_at = [](Instant /*time*/, const std::function<void()>& /*task*/) {};
@@ -111,7 +110,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // without a leader for three election timeouts.
   void end_leader_bound_streams();
 
-  // Returns this node's settings for the etcd API, such as the key and value size limits.
+  // Returns this node's settings for the etcd API, such as the request size limit.
   const Options& options() const { return options_; }
 
  private:

@@ -18,7 +18,7 @@ class DeleteRangeHandler final : public ResultHandler {
   void dispatch(const ProtoMessage& message) override {
     request_ = static_cast<const pb::DeleteRangeRequest&>(message);
     kv::TxnRequest txn{.txn = {}, .is_paged = true};
-    if (ValidationError error = add_operation(txn.txn.then_ops, request_, context().options())) {
+    if (ValidationError error = add_operation(txn.txn.then_ops, request_)) {
       return finish(*std::move(error));
     }
     context().submit(std::move(txn), if_alive([this](const replica::ClientResponse& result) {
@@ -43,9 +43,10 @@ class TxnHandler final : public ResultHandler {
   void dispatch(const ProtoMessage& message) override {
     const auto& request = static_cast<const pb::TxnRequest&>(message);
     kv::TxnRequest txn{.txn = {}, .is_paged = true};
-    if (ValidationError error = convert_txn(txn.txn, request, context().options())) {
+    if (ValidationError error = convert_txn(txn.txn, request)) {
       return finish(*std::move(error));
     }
+    charge_operations(txn.txn);
     can_write_ = !kv::is_read_only(txn.txn);
     if (!can_write_ && is_serializable(request)) {
       txn.consistency = kv::ReadConsistency::local;
@@ -65,6 +66,17 @@ class TxnHandler final : public ResultHandler {
     add_result_fields(response(), request_, txn->result, txn->revision);
     pb::TxnRequest().Swap(&request_);
     send_response(result, can_write_);
+  }
+
+  // The transport charges a request by its encoded size, but an operation of a few bytes takes
+  // hundreds in memory.
+  void charge_operations(const kv::Txn& txn) {
+    constexpr std::size_t operation_bytes = 512;
+    const std::size_t count = kv::count_operations(txn);
+    if (count > std::size_t{txn_ops_max} && context().account() != nullptr) {
+      operations_charge_ =
+          context().account()->charge(net::Resource::memory, count * operation_bytes);
+    }
   }
 
   // Copies what determines the response, which excludes the comparisons and the values.
@@ -88,6 +100,7 @@ class TxnHandler final : public ResultHandler {
   }
 
   pb::TxnRequest request_;
+  net::Charge operations_charge_;
   bool can_write_ = false;
 };
 
@@ -117,7 +130,7 @@ void handle_put(ServiceContext& context,
                 const pb::PutRequest& request,
                 const Responder<pb::PutResponse>& respond) {
   std::vector<kv::Operation> operations;
-  if (ValidationError error = add_operation(operations, request, context.options())) {
+  if (ValidationError error = add_operation(operations, request)) {
     return respond(*std::move(error));
   }
   auto* op = std::get_if<kv::PutOp>(&operations.front());

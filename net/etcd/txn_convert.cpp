@@ -1,7 +1,6 @@
 #include "net/etcd/txn_convert.hpp"
 
 #include "net/etcd/ranges.hpp"
-#include "net/etcd/request_limits.hpp"
 
 #include <algorithm>
 #include <array>
@@ -67,24 +66,23 @@ kv::Comparison to_comparison(const pb::Compare& request) {
 
 ValidationError add_operations(std::vector<kv::Operation>& out,
                                const google::protobuf::RepeatedPtrField<pb::RequestOp>& ops,
-                               const Options& options,
-                               int depth) {
+                               int ops_max) {
   for (const pb::RequestOp& op : ops) {
     ValidationError error;
     switch (op.request_case()) {
       case pb::RequestOp::kRequestRange:
-        error = validate_range(op.request_range(), options);
+        error = validate_range(op.request_range());
         out.emplace_back(to_range_op(op.request_range()));
         break;
       case pb::RequestOp::kRequestPut:
-        error = add_operation(out, op.request_put(), options);
+        error = add_operation(out, op.request_put());
         break;
       case pb::RequestOp::kRequestDeleteRange:
-        error = add_operation(out, op.request_delete_range(), options);
+        error = add_operation(out, op.request_delete_range());
         break;
       case pb::RequestOp::kRequestTxn: {
         kv::Txn nested;
-        error = convert_txn(nested, op.request_txn(), options, depth + 1);
+        error = convert_txn(nested, op.request_txn(), ops_max);
         out.emplace_back(kv::NestedTxn{kv::vector_of(std::move(nested))});
         break;
       }
@@ -102,8 +100,7 @@ ValidationError add_operations(std::vector<kv::Operation>& out,
 }  // namespace
 
 ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const pb::PutRequest& request,
-                              const Options& options) {
+                              const pb::PutRequest& request) {
   if (request.key().empty()) {
     return missing_key_error();
   }
@@ -112,10 +109,6 @@ ValidationError add_operation(std::vector<kv::Operation>& out,
   }
   if (request.ignore_lease() && request.lease() != 0) {
     return etcd_error(grpc::StatusCode::invalid_argument, "lease is provided");
-  }
-  if (request.key().size() > options.key_bytes_max ||
-      request.value().size() > options.value_bytes_max) {
-    return request_too_large_error();
   }
   const LeaseId lease{static_cast<std::uint64_t>(request.lease())};
   if (lease == kv::lease_granted_in_txn) {
@@ -136,13 +129,9 @@ ValidationError add_operation(std::vector<kv::Operation>& out,
 }
 
 ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const pb::DeleteRangeRequest& request,
-                              const Options& options) {
+                              const pb::DeleteRangeRequest& request) {
   if (request.key().empty()) {
     return missing_key_error();
-  }
-  if (ValidationError error = check_key_size(options, request.key(), request.range_end())) {
-    return error;
   }
   kv::KeyRange range = to_key_range(request.key(), request.range_end());
   if (request.prev_kv()) {
@@ -152,13 +141,14 @@ ValidationError add_operation(std::vector<kv::Operation>& out,
   return std::nullopt;
 }
 
+// Each level of nesting uses up at least one operation, which bounds the depth.
+static_assert(txn_ops_max <= kv::txn_depth_max);
+
 ValidationError convert_txn(kv::Txn& out,
                             const pb::TxnRequest& request,
-                            const Options& options,
-                            int depth) {
-  if (std::max({request.compare_size(), request.success_size(), request.failure_size()}) >
-          txn_ops_max ||
-      depth >= kv::txn_depth_max) {
+                            int ops_max) {
+  const int count = std::max({request.compare_size(), request.success_size(), request.failure_size()});
+  if (count > ops_max) {
     return etcd_error(grpc::StatusCode::invalid_argument, "too many operations in txn request");
   }
   for (const pb::Compare& compare : request.compare()) {
@@ -169,15 +159,12 @@ ValidationError convert_txn(kv::Txn& out,
         !pb::Compare::CompareTarget_IsValid(compare.target())) {
       return etcd_error(grpc::StatusCode::invalid_argument, "invalid comparison");
     }
-    if (ValidationError error = check_key_size(options, compare.key(), compare.range_end())) {
-      return error;
-    }
     out.comparisons.push_back(to_comparison(compare));
   }
-  if (ValidationError error = add_operations(out.then_ops, request.success(), options, depth)) {
+  if (ValidationError error = add_operations(out.then_ops, request.success(), ops_max - count)) {
     return error;
   }
-  return add_operations(out.else_ops, request.failure(), options, depth);
+  return add_operations(out.else_ops, request.failure(), ops_max - count);
 }
 
 void add_result_fields(ResponseEncoder& out,

@@ -21,22 +21,19 @@ constexpr int txn_ops_max = 128;
 // The status with which an invalid request is rejected, or nullopt if the request is valid.
 using ValidationError = std::optional<grpc::Status>;
 // Validates a put and appends its store operations to `out`: a read of the key if prev_kv is set,
-// then the write. Returns the error, or nullopt on success. `options` supplies the size limits.
+// then the write. Returns the error, or nullopt on success.
 ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const etcdserverpb::PutRequest& request,
-                              const Options& options);
+                              const etcdserverpb::PutRequest& request);
 // Validates a delete and appends its store operations to `out`: a read of the range if prev_kv is
-// set, then the delete. Returns an error if the key is empty or too long, otherwise nullopt.
+// set, then the delete. Returns an error if the key is empty, otherwise nullopt.
 ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const etcdserverpb::DeleteRangeRequest& request,
-                              const Options& options);
+                              const etcdserverpb::DeleteRangeRequest& request);
 // Validates an etcd transaction, including nested ones, and converts it into `out`. Returns nullopt
-// on success, or the first error, after which `out` is incomplete. `depth` is the nesting level;
-// callers leave it at 0.
+// on success, or the first error, after which `out` is incomplete. As in etcd, a nested
+// transaction may have `ops_max` minus the longest list of the enclosing one.
 ValidationError convert_txn(kv::Txn& out,
                             const etcdserverpb::TxnRequest& request,
-                            const Options& options,
-                            int depth = 0);
+                            int ops_max = txn_ops_max);
 
 // Returns true if `request` has a range, and all its operations are serializable ranges or nested
 // transactions of such ranges.

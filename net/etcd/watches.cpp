@@ -150,8 +150,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   // ---- requests ----
 
   // Returns the reason for rejecting the request, or an empty string.
-  std::string rejection_reason(const pb::WatchCreateRequest& request,
-                               const kv::KeyRange& range) const {
+  static std::string rejection_reason(const pb::WatchCreateRequest& request,
+                               const kv::KeyRange& range) {
     if (request.start_revision() < 0) {
       return to_grpc_status(kv::Error{kv::ErrorCode::compacted, ""}).message;
     }
@@ -161,8 +161,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     if (request.watch_id() == no_watch) {
       return "graftd: the watch ID -1 is reserved; choose another one";
     }
-    const std::optional<kv::Error> too_large = watches_->check_size(range);
-    return too_large ? to_grpc_status(*too_large).message : "";
+    return "";
   }
 
   // Only the requests that have already arrived may use the revision that is read now.

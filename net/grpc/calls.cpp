@@ -218,6 +218,10 @@ std::size_t Connection::deliver_messages(Stream& stream, std::string_view input)
   while (stream.needs_input() && stream.handler.call->accepts_messages()) {
     auto prefix = parse_prefix(rest, message_bytes_max(stream));
     if (auto* error = std::get_if<Status>(&prefix)) {
+      if (error->code == StatusCode::resource_exhausted && !limits_.message_size_flag.empty() &&
+          message_bytes_max(stream) == limits_.message_bytes_max) {
+        error->message += "; raise " + std::string(limits_.message_size_flag);
+      }
       finish_call(stream, std::move(*error));
       break;
     }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 // A minimal gRPC server transport, which lets etcd clients talk to graftd without the gRPC library.
 // It implements "gRPC over HTTP2" (PROTOCOL-HTTP2.md in the gRPC repository). nghttp2 provides
@@ -49,7 +50,9 @@ struct Limits {
   std::size_t anonymous_calls_max = 256;
   // Maximum size of a request message. A larger one fails the call with `resource_exhausted`.
   std::size_t message_bytes_max = 2 << 20;
-  // The same for anonymous connections and for methods that need no credentials.
+  // The flag that raises that limit, for the error message. Empty if there is none.
+  std::string_view message_size_flag{};
+  // The size limit for anonymous connections and for methods that need no credentials.
   std::size_t anonymous_message_bytes_max = 4 << 10;
   // Maximum size of a call's headers, as in SETTINGS_MAX_HEADER_LIST_SIZE. Larger ones fail the
   // call.

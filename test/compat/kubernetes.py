@@ -188,7 +188,7 @@ def main():
             print(f"kubernetes: SKIPPED, NOTHING WAS TESTED: there is no {tool} in PATH")
             return 77
     subprocess.run(["kube-apiserver", "--version"], check=True)
-    with Cluster(3, ["-value-bytes-max", "1536KiB"], options.tls) as cluster, \
+    with Cluster(3, [], options.tls) as cluster, \
             contextlib.ExitStack() as stack:
         cluster.start()
         servers = {}

@@ -196,7 +196,7 @@ class PutValues(unittest.TestCase):
     def test_unreadable_or_oversized_input_is_rejected_without_a_request(self):
         with Server(200) as server:
             for operand, reason in ((f"@{os.path.dirname(os.path.abspath(__file__))}", b"Is a directory"),
-                                    ("@home", b"No such file"), ("@/dev/zero", b"exceeds 64 MiB")):
+                                    ("@home", b"No such file"), ("@/dev/zero", b"exceeds 16 MiB")):
                 run = run_against([server], "put", "k", operand)
                 self.assertEqual(run.returncode, 2, run.stderr)
                 self.assertIn(reason, run.stderr)

@@ -102,13 +102,12 @@ class WatchLimits(unittest.TestCase):
                 responses += stream.receive(1)
             self.assertLess(peak_mebibytes(node) - before, 64)
 
-    def test_a_watch_with_an_oversized_key_is_rejected_alone(self):
+    def test_a_watch_beyond_the_memory_for_long_keys_is_rejected_alone(self):
         with Cluster(1) as cluster, WatchStream(node := cluster.start().wait_leader()) as stream:
-            large = b"x" * 1_000_000
-            responses = stream.create([field(KEY, b"a"), field(KEY, large), field(KEY, b"a") + field(RANGE_END, large)])
+            self.assertNotIn(CANCELED, stream.create([field(KEY, b"a")])[0])
+            responses = [stream.create([field(KEY, b"x" * 1_500_000)])[0] for _ in range(12)]
             self.assertNotIn(CANCELED, responses[0])
-            for response in responses[1:]:
-                self.assertIn(b"-key-bytes-max", response[CANCEL_REASON][0])
+            self.assertIn(b"-client-memory", responses[-1][CANCEL_REASON][0])
             put(node, "a", "1")
             self.assertIn(EVENTS, stream.receive(1)[0])
 

@@ -160,7 +160,7 @@ TEST_CASE("the original Go demo's variables apply, but flags and GRAFTD_ variabl
 }
 
 TEST_CASE("limits are set by flags and checked against their ranges") {
-  CHECK(parse_args(base_args_with({"-value-bytes-max", "17"})).replica.value_bytes_max == 17);
+  CHECK(parse_args(base_args_with({"-request-bytes-max", "17"})).replica.request_bytes_max == 17);
   CHECK(usage_error(base_args_with({"-txn-ops-max", "0"})) ==
         "-txn-ops-max: \"0\" is not a number between 1 and 100000");
   CHECK(usage_error(base_args_with({"-txn-ops-max", "100001"})) != "");

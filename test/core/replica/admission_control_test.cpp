@@ -1,5 +1,7 @@
 #include "core/replica/admission_control.hpp"
 
+#include "core/kv/auth_key.hpp"
+
 #include <doctest/doctest.h>
 
 // Tests the overload and validity checks that a request must pass before it is accepted.
@@ -20,13 +22,41 @@ TEST_CASE("overload rejects new requests but not the continuation of a watch") {
                               {options.pending_requests_max, options.pending_bytes_max}));
 }
 
-TEST_CASE("a key may be as long as the limit and no longer") {
+TEST_CASE("a key and its value may be as long as the limit and no longer") {
   const Options options;
   const AdmissionControl admission(options);
-  const std::string key(options.key_bytes_max, 'k');
+  const std::string key(options.request_bytes_max - 1, 'k');
   CHECK_FALSE(admission.check(kv::PutRequest{{{key, "v"}}}, {}));
   CHECK(admission.check(kv::PutRequest{{{key + "k", "v"}}}, {}).value().code ==
         kv::ErrorCode::bad_request);
+}
+
+TEST_CASE("the auth state is not limited by the request size") {
+  const Options options;
+  const kv::PutRequest put{{{std::string(kv::auth_state_key), std::string(2 << 20, 'a')}}};
+  CHECK_FALSE(AdmissionControl(options).check(put, {}));
+}
+
+TEST_CASE("a conflict with a nested transaction is found, whichever of the two is larger") {
+  const Options options;
+  const auto check = [&](const kv::Operation& outer, int outer_puts) {
+    kv::TxnRequest request;
+    kv::Txn first{.comparisons = {}, .then_ops = {outer}, .else_ops = {}};
+    for (int i = 0; i < outer_puts; ++i) {
+      first.then_ops.push_back(kv::PutOp{"other" + std::to_string(i), ""});
+    }
+    const kv::Txn second{.comparisons = {},
+                         .then_ops = {},
+                         .else_ops = {kv::PutOp{"a", ""}, kv::PutOp{"b", ""}, kv::PutOp{"d", ""}}};
+    request.txn.then_ops = {kv::NestedTxn{{first}}, kv::NestedTxn{{second}}};
+    return AdmissionControl(options).check(request, {}).has_value();
+  };
+  for (const int outer_puts : {0, 10}) {
+    CHECK(check(kv::PutOp{"b", ""}, outer_puts));
+    CHECK(check(kv::DeleteRangeOp{{"aa", "c"}}, outer_puts));
+    CHECK_FALSE(check(kv::PutOp{"c", ""}, outer_puts));
+    CHECK_FALSE(check(kv::DeleteRangeOp{{"c", "d"}}, outer_puts));
+  }
 }
 
 TEST_CASE("a transaction may write a key once in each branch") {

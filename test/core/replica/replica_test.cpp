@@ -161,10 +161,9 @@ TEST_CASE("G1: only the requests beyond the pending limit are rejected as busy")
   CHECK(std::get<kv::Error>(out.responses[0].body).code == kv::ErrorCode::busy);
 }
 
-TEST_CASE("a put that exceeds the limit on key size, value size or pair count is rejected") {
+TEST_CASE("a put that exceeds the limit on size or pair count is rejected") {
   Options options;
-  options.key_bytes_max = 3;
-  options.value_bytes_max = 3;
+  options.request_bytes_max = 6;
   options.txn_ops_max = 2;
   Replica replica(make_identity("n0"), options, bootstrap({"n0"}, voter_at("h:1")), start_time);
   const std::vector<std::pair<kv::PutRequest, bool>> cases = {

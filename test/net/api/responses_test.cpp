@@ -27,7 +27,7 @@ replica::ClientResponse make_client_response(kv::Response body) {
 
 const NodeInfo node_info = {.version = "0.1.0",
                             .uptime = std::chrono::seconds(90),
-                            .limits = {{"key_bytes_max", 1024}},
+                            .limits = {{"request_bytes_max", 1024}},
                             .settings = {{"election-timeout", "500ms"}}};
 
 http::Response render_with_node_info(const http::Request& request, kv::Response body) {
@@ -151,7 +151,7 @@ TEST_CASE("the status response includes the Raft state, limits, version and sett
   CHECK(status.at("log_bytes") == 1234);
   CHECK(status.at("keys") == 5);
   CHECK(status.at("refused_messages") == 3);
-  CHECK(status.at("limits").at("key_bytes_max") == 1024);
+  CHECK(status.at("limits").at("request_bytes_max") == 1024);
   CHECK(status.at("version") == "0.1.0");
   CHECK(status.at("uptime_s") == 90);
   CHECK(status.at("settings").at("election-timeout") == "500ms");

@@ -214,26 +214,14 @@ TEST_CASE("the limits on key size, value size and number of pairs are exact") {
         "POST", "/key", "{\"" + std::string(key, 'k') + "\":\"" + std::string(value, 'v') + "\"}");
   };
   for (const auto& [key, value, status] :
-       {std::tuple<std::size_t, std::size_t, unsigned>(1023, 1, 200),
-        {1024, 1, 200},
-        {1025, 1, 413},
-        {1, (1 << 20) - 1, 200},
-        {1, 1 << 20, 200},
-        {1, (1 << 20) + 1, 413}}) {
+       {std::tuple<std::size_t, std::size_t, unsigned>(2000, 1, 200),
+        {1, (3 << 19) - 1, 200},
+        {1, 3 << 19, 413},
+        {(3 << 19) - 1, 1, 200},
+        {3 << 19, 1, 413}}) {
     CHECK(parse_status(post(key, value)) == status);
     CHECK(parse_status(make_request(
               "PUT", "/v1/kv/" + std::string(key, 'k'), std::string(value, 'v'))) == status);
-  }
-  for (const auto& [size, status] :
-       {std::pair<std::size_t, unsigned>(1023, 200), {1024, 200}, {1025, 413}}) {
-    CHECK(parse_status(make_request("GET", "/key/" + std::string(size, 'k'))) == status);
-    CHECK(parse_status(make_request("DELETE", "/key/" + std::string(size, 'k'))) == status);
-    // The limit applies to the decoded key, in which "%41" is one byte.
-    std::string encoded;
-    for (std::size_t i = 0; i < size; ++i) {
-      encoded += "%41";
-    }
-    CHECK(parse_status(make_request("GET", "/key/" + encoded)) == status);
   }
   for (const auto& [count, status] :
        {std::pair<int, unsigned>(999, 200), {1000, 200}, {1001, 413}}) {
@@ -243,7 +231,7 @@ TEST_CASE("the limits on key size, value size and number of pairs are exact") {
     }
     CHECK(parse_status(make_request("POST", "/key", body + "}")) == status);
   }
-  CHECK(error_json(expect_rejection(post(1025, 1))).at("code") == "too_large");
+  CHECK(error_json(expect_rejection(post(3 << 19, 1))).at("code") == "too_large");
 }
 
 TEST_CASE("a read is linearizable unless it requests level=local") {

@@ -48,8 +48,7 @@ class WatchNode : public AuthNode {
   std::shared_ptr<net::ClientBudget> budget = std::make_shared<net::ClientBudget>();
   const std::shared_ptr<api::WatchFeed> feed = std::make_shared<api::WatchFeed>(
       authorizer,
-      api::WatchFeedOptions{.key_bytes_max = 100,
-                            .leader_contact = [this] { return leader_contact; },
+      api::WatchFeedOptions{.leader_contact = [this] { return leader_contact; },
                             .call_at =
                                 [this](Instant /*time*/, std::function<void()> task) {
                                   timers_.push_back(std::move(task));

@@ -90,7 +90,7 @@ TEST_CASE("invalid requests are rejected with etcd's error messages") {
       {"/kv/put", R"({"key":"YQ==","ignore_value":true})", "400 etcdserver: key not found"},
       {"/kv/put", R"({"key":"YQ==","lease":"9"})", "404 etcdserver: requested lease not found"},
       {"/kv/put",
-       R"({"key":"YQ==","value":")" + std::string(400, 'A') + "\"}",
+       R"({"key":"YQ==","value":")" + std::string(2 << 20, 'A') + "\"}",
        "400 etcdserver: request is too large"},
       {"/kv/range",
        R"({"key":"YQ==","revision":"99"})",
@@ -130,11 +130,11 @@ TEST_CASE("the key size limit applies to every key and range end") {
   };
   for (const std::array<std::string, 3>& row : rows) {
     CAPTURE(row[1]);
-    CHECK(error_text(node.call(row[0], row[1] + key_of_size(1026) + row[2])) ==
+    CHECK(error_text(node.call(row[0], row[1] + key_of_size(2 << 20) + row[2])) ==
           "400 etcdserver: request is too large");
   }
-  // A client continues after the longest key by appending a zero byte to it.
-  CHECK(node.call("/kv/range", R"({"range_end":"AA==","key":)" + key_of_size(1025) + "}").status ==
+  // As in etcd, a read may be larger than a write.
+  CHECK(node.call("/kv/range", R"({"range_end":"AA==","key":)" + key_of_size(1900 << 10) + "}").status ==
         200);
 }
 

@@ -79,6 +79,17 @@ TEST_CASE("the largest valid transaction passes the limit on fields") {
         "");
 }
 
+TEST_CASE("transactions may be nested as deeply and widely as in etcd") {
+  const auto nested = [](const std::string& txn) { return wire_field(2, wire_field(4, txn)); };
+  std::string deep;
+  for (int depth = 0; depth < 128; ++depth) {
+    deep = nested(deep);
+    CHECK(binary_error<pb::TxnRequest>(deep) == "");
+  }
+  const std::string reads = repeat_text(wire_field(2, wire_field(1, wire_field(1, "a"))), 64);
+  CHECK(binary_error<pb::TxnRequest>(repeat_text(nested(repeat_text(nested(reads), 32)), 32)) == "");
+}
+
 TEST_CASE("large unknown fields are accepted and dropped") {
   pb::RangeRequest request;
   CHECK_FALSE(parse_request(
