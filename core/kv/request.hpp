@@ -140,6 +140,9 @@ struct LeasesRequest {
   LeaseId lease{};  // 0 for all leases.
   // Only the leader knows the remaining TTLs, so a local read on another member omits them.
   ReadConsistency consistency = ReadConsistency::linearizable;
+  // For a local read that starts a backup: the member pins LeasesResponse::revision for as long as
+  // the caller keeps replica::ClientResponse::pin.
+  bool starts_backup = false;
 };
 
 // Adds a server to the cluster, or updates the addresses, quota or storage ID of an existing

@@ -656,7 +656,7 @@ bool Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBu
   return true;
 }
 
-// Watches pin compacted history only while it fits in the margin that the quota leaves for it.
+// Watches and backups pin compacted history only while it fits in the margin that the quota leaves.
 Revision Replica::Impl::oldest_pinned_revision(Instant now) {
   const bool has_room = compactor_.has_room_for_pins();
   const Revision required =
@@ -664,7 +664,8 @@ Revision Replica::Impl::oldest_pinned_revision(Instant now) {
                 watches_.oldest_needed_by_feeds(has_room),
                 txn_results_.oldest_pinned(),
                 responder_.pins().oldest_pinned(state_.store().history(), now)});
-  return has_room ? std::min(required, watches_.oldest_pinned(now)) : required;
+  const Revision backups = responder_.pins().oldest_backup_revision(state_.store().history());
+  return has_room ? std::min({required, backups, watches_.oldest_pinned(now)}) : required;
 }
 
 // Requests that only a leader can finish are sent to the new one. That is safe for reads, for

@@ -96,6 +96,9 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
   respond_to_client(ctx, request.id, std::move(response));
   if (pinned != Revision{}) {
     ctx.out.responses.back().pin = pins_.pin(pinned);
+  } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&request.request);
+             leases != nullptr && leases->starts_backup) {
+    ctx.out.responses.back().pin = pins_.pin_for_backup(state_.store().revisions().current);
   }
 }
 

@@ -1,5 +1,7 @@
 #include "core/replica/revision_pins.hpp"
 
+#include <algorithm>
+
 namespace graftd::replica {
 
 RevisionPin RevisionPins::pin(Revision revision) {
@@ -31,6 +33,25 @@ Revision RevisionPins::oldest_pinned(const kv::History& history, Instant now) {
     }
   }
   return {json_safe_limit};
+}
+
+RevisionPin RevisionPins::pin_for_backup(Revision revision) {
+  RevisionPin holder = std::make_shared<const Revision>(revision);
+  backups_.emplace_back(holder);
+  return holder;
+}
+
+Revision RevisionPins::oldest_backup_revision(const kv::History& history) {
+  Revision oldest{json_safe_limit};
+  for (auto it = backups_.begin(); it != backups_.end();) {
+    if (const RevisionPin holder = it->lock(); holder != nullptr && *holder >= history.retained()) {
+      oldest = std::min(oldest, *holder);
+      ++it;
+    } else {
+      it = backups_.erase(it);
+    }
+  }
+  return oldest;
 }
 
 }  // namespace graftd::replica

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <vector>
 
 namespace graftd::replica {
 
@@ -29,6 +30,13 @@ class RevisionPins {
   // no store reaches if there is none.
   Revision oldest_pinned(const kv::History& history, Instant now);
 
+  // Returns a pin for a backup at the current `revision`. A backup may take any time, so the limits
+  // above do not apply. The caller of oldest_backup_revision() bounds the memory instead.
+  RevisionPin pin_for_backup(Revision revision);
+
+  // Like oldest_pinned(), for backups. A backup's pin also ends once its revision has been freed.
+  Revision oldest_backup_revision(const kv::History& history);
+
  private:
   struct Limits {
     Instant expires_at;
@@ -41,6 +49,7 @@ class RevisionPins {
   };
 
   std::map<Revision, Pinned> pins_;
+  std::vector<std::weak_ptr<const Revision>> backups_;
   Revision compacted_;  // The compacted revision when limits were last set.
 };
 

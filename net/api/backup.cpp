@@ -14,6 +14,9 @@ constexpr std::uint64_t chunk_bytes_target = 64 << 10;
 // be traced back through the history, change by change.
 constexpr std::uint64_t chunk_keys_max = 500;
 constexpr Duration request_timeout = std::chrono::seconds(10);
+// A backup of gigabytes should outlast a period of overload.
+constexpr int chunk_retries_max = 300;
+constexpr Duration chunk_retry_delay = std::chrono::milliseconds(100);
 constexpr Duration leader_read_timeout = std::chrono::seconds(2);
 
 }  // namespace
@@ -66,6 +69,7 @@ void BackupStream::submit_step(kv::Request request,
           request_timeout,
           [self = shared_from_this(), on_success](const replica::ClientResponse& result) {
             if (const auto* expected = std::get_if<Expected>(&result.body)) {
+              self->pin_ = result.pin;
               (*self.*on_success)(*expected);
             } else {
               std::exchange(self->on_started_, nullptr)(result);
@@ -76,8 +80,10 @@ void BackupStream::submit_step(kv::Request request,
 void BackupStream::fetch_leases(const kv::StatusResponse& status) {
   header_.cluster = status.cluster;
   throttle_.emplace(status);
-  submit_step(kv::LeasesRequest{.lease = {}, .consistency = kv::ReadConsistency::local},
-              &BackupStream::write_header);
+  submit_step(
+      kv::LeasesRequest{
+          .lease = {}, .consistency = kv::ReadConsistency::local, .starts_backup = true},
+      &BackupStream::write_header);
 }
 
 void BackupStream::write_header(const kv::LeasesResponse& response) {
@@ -93,8 +99,6 @@ void BackupStream::write_header(const kv::LeasesResponse& response) {
   std::exchange(on_started_, nullptr)(writer_.begin(header_));
 }
 
-// This class has no timer. It pauses by watching an empty key range, which the replica responds to
-// when the timeout expires.
 void BackupStream::next_chunk(ChunkCallback on_chunk) {
   if (!has_concurrent_writes_) {
     return read_chunk(std::move(on_chunk));
@@ -106,27 +110,43 @@ void BackupStream::next_chunk(ChunkCallback on_chunk) {
             if (status == nullptr || !self->throttle_->should_pause(*status)) {
               return self->read_chunk(on_chunk);
             }
-            const kv::WatchRequest timer{.range = {.from = "", .to = ""},
-                                         .start_revision = result.revisions.current.next()};
-            self->submit_(
-                timer,
-                BackupThrottle::pause_duration,
-                [self, on_chunk](const replica::ClientResponse&) { self->read_chunk(on_chunk); });
+            self->read_chunk_after(
+                BackupThrottle::pause_duration, result.revisions.current, on_chunk);
           });
 }
 
+// This class has no timer. It waits by watching an empty key range, which the replica responds to
+// when the timeout expires.
+void BackupStream::read_chunk_after(Duration delay, Revision current, ChunkCallback on_chunk) {
+  submit_(kv::WatchRequest{.range = {.from = "", .to = ""}, .start_revision = current.next()},
+          delay,
+          [self = shared_from_this(), on_chunk = std::move(on_chunk)](
+              const replica::ClientResponse&) { self->read_chunk(on_chunk); });
+}
+
 void BackupStream::read_chunk(ChunkCallback on_chunk) {
-  kv::RangeRequest request{
-      .range = remaining_, .limit = keys_per_chunk_, .revision = header_.revision};
+  kv::RangeRequest request{.range = remaining_, .limit = keys_per_chunk_};
   request.consistency = kv::ReadConsistency::local;
+  request.is_paged = true;
+  request.continue_at = kv::ReadPoint{header_.revision};
   submit_(std::move(request),
           request_timeout,
           [self = shared_from_this(),
            on_chunk = std::move(on_chunk)](const replica::ClientResponse& result) {
             const auto* range = std::get_if<kv::RangeResponse>(&result.body);
+            const auto* error = std::get_if<kv::Error>(&result.body);
+            if (error != nullptr && error->code == kv::ErrorCode::busy &&
+                ++self->retries_ <= chunk_retries_max) {
+              return self->read_chunk_after(
+                  chunk_retry_delay,
+                  std::max(self->last_seen_revision_, result.revisions.current),
+                  on_chunk);
+            }
             if (range == nullptr) {
+              self->pin_.reset();
               return on_chunk(std::nullopt);
             }
+            self->retries_ = 0;
             self->has_concurrent_writes_ =
                 std::exchange(self->last_seen_revision_, result.revisions.current) !=
                 result.revisions.current;
@@ -141,6 +161,7 @@ void BackupStream::read_chunk(ChunkCallback on_chunk) {
             } else {
               chunk.bytes += self->writer_.end();
               chunk.last = true;
+              self->pin_.reset();
             }
             on_chunk(std::move(chunk));
           });

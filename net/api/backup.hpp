@@ -25,8 +25,9 @@ ParseResult parse_backup(const RouteRequest& input);
 // Decides whether a backup pauses between two chunks to let concurrent writes through.
 //
 // At full speed a backup monopolizes the replica's event loop, and each write waits behind several
-// chunks. However, the backup reads at its starting revision and fails if that revision is
-// compacted. The throttle therefore stops pausing when compaction approaches that revision.
+// chunks. However, once the backup's revision is compacted, the member keeps the history for it
+// only up to a limit. The throttle therefore stops pausing when compaction approaches that
+// revision.
 class BackupThrottle {
  public:
   // The length of one pause between two chunks of a backup.
@@ -52,7 +53,7 @@ class BackupThrottle {
 
 // Produces a consistent backup of the store at one revision, in the format of core/kv/backup.hpp.
 // It reads the MVCC history chunk by chunk, so it does not block other requests or copy the store
-// in advance.
+// in advance. It pins its revision (replica::RevisionPins), so compactions do not interrupt it.
 //
 // Not thread-safe. Must be owned by a shared_ptr.
 class BackupStream : public std::enable_shared_from_this<BackupStream> {
@@ -86,11 +87,15 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   void fetch_leases(const kv::StatusResponse& status);
   void write_header(const kv::LeasesResponse& response);
   void read_chunk(ChunkCallback on_chunk);
+  // `current` is the store's latest known revision.
+  void read_chunk_after(Duration delay, Revision current, ChunkCallback on_chunk);
 
   SubmitFunction submit_;
   StartCallback on_started_;
   Revision min_revision_;  // From the linearizable read in start(); 0 if that read failed.
   kv::BackupHeader header_;
+  replica::RevisionPin pin_;
+  int retries_ = 0;  // Of the current chunk.
   kv::BackupWriter writer_;
   std::optional<BackupThrottle> throttle_;
   Revision last_seen_revision_;         // The store's revision at the previous chunk.

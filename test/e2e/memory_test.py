@@ -2,10 +2,11 @@
 
 import base64
 import json
+import os
 import re
 import unittest
 
-from harness import Cluster, run_graftd, wait_until
+from harness import Cluster, http_connection, run_graftd, wait_until
 
 MIB = 1 << 20
 
@@ -25,9 +26,9 @@ def key_of(number):
 
 
 def run_in_batches(node, operations):
-    """Runs the operations in transactions of 64, and returns the last revision."""
-    for start in range(0, len(operations), 64):
-        result = call(node, "txn", {"success": operations[start:start + 64]})
+    """Runs the operations in transactions of 50, and returns the last revision."""
+    for start in range(0, len(operations), 50):
+        result = call(node, "txn", {"success": operations[start:start + 50]})
     return int(result["header"]["revision"])
 
 
@@ -70,3 +71,27 @@ class ReturnedMemory(unittest.TestCase):
             survivors = call(node, "range", {"key": key_of(0), "range_end": key_of(4000)})["kvs"]
             self.assertEqual([(kv["key"], kv["value"]) for kv in survivors],
                              [(key_of(i), encode(b"x" * value_bytes)) for i in range(0, 4000, 4)])
+
+
+class LongBackup(unittest.TestCase):
+    def test_a_backup_outlasts_a_compaction_of_its_revision(self):
+        count, value = 2048, b"x" * (16 << 10)  # Far more than the socket buffers hold.
+        with Cluster(size=1) as cluster:
+            cluster.start()
+            node = cluster.nodes[0]
+            put_all(node, count, value)
+            connection = http_connection(node.http_port, 30, None)
+            self.addCleanup(connection.close)
+            connection.request("GET", "/v1/snapshot")
+            response = connection.getresponse()
+            backup = response.read(1 << 10)
+
+            call(node, "compaction", {"revision": put_all(node, count, b"new")})
+            backup += response.read()
+
+            self.assertEqual(backup.count(value), count)
+            path = os.path.join(cluster.directory, "store.backup")
+            with open(path, "wb") as file:
+                file.write(backup)
+            restored = run_graftd("restore", "-json", "-id", "new", path, os.path.join(cluster.directory, "new"))
+            self.assertEqual(json.loads(restored.stdout)["keys"], count)

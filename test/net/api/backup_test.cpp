@@ -92,4 +92,35 @@ TEST_CASE("the total pause time of a backup is limited") {
   CHECK(total_pause == BackupThrottle::total_pause_max);
 }
 
+TEST_CASE("a backup retries a chunk after overload, and keeps its pin until the last chunk") {
+  std::weak_ptr<const Revision> pin;
+  int rejections = 0;
+  const auto submit = [&](const kv::Request& request,
+                          Duration /*timeout*/,
+                          const std::function<void(const replica::ClientResponse&)>& done) {
+    replica::ClientResponse response{.body = kv::WatchResponse{}};
+    const auto* range = std::get_if<kv::RangeRequest>(&request);
+    if (std::holds_alternative<kv::StatusRequest>(request)) {
+      response.body = kv::StatusResponse{};
+    } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&request)) {
+      CHECK(leases->starts_backup);
+      response.body = kv::LeasesResponse{.revision = {500}};
+      pin = response.pin = std::make_shared<const Revision>(Revision{500});
+    } else if (range != nullptr && range->continue_at) {
+      CHECK(range->continue_at->revision == Revision{500});
+      CHECK_FALSE(pin.expired());
+      response.body = ++rejections <= 3 ? kv::Response(kv::Error{kv::ErrorCode::busy, "overload"})
+                                        : kv::Response(kv::RangeResponse{});
+    }
+    done(response);
+  };
+  const auto stream = std::make_shared<BackupStream>(submit, 0);
+  stream->start([](const auto& result) { REQUIRE(std::holds_alternative<std::string>(result)); });
+  bool is_complete = false;
+  stream->next_chunk(
+      [&](const std::optional<http::Chunk>& chunk) { is_complete = chunk && chunk->last; });
+  CHECK(is_complete);
+  CHECK(pin.expired());
+}
+
 }  // namespace graftd::test
