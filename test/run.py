@@ -184,6 +184,8 @@ SUITES = [
           command("dev", "build/dev/graftd", "version"), preset="dev", targets=ALL),
     Suite("sim-long", "manual", "41,000 more simulator seeds (hours)", ctest_jobs("sim-long"),
           targets=SIMULATORS),
+    Suite("large-store", "manual", "3 GiB on three nodes through faults and a restore, and 8 GiB on one node",
+          command("large-store", "test/bench/large_store.py"), ("e2e",)),
     Suite("soak", "manual", "an hour of load and faults on real processes",
           command("soak", "test/soak/soak.py", timeout_s=7200), ("e2e",)),
 ]

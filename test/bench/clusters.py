@@ -15,7 +15,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from harness import Ports, graftd, wait_until  # noqa: E402
 
 PROGRAM = graftd()
-START_TIMEOUT_S = 30
+ETCD = os.environ.get("ETCD", "etcd")
+START_TIMEOUT_S = 300  # A node may have to load or receive gigabytes.
 
 
 def request_json(url, body=None, timeout=2):
@@ -53,16 +54,26 @@ class Cluster:
         self.logs = [open(os.path.join(self.directory, f"log{n}"), "ab") for n in range(count)]
 
     def __enter__(self):
-        for node in range(len(self.http)):
-            self.start(node)
-        self.leader()
+        try:
+            self.start_all()
+            self.leader()
+        except BaseException:
+            self.__exit__(*sys.exc_info())
+            raise
         return self
 
-    def __exit__(self, *_):
+    def start_all(self):
+        for node in range(len(self.http)):
+            self.start(node)
+
+    def __exit__(self, kind, *_):
         for node in range(len(self.http)):
             self.kill(node, signal.SIGKILL)
-        for log in self.logs:
+        for node, log in enumerate(self.logs):
             log.close()
+            if kind is not None:
+                with open(log.name, encoding="utf-8", errors="replace") as file:
+                    print(f"--- {self.name} node{node} ---\n{file.read()[-2000:]}")
         shutil.rmtree(self.directory)
 
     def spawn(self, node, command):
@@ -75,6 +86,26 @@ class Cluster:
             process.send_signal(signal_number)
             process.wait()
         self.processes[node] = None
+
+    def wait_for(self, node, description, condition):
+        """Waits until `condition` is true. Fails at once if the node exits."""
+        def check():
+            assert self.processes[node].poll() is None, f"{self.name} node{node} has exited"
+            return condition()
+        wait_until(f"{self.name} node{node} {description}", check, START_TIMEOUT_S, 0.02)
+
+    def restart(self, node, signal_number):
+        """Stops and starts a node. Returns the seconds from its start to its first linearizable read."""
+        def serves_reads():
+            try:
+                return request_json(f"http://{self.endpoint(node)}/v3/kv/range", {"key": base64_text("key")})
+            except OSError:
+                return None
+        self.kill(node, signal_number)
+        begin = time.monotonic()
+        self.start(node)
+        self.wait_for(node, "serving reads", serves_reads)
+        return time.monotonic() - begin
 
     def endpoint(self, node):
         return f"127.0.0.1:{self.http[node]}"
@@ -94,11 +125,20 @@ class Cluster:
 
     def resident_mb(self):
         """Returns the largest resident set size of any node, in MiB."""
-        sizes = []
-        for node in self.running():
-            with open(f"/proc/{self.processes[node].pid}/status", encoding="ascii") as status:
-                sizes += [int(line.split()[1]) for line in status if line.startswith("VmRSS")]
-        return max(sizes) / 1024
+        return max(self.memory_bytes(node, "VmRSS") for node in self.running()) / (1 << 20)
+
+    def proc_number(self, node, file_name, name):
+        """Returns the number on the line `name` of a file in the node's /proc directory."""
+        with open(f"/proc/{self.processes[node].pid}/{file_name}", encoding="ascii") as file:
+            return next(int(line.split()[1]) for line in file if line.startswith(name + ":"))
+
+    def memory_bytes(self, node, name):
+        """Returns a figure of /proc/PID/status, such as RssAnon."""
+        return self.proc_number(node, "status", name) * 1024
+
+    def written_bytes(self):
+        """Returns, for each running node, the bytes that it has caused to be written to the disk."""
+        return [self.proc_number(node, "io", "write_bytes") for node in self.running()]
 
     def cpu_s(self):
         """Returns the total user and system CPU seconds of the running nodes."""
@@ -116,6 +156,15 @@ class Cluster:
             before = now
             time.sleep(seconds)
 
+    def settle(self):
+        """Waits up to a minute for a second in which the nodes use little CPU time and write little."""
+        for _ in range(60):
+            cpu_s, written = self.cpu_s(), sum(self.written_bytes())
+            time.sleep(1)
+            if self.cpu_s() - cpu_s < 0.1 and sum(self.written_bytes()) - written < 1 << 20:
+                return
+        print(f"  warning: {self.name} is still busy a minute after the last request")
+
     def disk_bytes(self):
         """Returns the disk space that node 0's data directory occupies."""
         total = 0
@@ -132,6 +181,11 @@ class Graftd(Cluster):
         """Returns a Lua script for wrk that reads all keys with this prefix."""
         return f"wrk.path = '/v1/kv?prefix={prefix}'\n"
 
+    @staticmethod
+    def large_store_flags(quota_bytes):
+        """Returns the flags that set the quota and turn automatic compaction off, which is etcd's default."""
+        return "-quota-bytes", str(quota_bytes), "-auto-compaction", "off"
+
     def __init__(self, program, *flags, name="graftd", count=3):
         super().__init__(name, count)
         self.program = program
@@ -143,7 +197,11 @@ class Graftd(Cluster):
         self.spawn(node, [self.program, "node", "-id", f"node{node}", "-haddr",
                           self.endpoint(node), "-raddr", f"127.0.0.1:{self.raft[node]}", *join,
                           *self.flags, self.data(node)])
-        wait_until(f"graftd node{node} ready", lambda: self.is_ready(node), START_TIMEOUT_S)
+        self.wait_for(node, "ready", lambda: self.is_ready(node))
+
+    def wait_for_voters(self):
+        for node in self.running():
+            self.wait_for(node, "a voter", lambda: self.is_voter(node))
 
     def add(self):
         """Starts one more node and returns its index."""
@@ -192,27 +250,30 @@ class Etcd(Cluster):
         body = json.dumps({"key": base64_text(prefix), "range_end": base64_text(end)})
         return f"wrk.method = 'POST'; wrk.path = '/v3/kv/range'; wrk.body = '{body}'\n"
 
-    def __init__(self):
+    def __init__(self, *flags):
         super().__init__("etcd")
+        self.flags = flags
 
-    def __enter__(self):
+    def start_all(self):
         for node in range(len(self.http)):
             self.launch(node)
-        self.leader()
-        return self
+
+    def wait_for_voters(self):
+        for node in self.running():
+            self.wait_for(node, "ready", lambda: self.status(node))
 
     def launch(self, node):
         peers = ",".join(f"node{n}=http://127.0.0.1:{port}" for n, port in enumerate(self.raft))
         peer = f"http://127.0.0.1:{self.raft[node]}"
         client = f"http://{self.endpoint(node)}"
-        self.spawn(node, ["etcd", "--name", f"node{node}", "--data-dir", self.data(node),
+        self.spawn(node, [ETCD, "--name", f"node{node}", "--data-dir", self.data(node),
                           "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                           "--listen-client-urls", client, "--advertise-client-urls", client,
-                          "--initial-cluster", peers, "--log-level", "error"])
+                          "--initial-cluster", peers, "--log-level", "error", *self.flags])
 
     def start(self, node):
         self.launch(node)
-        wait_until(f"etcd node{node} ready", lambda: self.status(node), START_TIMEOUT_S)
+        self.wait_for(node, "ready", lambda: self.status(node))
 
     def status(self, node):
         try:

@@ -7,8 +7,11 @@ Usage: scripts/bench.sh [--rounds N] [--seconds N] [--only PART[,PART]] [--write
   --rounds N    rounds per measurement (default 3)
   --seconds N   duration of a round, after one second of warm-up (default 5)
   --only PART   run only these parts: machine, rates, values, ranges, gaps, memory, keys, snapshots,
-                idle, trace, watches, leases, backup, grpc, tls (default: all)
-  --write       also write the table to docs/reference/performance.md
+                idle, trace, watches, leases, backup, grpc, tls, kubernetes (default: all)
+  --size SIZE   size of the values in the kubernetes part (default 1GiB)
+  --batch N     objects per transaction when that part loads and overwrites them (default 50)
+  --write       also write the tables to docs/reference/performance.md
+ETCD names the etcd binary (default: etcd).
 The grpc part needs etcd's `benchmark` tool; set ETCD_BENCHMARK to its path.
 
    or: scripts/bench.sh --beside PATH [--beside PATH] [--rounds N] [--seconds N] [--only PART[,PART]]
@@ -30,7 +33,9 @@ import time
 import compare_builds
 import clusters
 import etcd_benchmark
+import kubernetes_workload
 import large
+import objects
 import tls_overhead
 from clusters import PROGRAM
 from harness import REPOSITORY, Vizor, wait_until
@@ -57,7 +62,7 @@ class Table:
         print(f"  {name:58} {text(ours):>14} {text(theirs):>14} {ratio:>7}", flush=True)
 
     def markdown(self):
-        lines = ["| Measurement | graftd | etcd 3.4 | graftd / etcd |", "|---|---:|---:|---:|"]
+        lines = ["| Measurement | graftd | etcd | graftd / etcd |", "|---|---:|---:|---:|"]
         return "\n".join(lines + [f"| {' | '.join(row)} |" for row in self.rows]) + "\n"
 
 
@@ -67,6 +72,7 @@ class Comparison:
     def __init__(self, options):
         self.options = options
         self.table = Table()
+        self.kubernetes_report = ""
 
     def measure_both(self, measure):
         """Runs `measure(cluster)`, which returns a tuple, on graftd and etcd in alternating rounds.
@@ -283,9 +289,13 @@ class Comparison:
     def grpc(self):
         etcd_benchmark.compare(self.table, self.options)
 
+    def kubernetes(self):
+        self.kubernetes_report = f"{versions()}. {kubernetes_workload.compare(self.options)}"
+        print("\n" + self.kubernetes_report)
+
 
 PARTS = ("machine", "rates", "values", "ranges", "gaps", "memory", "keys", "snapshots", "idle",
-         "trace", "watches", "leases", "backup", "grpc", "tls")
+         "trace", "watches", "leases", "backup", "grpc", "tls", "kubernetes")
 
 
 def versions():
@@ -294,16 +304,16 @@ def versions():
                               check=True).stdout.splitlines()[0]
     with open("/proc/cpuinfo", encoding="utf-8") as info:
         model = next(line.split(":")[1].strip() for line in info if line.startswith("model name"))
-    return (f"{first_line(PROGRAM, '--version')}; {first_line('etcd', '--version')}; "
+    return (f"{first_line(PROGRAM, '--version')}; {first_line(clusters.ETCD, '--version')}; "
             f"{os.cpu_count()} cores of {model}, Linux {os.uname().release}; "
             f"{time.strftime('%Y-%m-%d')}")
 
 
-def write_report(text):
-    """Replaces the text between the table markers in docs/reference/performance.md."""
+def write_report(name, text):
+    """Replaces the text between the markers of the table `name` in docs/reference/performance.md."""
     with open(REPORT, encoding="utf-8") as file:
         report = file.read()
-    begin, end = "<!-- table -->\n", "<!-- end of the table -->\n"
+    begin, end = f"<!-- {name} -->\n", f"<!-- end of the {name} -->\n"
     head, _, rest = report.partition(begin)
     _, _, tail = rest.partition(end)
     with open(REPORT, "w", encoding="utf-8") as file:
@@ -316,6 +326,8 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=5)
     parser.add_argument("--only", default=",".join(PARTS))
+    parser.add_argument("--size", type=objects.parse_size, default="1GiB")
+    parser.add_argument("--batch", type=int, default=50)
     parser.add_argument("--write", action="store_true")
     parser.add_argument("--beside", action="append")
     known = PARTS
@@ -334,8 +346,10 @@ def main():
     print(f"  {'measurement':58} {'graftd':>14} {'etcd':>14} {'ratio':>7}")
     for part in parts:
         getattr(comparison, part)()
-    if options.write:
-        write_report(f"{versions()}. Medians of {options.rounds} rounds of {options.seconds} s; "
+    if options.write and comparison.kubernetes_report:
+        write_report("Kubernetes table", comparison.kubernetes_report)
+    if options.write and comparison.table.rows:
+        write_report("table", f"{versions()}. Medians of {options.rounds} rounds of {options.seconds} s; "
                      "100-byte values and 10,000 keys unless stated otherwise.\n\n"
                      + comparison.table.markdown())
     return 0

@@ -1,0 +1,190 @@
+#!/usr/bin/env python3
+"""Tests graftd with gigabytes of data, and measures memory, disk space and restart time by size.
+
+Three nodes hold --cluster-size, one third of it history, through a leader kill, a restart, the
+replacement of a member, and a backup and restore. Then one node alone grows through --node-sizes.
+At most three nodes run at a time. The defaults need about 14 GiB of memory and 25 GB in TMPDIR.
+Uses the graftd binary in $GRAFTD or build/release.
+"""
+
+import argparse
+import concurrent.futures
+import contextlib
+import itertools
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+import objects
+from clusters import PROGRAM, START_TIMEOUT_S, Graftd, request_json
+from harness import wait_until
+from objects import GIB, MIB, Client, Objects
+
+UPDATE_PAUSE_S = 0.01
+SAMPLE = 20  # A sampled verification reads one page in this many.
+
+
+def make_cluster(size, count=3):
+    return Graftd(PROGRAM, *Graftd.large_store_flags(size * 3 // 2 + GIB), count=count)
+
+
+@contextlib.contextmanager
+def step(name):
+    begin = time.monotonic()
+    print(f"{name} ...", flush=True)
+    yield
+    print(f"  done in {time.monotonic() - begin:.1f} s", flush=True)
+
+
+def write_without_errors(cluster, store, numbers):
+    errors = store.write_all([cluster.http[cluster.leader()]], numbers)[1]
+    assert not errors, f"a healthy cluster rejected writes: {errors}"
+
+
+@contextlib.contextmanager
+def steady_updates(cluster, store):
+    """Updates up to 100 objects per second while the body runs, and at least one before and after it."""
+    stop, numbers = threading.Event(), itertools.cycle(store.numbers[::-1])
+    latencies = []
+
+    def update(client):
+        begin = time.monotonic()
+        store.write(client, [next(numbers)])
+        latencies.append(time.monotonic() - begin)
+
+    def update_until_stopped(client):
+        while not stop.wait(UPDATE_PAUSE_S):
+            update(client)
+
+    with Client(cluster.http) as client, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        update(client)
+        updater = pool.submit(update_until_stopped, client)
+        try:
+            yield
+        finally:
+            stop.set()
+        updater.result()
+        update(client)
+    print(f"  {len(latencies)} updates, {sum(client.errors.values())} retries, "
+          f"the slowest took {max(latencies):.2f} s")
+
+
+def check_state_hashes(cluster):
+    """Waits until all nodes have applied the same entries, and compares their state hashes."""
+    def at_same_index():
+        statuses = [request_json(f"http://{cluster.endpoint(node)}/v1/status", timeout=30)
+                    for node in range(len(cluster.http))]
+        return len({status["applied_index"] for status in statuses}) == 1 and statuses
+    statuses = wait_until("equal applied indexes", at_same_index, START_TIMEOUT_S, 0.1)
+    hashes = {status["state_hash"] for status in statuses}
+    assert len(hashes) == 1, f"the state hashes differ at index {statuses[0]['applied_index']}: {hashes}"
+    heaps = " / ".join(f"{cluster.memory_bytes(node, 'RssAnon') / MIB:,.0f}" for node in cluster.running())
+    print(f"  all nodes have the state hash {hashes.pop()}; heap {heaps} MiB")
+
+
+def kill_leader(cluster):
+    leader = cluster.leader()
+    cluster.kill(leader, signal.SIGKILL)
+    cluster.leader()
+    cluster.start(leader)
+    return leader
+
+
+def restart_follower(cluster):
+    node = cluster.followers()[0]
+    cluster.restart(node, signal.SIGTERM)
+    return node
+
+
+def replace_member(cluster):
+    node = cluster.followers()[-1]  # Never node 0, which has no -join and would bootstrap a new cluster.
+    cluster.kill(node, signal.SIGKILL)
+    shutil.rmtree(cluster.data(node))
+    cluster.start(node)
+    cluster.wait_for_voters()
+    return node
+
+
+def run_graftd(*arguments):
+    subprocess.run([PROGRAM, *arguments], stdout=subprocess.DEVNULL, check=True)
+
+
+def check_cluster(size, backup):
+    store = Objects()
+    with make_cluster(size) as cluster:
+        cluster.wait_for_voters()
+        with step(f"three nodes: writing {size / MIB:,.0f} MiB, one third of it history"):
+            write_without_errors(cluster, store, store.grow(size * 2 // 3))
+            loaded = store.frozen()
+            write_without_errors(cluster, store, store.numbers[::2])
+            check_state_hashes(cluster)
+        for name, fault, every in (("killing and restarting the leader", kill_leader, SAMPLE),
+                                   ("restarting a follower", restart_follower, SAMPLE),
+                                   ("replacing a member", replace_member, 1)):
+            with step(f"{name} under writes"):
+                with steady_updates(cluster, store):
+                    node = fault(cluster)
+                check_state_hashes(cluster)
+            with step(f"verifying the objects and the history of node{node}"):
+                store.verify(cluster.http[node], every=SAMPLE)
+                loaded.verify(cluster.http[node], at_own_revision=True, every=every)
+        with step("saving a backup"):
+            run_graftd("client", "-endpoints", cluster.endpoint(cluster.leader()), "snapshot", "save", backup)
+    restored = make_cluster(size)
+    with step(f"restoring the backup of {os.path.getsize(backup) / MIB:,.0f} MiB"):
+        run_graftd("restore", "-id", "node0", backup, restored.data(0))
+        os.unlink(backup)
+    with step("starting three nodes from the restored one, and verifying every object"), restored:
+        restored.wait_for_voters()
+        check_state_hashes(restored)
+        # A restored cluster has a new hash key, so its state hash cannot be compared with the old one.
+        store.verify(restored.http[2])
+
+
+def measure_node(sizes):
+    """Grows one node through `sizes`, and returns a Markdown table with a row for each."""
+    store = Objects()
+    lines = ["| Keys and values | Keys | Heap | Peak resident memory | Heap after a restart | Disk space "
+             "| Restart after SIGKILL |", "|---:|---:|---:|---:|---:|---:|---:|"]
+    with make_cluster(max(sizes), count=1) as cluster:
+        for size in sorted(sizes):
+            with step(f"one node: growing to {size / MIB:,.0f} MiB and restarting"):
+                write_without_errors(cluster, store, store.grow(size))
+                cluster.settle()
+                figures = [cluster.memory_bytes(0, "RssAnon"), cluster.memory_bytes(0, "VmHWM")]
+                disk_bytes = cluster.disk_bytes()
+                seconds = cluster.restart(0, signal.SIGKILL)
+                figures += [cluster.memory_bytes(0, "RssAnon"), disk_bytes]
+                store.verify(cluster.http[0], every=SAMPLE)
+                cells = [f"{objects.stored_bytes(store.numbers) / MIB:,.0f} MiB", f"{len(store.numbers):,}",
+                         *(f"{figure / MIB:,.0f} MiB" for figure in figures), f"{seconds:.1f} s"]
+                lines.append(f"| {' | '.join(cells)} |")
+                print(f"  {lines[-1]}")
+    return "\n".join(lines)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--cluster-size", type=objects.parse_size, default="3GiB", metavar="SIZE",
+                        help="data and history of the three nodes (default: %(default)s)")
+    parser.add_argument("--node-sizes", type=lambda text: list(map(objects.parse_size, text.split(","))),
+                        default="100MiB,1GiB,3GiB,8GiB", metavar="SIZE,...",
+                        help="sizes at which the single node is measured (default: %(default)s)")
+    parser.add_argument("--only", choices=("cluster", "node"), help="run only this half")
+    options = parser.parse_args()
+    if options.only != "node":
+        with tempfile.TemporaryDirectory(prefix="graftd-backup-") as directory:
+            check_cluster(options.cluster_size, os.path.join(directory, "store.backup"))
+    if options.only != "cluster":
+        print(f"\n{measure_node(options.node_sizes)}\n")
+    print("large-store: passed")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
