@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Runs a real kube-apiserver on three graftd nodes and kills the graftd leader twice under load.
 
-Usage: test/compat/kubernetes.py [--objects N] [--tls]
+Then stores 500 MiB of Secrets, restarts the API server, and checks its lists and watches.
+
+Usage: test/compat/kubernetes.py [--objects N] [--secrets-mib N] [--tls]
 Needs kube-apiserver and openssl in PATH, and exits with 77 (skipped) without them. Uses the graftd
 binary in $GRAFTD or build/release.
 """
@@ -12,6 +14,7 @@ import contextlib
 import http.client
 import json
 import os
+import random
 import secrets
 import shutil
 import ssl
@@ -21,11 +24,24 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "hostile"))
 from harness import Cluster, Ports, wait_until  # noqa: E402
+from wire import field, parse_fields  # noqa: E402
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 WRITERS = 16
 PAGE_SIZE = 500
+# Without its watch cache, a server forwards every list and watch to graftd.
+SERVER_FLAGS = {"with a cache": [], "without a cache": ["--watch-cache=false"]}
+
+SECRETS = "/api/v1/namespaces/default/secrets"
+SECRET_DATA = random.Random(1).randbytes(512 << 10)
+JSON = "application/json"
+# Secrets travel as protobuf or as metadata only, because base64 and JSON would take most of the test's time.
+PROTOBUF = "application/vnd.kubernetes.protobuf"
+PROTOBUF_MAGIC = b"k8s\0"
+METADATA = JSON + ";as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
+METADATA_LIST = JSON + ";as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
 
 
 class ApiServer:
@@ -67,18 +83,20 @@ class ApiServer:
             with open(os.path.join(self.directory, "log"), encoding="utf-8") as log:
                 print("--- kube-apiserver ---\n" + log.read()[-4000:])
 
-    def send(self, method, path, body=None):
+    def send(self, method, path, body=None, accept=JSON):
+        """Sends a request and returns the unread response. `body` is a dict, or bytes of protobuf."""
         if getattr(self.thread_state, "connection", None) is None:
             context = ssl.create_default_context(cafile=os.path.join(self.directory, "apiserver.crt"))
             self.thread_state.connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=90,
                                                                        context=context)
-        self.thread_state.connection.request(method, path, body and json.dumps(body), {
-            "Authorization": f"Bearer {self.token}", "Content-Type": "application/json"})
+        content_type, body = (PROTOBUF, body) if isinstance(body, bytes) else (JSON, body and json.dumps(body))
+        self.thread_state.connection.request(method, path, body, {
+            "Authorization": f"Bearer {self.token}", "Content-Type": content_type, "Accept": accept})
         return self.thread_state.connection.getresponse()
 
-    def request(self, method, path, body=None):
+    def request(self, method, path, body=None, accept=JSON):
         """Sends a request and returns (status, parsed JSON body)."""
-        response = self.send(method, path, body)
+        response = self.send(method, path, body, accept)
         return response.status, json.load(response)
 
     def is_ready(self):
@@ -102,24 +120,40 @@ class ApiServer:
             continue_token = page["metadata"].get("continue")
         return found
 
+    def list_secrets(self):
+        """Lists the Secrets in pages, checks their data and returns their names."""
+        names, continue_token = [], ""
+        while True:
+            response = self.send("GET", f"{SECRETS}?limit={PAGE_SIZE}&continue={continue_token}", accept=PROTOBUF)
+            body = memoryview(response.read())
+            assert response.status == 200, bytes(body)
+            page = parse_fields(parse_fields(body[len(PROTOBUF_MAGIC):])[2][0])
+            for item in map(parse_fields, page.get(2, ())):
+                names.append(str(parse_fields(item[1][0])[1][0], "ascii"))
+                assert bytes(item[2][0]) == secret_data(names[-1]), f"the data of {names[-1]} differs"
+            if not (continue_token := str(parse_fields(page[1][0]).get(3, [b""])[0], "ascii")):
+                return names
+
 
 class Watch(threading.Thread):
-    """A thread that watches ConfigMaps until `count` have been added.
+    """A thread that watches the objects at `path` until `count` have been added.
 
     Like an informer, it resumes from its last resource version when the server closes the stream.
     Unlike an informer, it never lists again, so a lost event fails the test.
     """
 
-    def __init__(self, server, count):
+    def __init__(self, server, path, count):
         super().__init__(daemon=True)
+        self.path = path
         self.server, self.count, self.seen, self.calls = server, count, [], 0
-        self.version = server.request("GET", CONFIG_MAPS)[1]["metadata"]["resourceVersion"]
+        self.version = server.request("GET", f"{path}?limit=1", accept=METADATA_LIST)[1]["metadata"]["resourceVersion"]
         self.start()
 
     def run(self):
         while True:
             self.calls += 1
-            for line in self.server.send("GET", f"{CONFIG_MAPS}?watch=1&resourceVersion={self.version}"):
+            for line in self.server.send("GET", f"{self.path}?watch=1&resourceVersion={self.version}",
+                                         accept=METADATA):
                 event = json.loads(line)
                 assert event["type"] == "ADDED", event
                 self.seen.append(name_and_version(event["object"]))
@@ -177,28 +211,20 @@ def check_largest_object(server):
     assert server.request("GET", f"{CONFIG_MAPS}/large")[0] == 404
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--objects", type=int, default=10_000)
-    parser.add_argument("--tls", action="store_true", help="run the graftd nodes with TLS")
-    options = parser.parse_args()
-    names = [f"map-{number:07}" for number in range(options.objects)]
-    for tool in ("kube-apiserver", "openssl"):
-        if not shutil.which(tool):
-            print(f"kubernetes: SKIPPED, NOTHING WAS TESTED: there is no {tool} in PATH")
-            return 77
-    subprocess.run(["kube-apiserver", "--version"], check=True)
-    with Cluster(3, [], options.tls) as cluster, \
-            contextlib.ExitStack() as stack:
-        cluster.start()
-        servers = {}
-        # Without its watch cache, the second server forwards every list and watch to graftd.
-        for kind, flags in (("with a cache", []), ("without a cache", ["--watch-cache=false"])):
-            begin = time.monotonic()
-            servers[kind] = stack.enter_context(ApiServer(cluster, *flags))
-            wait_until("a ready API server", servers[kind].is_ready, 60, 0.2)
-            print(f"{kind}: ready after {time.monotonic() - begin:.1f} s")
-        watches = {kind: Watch(server, len(names)) for kind, server in servers.items()}
+@contextlib.contextmanager
+def ready_server(cluster, kind):
+    begin = time.monotonic()
+    with ApiServer(cluster, *SERVER_FLAGS[kind]) as server:
+        wait_until("a ready API server", server.is_ready, 180, 0.2)
+        print(f"{kind}: ready after {time.monotonic() - begin:.1f} s")
+        yield server
+
+
+def check_config_maps(cluster, count):
+    names = [f"map-{number:07}" for number in range(count)]
+    with contextlib.ExitStack() as stack:
+        servers = {kind: stack.enter_context(ready_server(cluster, kind)) for kind in SERVER_FLAGS}
+        watches = {kind: Watch(server, CONFIG_MAPS, len(names)) for kind, server in servers.items()}
         create_all(cluster, servers["with a cache"], names)
         for kind, watch in watches.items():
             watch.join(30)
@@ -212,6 +238,68 @@ def main():
         old = f"{CONFIG_MAPS}?limit=1&resourceVersionMatch=Exact&resourceVersion={listed[0][1]}"
         wait_until("a compaction", lambda: servers["without a cache"].request("GET", old)[0] == 410,
                    60, 0.5)
+
+
+def secret_data(name):
+    """Returns the only entry of a Secret's `data` map as protobuf."""
+    return field(1, b"data") + field(2, name.encode() + SECRET_DATA)
+
+
+def create_secrets(server, names):
+    """Creates the Secrets without retries, and checks that a watch delivers each once and in order."""
+    def create_one(name):
+        secret = field(1, field(1, name.encode())) + field(2, secret_data(name))
+        envelope = field(1, field(1, b"v1") + field(2, b"Secret")) + field(2, secret)
+        status, created = server.request("POST", SECRETS, PROTOBUF_MAGIC + envelope, METADATA)
+        assert status == 201, created
+        return name_and_version(created)
+
+    watch = Watch(server, SECRETS, len(names))
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        created = sorted(pool.map(create_one, names), key=lambda item: item[1])
+    watch.join(60)
+    assert watch.seen == created, f"the watch delivered {len(watch.seen)} of {len(created)} Secrets"
+
+
+def check_secrets(cluster, size):
+    """Stores `size` bytes of Secrets, and then restarts the API server with and without its watch cache.
+
+    An API server becomes ready only after it has listed all Secrets.
+    """
+    names = [f"secret-{number:07}" for number in range(size // len(SECRET_DATA))]
+    term = cluster.wait_leader().status()["term"]
+    with ready_server(cluster, "with a cache") as server:
+        begin = time.monotonic()
+        create_secrets(server, names)
+        print(f"{len(names)} Secrets with {size >> 20} MiB in {time.monotonic() - begin:.1f} s")
+    for number, kind in enumerate(SERVER_FLAGS):
+        with ready_server(cluster, kind) as server:
+            assert server.list_secrets() == names
+            status, unpaged = server.request("GET", SECRETS, accept=METADATA_LIST)
+            assert status == 200, unpaged
+            assert [item["metadata"]["name"] for item in unpaged["items"]] == names
+            added = [f"secret-after-restart-{number}-{index}" for index in range(4)]
+            create_secrets(server, added)
+            names += added
+            print(f"{kind}: after a restart, paged and unpaged lists of the Secrets are complete and a watch works")
+    assert cluster.wait_leader().status()["term"] == term, "the Secrets caused a leader election"
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--objects", type=int, default=10_000, help="the number of ConfigMaps")
+    parser.add_argument("--secrets-mib", type=int, default=500, help="the total size of the Secrets")
+    parser.add_argument("--tls", action="store_true", help="run the graftd nodes with TLS")
+    options = parser.parse_args()
+    for tool in ("kube-apiserver", "openssl"):
+        if not shutil.which(tool):
+            print(f"kubernetes: SKIPPED, NOTHING WAS TESTED: there is no {tool} in PATH")
+            return 77
+    subprocess.run(["kube-apiserver", "--version"], check=True)
+    with Cluster(3, secure=options.tls) as cluster:
+        cluster.start()
+        check_config_maps(cluster, options.objects)
+        check_secrets(cluster, options.secrets_mib << 20)
     print("kubernetes: passed")
     return 0
 
