@@ -330,8 +330,8 @@ int run_check(Context& context) {
   if (context.operands.size() != 1 || context.operands.front() != "linearizable") {
     throw cli::UsageError("name the check to run: check linearizable, or check etcd");
   }
-  if (context.options.compact) {
-    throw cli::UsageError("-compact applies only to check etcd");
+  if (context.options.compact || context.options.quota_bytes > 0) {
+    throw cli::UsageError("-compact and -quota apply only to check etcd");
   }
   const std::string key_prefix = fmt::format("check-{}", cli::random_number());
   OperationHistory history(key_prefix);

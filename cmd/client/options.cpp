@@ -185,6 +185,13 @@ void declare_other_flags(cli::Command& command, Flags& flags) {
     command.flag("compact",
                  options.compact,
                  "check etcd: also compact, which affects all keys of the store");
+    command
+        .option("quota",
+                options.quota_bytes,
+                "check etcd: also fill the store to this quota, which fails other clients' writes",
+                1 << 20,
+                1 << 30)
+        ->type_name("BYTES");
     bench::declare_duration_flag(command, options.bench);
   }
   if (is_one_of(command, {"put", "get", "del", "bench"})) {

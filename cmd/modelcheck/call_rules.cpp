@@ -138,6 +138,24 @@ class CallChecker {
         .response;
   }
 
+  void count_read(const KvCall& call) {
+    const bool is_past = call.request.request_range().revision() > 0;
+    const bool is_linearizable = !is_past && !is_serializable(call.request);
+    ++report_.checked[is_past           ? "reads at a past revision"
+                      : is_linearizable ? "linearizable reads"
+                                        : "serializable reads"];
+    report_.checked["transactions"] += call.request.has_request_txn() ? 1U : 0U;
+    const bool is_read_only = is_read_only_transaction(call.request);
+    if (is_read_only) {
+      ++report_.checked["read-only transactions"];
+    }
+    const auto leader = history_.leaders.find(call.term);
+    if (is_linearizable && (is_read_only || call.request.has_request_range()) &&
+        leader != history_.leaders.end() && leader->second != call.member_id) {
+      ++report_.checked["linearizable reads at followers"];
+    }
+  }
+
   // Checks a request that changed nothing: a Range, or a DeleteRange or Txn without effect.
   void check_read(const KvCall& call) {
     const Rev requested = call.request.request_range().revision();
@@ -145,10 +163,7 @@ class CallChecker {
     if (reports_write(call.response) || revision > timeline_.horizon()) {
       return;
     }
-    ++report_.checked[requested > 0                   ? "reads at a past revision"
-                      : is_serializable(call.request) ? "serializable reads"
-                                                      : "linearizable reads"];
-    report_.checked["transactions"] += call.request.has_request_txn() ? 1U : 0U;
+    count_read(call);
     const auto subject = [&] {
       return fmt::format("{} with header revision {}", describe(call), call.revision);
     };

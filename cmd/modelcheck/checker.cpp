@@ -51,6 +51,7 @@ Report check_history(const History& history) {
   const Timeline timeline = build_timeline(history, watches, report);
   check_calls(history, timeline, report);
   check_watches(history, timeline, watches, report);
+  check_quota(history, report);
   check_coverage(history, timeline, report);
   return report;
 }

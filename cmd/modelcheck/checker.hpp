@@ -15,6 +15,8 @@
 //    that revisions follow real time.
 // 3. watch_rules.cpp compares what each watch delivered with the events of the model.
 //
+// If the run filled the store, quota_rules.cpp also checks that every NOSPACE error was justified.
+//
 // The watches are both a source of the timeline and a subject of the check. This is sound: the
 // events of acknowledged writes come from the model, not from the watches, and if all watches lose
 // another write, the reads contradict the timeline.
@@ -53,5 +55,9 @@ void check_watches(const History& history,
                    const Timeline& timeline,
                    const std::vector<WatchLog>& watches,
                    Report& report);
+// Checks that only requests with a put received NOSPACE, and only while the store was nearly full,
+// and that the store did not exceed its quota. Does nothing if the run did not test the quota. Adds
+// the violations and the counts of checked items to `report`.
+void check_quota(const History& history, Report& report);
 
 }  // namespace graftd::modelcheck

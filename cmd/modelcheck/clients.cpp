@@ -1,4 +1,4 @@
-// The KV, lease and compaction clients. The watch client is in watch_client.cpp.
+// The KV, lease and compaction clients. The watch client and the quota client have their own files.
 #include "cmd/modelcheck/clients.hpp"
 
 #include "cmd/modelcheck/model.hpp"
@@ -131,6 +131,7 @@ void run_lease_client(Run& run, std::size_t client_id) {
   };
   std::int64_t long_lease = 0;
   for (std::uint64_t round = 0; !run.is_stopping; ++round) {
+    session.record_leader();
     if (long_lease == 0) {
       long_lease = grant_with_keys("held");
     } else if (const LeaseCall renewal = session.keep_alive(long_lease);

@@ -21,6 +21,11 @@ void run_lease_client(Run& run, std::size_t client_id);
 // calls in `run`. `client_id` must be unique within the run; it selects the first endpoint.
 void run_compaction_client(Run& run, std::size_t client_id);
 
+// Repeatedly fills the store with ballast outside the checked prefix until it reports NOSPACE, and
+// deletes the ballast after a moment, until Run::is_stopping is set. Records each round in
+// History::full_periods. `client_id` must be unique within the run; it selects the first endpoint.
+void run_quota_client(Run& run, std::size_t client_id);
+
 // Keeps several watches open on changing endpoints, and records their responses in `run`. Returns
 // when the watches have delivered the run's last write (Run::final_revision), or about eight
 // seconds after that revision was set. `client_id` must be unique within the run; it selects the

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <deque>
 #include <etcd.pb.h>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +27,7 @@ enum class Result : std::uint8_t {
   compacted,  // The requested revision has been compacted.
   future_revision,  // The requested revision does not exist yet.
   lease_not_found,  // The lease does not exist, so the request had no effect.
+  no_space,         // The store is at its quota, so the request had no effect.
 };
 
 // The fields that all recorded request-response calls share. Times count from the start of the run.
@@ -33,7 +36,10 @@ struct Call {
   Duration sent{};
   Duration received{};  // When the response arrived or the call failed.
   Result result = Result::ok;
-  Rev revision = 0;  // The revision in the response header, if the result is ok.
+  // The fields of the response header, if the result is ok.
+  Rev revision = 0;
+  std::uint64_t member_id = 0;
+  std::uint64_t term = 0;
 };
 
 // A recorded Range, Put, DeleteRange or Txn call. No two puts of a history have the same value.
@@ -78,12 +84,25 @@ struct WatchStream {
   Rev overdue_revision = 0;
 };
 
+// One round in which the quota client filled the store with ballast and then deleted it.
+struct FullPeriod {
+  // When the put was sent that could raise the ballast above three quarters of the quota.
+  Duration begin = Duration::max();
+  // When the store had accepted a put again, after the deletion of the ballast.
+  Duration end = Duration::max();
+  std::uint64_t accepted_bytes = 0;  // The size of the values that the store acknowledged.
+  std::optional<Call> rejected_put;  // The put that received NOSPACE, if there was one.
+};
+
 // All calls and watch streams that the clients of one run recorded. It is the input of
 // check_history().
 struct History {
   std::string prefix;      // The prefix of all checked keys. Only this run writes under it.
   Rev base_revision = 0;   // No key had the prefix at or before this revision.
   Rev final_revision = 0;  // The revision of the run's last write; 0 if that write failed.
+  std::uint64_t quota_bytes = 0;  // The store's quota; 0 if the run did not test it.
+  std::vector<FullPeriod> full_periods;
+  std::map<std::uint64_t, std::uint64_t> leaders;  // The leader's member ID in some of the terms.
   std::deque<KvCall> kv_calls;
   std::deque<CompactCall> compactions;
   std::deque<LeaseCall> lease_calls;

@@ -235,6 +235,21 @@ bool reports_write(const pb::ResponseOp& response) {
          std::any_of(nested.begin(), nested.end(), reports_write);
 }
 
+bool contains_put(const pb::RequestOp& request) {
+  const pb::TxnRequest& txn = request.request_txn();
+  return request.has_request_put() ||
+         std::any_of(txn.success().begin(), txn.success().end(), contains_put) ||
+         std::any_of(txn.failure().begin(), txn.failure().end(), contains_put);
+}
+
+bool is_read_only_transaction(const pb::RequestOp& request) {
+  const auto is_range = [](const pb::RequestOp& nested) { return nested.has_request_range(); };
+  const pb::TxnRequest& txn = request.request_txn();
+  return request.has_request_txn() &&
+         std::all_of(txn.success().begin(), txn.success().end(), is_range) &&
+         std::all_of(txn.failure().begin(), txn.failure().end(), is_range);
+}
+
 bool is_serializable(const pb::RequestOp& request) {
   const auto only_serializable_ranges = [](const auto& operations) {
     return std::all_of(operations.begin(), operations.end(), [](const pb::RequestOp& operation) {

@@ -43,6 +43,12 @@ std::string prefix_end(std::string prefix);
 // the request created a revision.
 bool reports_write(const pb::ResponseOp& response);
 
+// Returns whether `request` has a put in any branch and at any nesting level.
+bool contains_put(const pb::RequestOp& request);
+
+// Returns whether `request` is a Txn whose operations are all Ranges.
+bool is_read_only_transaction(const pb::RequestOp& request);
+
 // Returns whether a member may serve `request` from its local state: it is a serializable Range, or
 // a Txn whose operations are all serializable Ranges.
 bool is_serializable(const pb::RequestOp& request);

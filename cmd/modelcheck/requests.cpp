@@ -183,12 +183,32 @@ pb::RequestOp RequestGenerator::transaction(std::vector<std::string> names, int 
   return operation;
 }
 
+pb::RequestOp RequestGenerator::read_only_transaction() {
+  pb::RequestOp operation;
+  pb::TxnRequest& request = *operation.mutable_request_txn();
+  for (std::int64_t left = between(0, 2); left > 0; --left) {
+    *request.add_compare() = compare();
+  }
+  // One linearizable Range makes the whole transaction linearizable.
+  const std::uint64_t serializable_percent = chance(25) ? 100 : 30;
+  for (Operations* branch : {request.mutable_success(), request.mutable_failure()}) {
+    for (std::int64_t left = between(1, 3); left > 0; --left) {
+      pb::RequestOp& read = *branch->Add() = range(true);
+      read.mutable_request_range()->set_serializable(chance(serializable_percent));
+    }
+  }
+  return operation;
+}
+
 pb::RequestOp RequestGenerator::next(Rev revision, std::int64_t lease) {
   revision_ = revision;
   lease_ = lease;
   const std::int64_t kind = between(0, 99);
-  if (kind < 50) {
+  if (kind < 42) {
     return range(false);
+  }
+  if (kind < 50) {
+    return read_only_transaction();
   }
   if (kind < 70) {
     return put(random_name(), chance(15) ? lease : 0);

@@ -59,6 +59,7 @@ class RequestGenerator {
   pb::RequestOp remove(const std::string& name);
   pb::Compare compare();
   pb::RequestOp transaction(std::vector<std::string> names, int depth);
+  pb::RequestOp read_only_transaction();
   void add_operations(Operations& operations, std::vector<std::string> names, int depth);
 
   std::string prefix_;

@@ -25,6 +25,9 @@ Result result_of_error(std::string_view message) {
   if (message.ends_with("required revision is a future revision")) {
     return Result::future_revision;
   }
+  if (message.ends_with("database space exceeded")) {
+    return Result::no_space;
+  }
   return message.ends_with("requested lease not found") ? Result::lease_not_found : Result::unknown;
 }
 
@@ -104,6 +107,8 @@ void Session::invoke(Call& call,
     }
     parse_response(*bytes, response);
     call.revision = response.header().revision();
+    call.member_id = response.header().member_id();
+    call.term = response.header().raft_term();
   } catch (const std::runtime_error& failure) {
     error = failure.what();
     call.result = result_of_error(error);
@@ -155,6 +160,16 @@ CompactCall Session::compact(Rev revision) {
   invoke(call, "KV/Compact", request, response);
   const std::lock_guard lock(run_.mutex);
   return run_.history.compactions.emplace_back(call);
+}
+
+void Session::record_leader() {
+  pb::StatusResponse response;
+  Call call;
+  invoke(call, "Maintenance/Status", pb::StatusRequest(), response);
+  if (call.result == Result::ok && response.leader() != 0) {
+    const std::lock_guard lock(run_.mutex);
+    run_.history.leaders[response.raftterm()] = response.leader();
+  }
 }
 
 LeaseCall Session::record(LeaseCall call) {

@@ -25,6 +25,7 @@ struct Run {
   const WorkloadOptions& options;
   const std::chrono::steady_clock::time_point start = std::chrono::steady_clock::now();
 
+  std::string root;  // The prefix of all keys that the run writes, checked or not.
   // `prefix` and `base_revision` are constant once the clients have started.
   History history;
   std::map<std::string, std::size_t> errors;  // The number of failed requests by message.
@@ -77,6 +78,9 @@ class Session {
   // Revokes `lease` and waits up to two seconds for the response. Records the call in the history
   // and returns it.
   LeaseCall revoke(std::int64_t lease);
+
+  // Asks the member for the leader of its term, and records the answer in History::leaders.
+  void record_leader();
 
   // Sends a Range, Put, DeleteRange or Txn and waits up to two seconds for the response, but does
   // not record the call in the history. Use it for setup and cleanup, which are not checked.

@@ -42,7 +42,10 @@ class WatchClient {
     while (run_.final_revision == 0) {
       open_stream();
       follow(std::chrono::milliseconds(requests_.between(200, 1200)));
-      if (run_.final_revision == 0) {
+      // Near its quota, a store compacts revisions at once, and a revision that no watch client
+      // has received ends the timeline. The clients then stay on different members, so that one
+      // fault cannot interrupt all of them.
+      if (run_.final_revision == 0 && run_.options.quota_bytes == 0) {
         session_.switch_endpoint();
       }
     }

@@ -270,8 +270,9 @@ void check_watches(const History& history,
                    const Timeline& timeline,
                    const std::vector<WatchLog>& watches,
                    Report& report) {
-  const bool is_external = has_external_compaction(history, watches);
-  if (is_external) {
+  // A store compacts by itself near its quota.
+  const bool is_external = history.quota_bytes > 0 || has_external_compaction(history, watches);
+  if (is_external && history.quota_bytes == 0) {
     report.notes.emplace_back(
         "the store reported a compaction that this check did not request, so events without "
         "prev_kv were accepted");

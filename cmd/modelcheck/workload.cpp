@@ -44,6 +44,9 @@ void run_clients(Run& run, const std::function<bool()>& is_interrupted) {
   if (run.options.compact) {
     writers.emplace_back(run_compaction_client, std::ref(run), ++client_id);
   }
+  if (run.options.quota_bytes > 0) {
+    writers.emplace_back(run_quota_client, std::ref(run), ++client_id);
+  }
   const Duration end = run.now() + run.options.duration;
   while (run.now() < end && run.recorded_bytes < recorded_bytes_max && !is_interrupted()) {
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
@@ -71,7 +74,9 @@ Report run_model_check(const WorkloadOptions& options,
   append_hex(root, options.seed);
   root += "/";
   Run run(options);
+  run.root = root;
   run.history.prefix = root + "k/";
+  run.history.quota_bytes = options.quota_bytes;
 
   // The first write is outside the checked prefix, so it does not matter how often it is applied.
   pb::RequestOp first;
@@ -97,6 +102,9 @@ Report run_model_check(const WorkloadOptions& options,
   report.errors = run.errors;
   if (options.compact && report.checked["compactions"] == 0) {
     report.inconclusive.emplace_back("-compact was given, but no compaction succeeded");
+  }
+  if (options.quota_bytes > 0 && report.checked["writes rejected at the quota"] == 0) {
+    report.inconclusive.emplace_back("-quota was given, but no checked write received NOSPACE");
   }
   if (run.recorded_bytes >= recorded_bytes_max) {
     report.notes.emplace_back("the run ended early because the history reached its size limit");

@@ -8,6 +8,11 @@
 //   about writes with an unknown outcome.
 // * A compaction client, if enabled, compacts at revisions that those watches have delivered, so
 //   that the history has no gap.
+// * A quota client, if enabled, fills the store and empties it again, so that the other clients'
+//   puts are rejected for a part of the run.
+//
+// The keys are few, so a graftd node splits ranges and deletes into slices only if it is started
+// with small slice sizes, as the end-to-end tests do.
 #pragma once
 
 #include "cmd/modelcheck/report.hpp"
@@ -36,6 +41,9 @@ struct WorkloadOptions {
   Duration timeout{};
   // Whether to run the compaction client. Compaction affects all keys of the store.
   bool compact = false;
+  // The store's quota, which the quota client fills; 0 disables that client. Requires: 0, or at
+  // least 1 MiB.
+  std::uint64_t quota_bytes = 0;
   // Seeds the random requests and names the key prefix, so it must differ between runs on one
   // store.
   std::uint64_t seed = 0;

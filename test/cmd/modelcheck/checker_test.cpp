@@ -291,5 +291,59 @@ TEST_CASE_FIXTURE(Example, "a compaction cancels an idle watch only if its membe
   CHECK(violated_rules() == expected);
 }
 
+TEST_CASE("NOSPACE is accepted only for a put, near the quota and without an effect") {
+  Example example;
+  example.history.quota_bytes = 1000;
+  FullPeriod& period = example.history.full_periods.emplace_back();
+  period.begin = example.tick();
+  period.accepted_bytes = 950;
+  const auto reject = [&](const std::string& request) {
+    example.call(request, "", 0).result = Result::no_space;
+  };
+  reject("request_txn { failure { request_put { key:'k/c' value:'4' } } }");
+  CHECK(example.violated_rules() == "");
+
+  SUBCASE("a put is rejected after the store was emptied") {
+    period.end = example.tick();
+    reject("request_put { key:'k/c' value:'5' }");
+    CHECK(example.violated_rules() == "quota-early");
+  }
+  SUBCASE("the ballast is rejected far below the quota") {
+    period.rejected_put = Call{"member", {}, milliseconds(1), Result::no_space};
+    CHECK(example.violated_rules() == "quota-early");
+  }
+  SUBCASE("a delete is rejected") {
+    reject("request_delete_range { key:'k/a' }");
+    CHECK(example.violated_rules() == "quota-without-put");
+  }
+  SUBCASE("the store accepts more than its quota") {
+    period.accepted_bytes = 1001;
+    CHECK(example.violated_rules() == "quota-exceeded");
+  }
+  SUBCASE("the rejected put takes effect") {
+    example.deliver(put_event("key:'k/c' create_revision:6 mod_revision:6 version:1 value:'4'"));
+    CHECK(example.violated_rules() == "unexplained-write");
+  }
+}
+
+TEST_CASE("a read-only transaction at a follower must not be stale unless it is serializable") {
+  Example example;
+  example.history.leaders[3] = 1;
+  KvCall& read =
+      example.call("request_txn { success { request_range { key:'k/a' } } }",
+                   "response_txn { succeeded:true responses { response_range { count:1 kvs {" + a2 +
+                       "} } } }",
+                   2);
+  read.term = 3;
+  read.member_id = 2;
+  CHECK(example.violated_rules() == "stale-revision");
+  CHECK(check_history(example.history).checked["linearizable reads at followers"] == 1);
+  CHECK(check_history(example.history).checked["read-only transactions"] == 1);
+
+  pb::RequestOp& range = *read.request.mutable_request_txn()->mutable_success(0);
+  range.mutable_request_range()->set_serializable(true);
+  CHECK(example.violated_rules() == "");
+}
+
 }  // namespace
 }  // namespace graftd::modelcheck

@@ -19,6 +19,9 @@ from harness import (Cluster, Ports, chaos, clean_environment, graftd, request, 
                      wait_until)
 
 SECONDS = int(os.environ.get("GRAFTD_MODEL_CHECK_SECONDS", "10"))
+# With these flags, a node splits most ranges and deletes of the checker's few keys into several slices.
+SMALL_SLICES = ("-read-slice-keys", "2", "-apply-slice-work", "40")
+QUOTA_BYTES = 4 << 20
 
 # The rules that a version of etcd is known to violate: {version prefix: {rule: bug}}.
 # etcd 3.6.6 has shown none. A rare stale-revision after a pause would be etcd issue 20418.
@@ -114,11 +117,14 @@ def describe(report):
 
 @serial
 class UnderFaults(unittest.TestCase):
-    def check(self, members, faults, tolerated=()):
-        """Runs the checker while injecting `faults` and returns its report. Rules in `tolerated` may fail."""
+    def run_checker(self, members, faults, flags, expected_counts, tolerated=()):
+        """Runs the checker with `flags` while injecting `faults` and returns its report.
+
+        Each item in `expected_counts` must have been checked. Rules in `tolerated` may fail.
+        """
         endpoints = ",".join(f"127.0.0.1:{member.http_port}" for member in members)
         command = [graftd(), "client", "-endpoints", endpoints, "-timeout", "15s", "-o", "json",
-                   "check", "etcd", "-compact", "-duration", f"{SECONDS}s"]
+                   "check", "etcd", *flags, "-duration", f"{SECONDS}s"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, env=clean_environment()) as process:
             try:
                 inject_faults(members, faults, SECONDS)
@@ -129,20 +135,30 @@ class UnderFaults(unittest.TestCase):
                 "compaction" in note for note in report["notes"]):
             self.fail(describe(report))
         self.assertEqual(process.returncode, 1 if report["violations"] else 0)
-        for name in ("watches from the compacted revision", "idle watches that survived a compaction",
-                     "progress notifications"):
+        for name in ("progress notifications", "linearizable reads at followers", "read-only transactions",
+                     *expected_counts):
             self.assertGreater(report["checked"].get(name, 0), 0, describe(report))
         return report
 
-    def check_graftd(self, threads):
-        with Cluster(3, flags=("-http-threads", str(threads))) as cluster:
+    def check(self, members, faults, tolerated=()):
+        return self.run_checker(members, faults, ["-compact"], (
+            "watches from the compacted revision", "idle watches that survived a compaction"), tolerated)
+
+    def check_graftd(self, threads, *flags):
+        with Cluster(3, flags=("-http-threads", str(threads), *flags)) as cluster:
             self.check(cluster.start().nodes, (restart, pause, isolate))
 
     def test_graftd_matches_the_model_without_http_threads(self):
         self.check_graftd(0)
 
-    def test_graftd_matches_the_model_with_three_http_threads(self):
-        self.check_graftd(3)
+    def test_graftd_matches_the_model_with_three_http_threads_and_small_slices(self):
+        self.check_graftd(3, *SMALL_SLICES)
+
+    def test_graftd_matches_the_model_at_its_quota(self):
+        # A restart would move the checker's watches to other members, until one fault interrupts all of them.
+        with Cluster(3, flags=("-quota-bytes", str(QUOTA_BYTES), *SMALL_SLICES)) as cluster:
+            self.run_checker(cluster.start().nodes, (pause, isolate), ["-quota", str(QUOTA_BYTES)],
+                             ["writes rejected at the quota"])
 
     # This tests the checker, and a rare bug of etcd must not fail the default tier.
     @unittest.skipUnless("GRAFTD_MODEL_CHECK_SECONDS" in os.environ, "it belongs to the suite model-check")
@@ -189,3 +205,4 @@ class CommandLine(unittest.TestCase):
     def test_flags_of_the_other_check_are_rejected(self):
         self.assertEqual(run_client("check", "etcd", "-local").returncode, 2)
         self.assertEqual(run_client("check", "linearizable", "-compact").returncode, 2)
+        self.assertEqual(run_client("check", "linearizable", "-quota", str(QUOTA_BYTES)).returncode, 2)
