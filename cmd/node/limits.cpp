@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::uint64_t gibibyte = std::uint64_t{1} << 30;
 
-constexpr std::array<LimitFlag, 19> limit_flag_table = {{
+constexpr std::array<LimitFlag, 21> limit_flag_table = {{
     {"request-bytes-max",
      &replica::Options::request_bytes_max,
      replica::request_bytes_ceiling,
@@ -89,6 +89,14 @@ constexpr std::array<LimitFlag, 19> limit_flag_table = {{
      &replica::Options::snapshot_chunk_bytes_max,
      16 << 20,
      "maximum size of a snapshot chunk sent to a follower"},
+    {"read-slice-work",
+     &replica::Options::read_slice_work,
+     1'000'000,
+     "let other requests run after a read has done the work of scanning N keys"},
+    {"apply-slice-work",
+     &replica::Options::apply_slice_work,
+     1'000'000,
+     "let other requests run after writes have done the work of scanning N keys"},
     {"promote-lag-max",
      &replica::Options::promote_lag_max,
      1'000'000,
