@@ -20,7 +20,7 @@ from harness import (Cluster, Ports, chaos, clean_environment, graftd, request, 
 
 SECONDS = int(os.environ.get("GRAFTD_MODEL_CHECK_SECONDS", "10"))
 # With these flags, a node splits most ranges and deletes of the checker's few keys into several slices.
-SMALL_SLICES = ("-read-slice-keys", "2", "-apply-slice-work", "40")
+SMALL_SLICES = ("-read-slice-work", "10", "-apply-slice-work", "40")
 QUOTA_BYTES = 4 << 20
 
 # The rules that a version of etcd is known to violate: {version prefix: {rule: bug}}.
