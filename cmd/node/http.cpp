@@ -4,6 +4,7 @@
 #include "core/ensure.hpp"
 #include "net/api/backup.hpp"
 #include "net/api/chaos.hpp"
+#include "net/api/lease_pages.hpp"
 #include "net/api/users.hpp"
 #include "net/api/watch.hpp"
 #include "net/etcd/gateway.hpp"
@@ -167,11 +168,13 @@ http::ServerOptions make_http_options(const Options& options) {
   http.response_headers = {{std::string(http::served_by_header), options.id.text}};
   const std::size_t request_bytes_max = options.replica.request_bytes_max;
   http.body_bytes_max = std::max(http.body_bytes_max, 2 * request_bytes_max);
-  http.body_limit_for_path = [request_bytes_max](const std::string& path) -> std::optional<std::size_t> {
+  http.body_limit_for_path =
+      [request_bytes_max](const std::string& path) -> std::optional<std::size_t> {
     if (api::is_chaos_path(path) || path == "/health") {
       return api::priority_body_bytes_max;
     }
-    return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max(request_bytes_max) : api::body_limit_for(path);
+    return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max(request_bytes_max)
+                                       : api::body_limit_for(path);
   };
   http.is_priority = [](const std::string& path) {
     return api::is_chaos_path(path) || path == "/health" || api::is_priority_path(path);
@@ -203,7 +206,7 @@ HttpRouter::HttpRouter(const Options& options,
                         .leader_contact = callbacks_.leader_contact,
                         .election_timeout = options.replica.election_timeout,
                         .request_bytes_max = options.replica.request_bytes_max,
-.nested_ops_max = options.replica.nested_ops_max,
+                        .nested_ops_max = options.replica.nested_ops_max,
                         .scheme = options.certs_directory.empty() ? "http://" : "https://",
                         .call_at = callbacks_.call_at})) {}
 
@@ -314,14 +317,20 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     node_info_.watches = account->budget().stats().used.watches;
   }
   // This is the common path. The callback captures little, so that its allocation is cheap.
+  auth::ResponseCallback done = [this, route = std::move(call.route), respond = std::move(respond)](
+                                    const replica::ClientResponse& result) {
+    respond(api::render_response(route, result, node_info_));
+  };
+  auth::RequestOrigin origin{std::move(call.op_id), received_at, std::move(account)};
+  if (const auto* leases = std::get_if<kv::LeasesRequest>(&*call.request)) {
+    return api::read_lease_pages(
+        authorizer_, auth_context, *leases, call.timeout, std::move(origin), std::move(done));
+  }
   authorizer_.submit(auth_context.get(),
                      *std::move(call.request),
                      now + call.timeout,
-                     {std::move(call.op_id), received_at, std::move(account)},
-                     [this, route = std::move(call.route), respond = std::move(respond)](
-                         const replica::ClientResponse& result) {
-                       respond(api::render_response(route, result, node_info_));
-                     });
+                     std::move(origin),
+                     std::move(done));
 }
 
 // The request to the replica only authorizes the watch and reads the current revision. The events
@@ -336,7 +345,8 @@ void HttpRouter::start_watch(const AuthContextPtr& auth_context,
       std::make_shared<api::WatchStream>(etcd_->watch_feed(), account, call.route.format);
   authorizer_.submit(
       auth_context.get(),
-      kv::WatchRequest{.range = watch.range, .is_continuation = true, .keep_from = watch.start_revision},
+      kv::WatchRequest{
+          .range = watch.range, .is_continuation = true, .keep_from = watch.start_revision},
       callbacks_.now() + call.timeout,
       {std::move(call.op_id), received_at},
       [this, auth_context, stream, watch, route = call.route, respond = std::move(respond)](
@@ -432,8 +442,8 @@ http::Handler ClientServer::add_worker(asio::io_context& loop,
                                        asio::io_context& worker_loop,
                                        const Options& options) {
   WorkerContext& worker = *workers_.emplace_back(std::make_unique<WorkerContext>(worker_loop));
-  HttpCallbacks callbacks =
-      &worker_loop == &loop ? make_same_thread_callbacks() : make_cross_thread_callbacks(worker.responses);
+  HttpCallbacks callbacks = &worker_loop == &loop ? make_same_thread_callbacks()
+                                                  : make_cross_thread_callbacks(worker.responses);
   callbacks.call_at = [&worker_loop](Instant time, std::function<void()> task) {
     const auto timer = std::make_shared<asio::steady_timer>(
         worker_loop, std::chrono::steady_clock::time_point(time.time_since_epoch()));

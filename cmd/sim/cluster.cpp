@@ -216,7 +216,11 @@ Node* Cluster::random_running_node() {
 
 kv::JoinRequest Cluster::make_join_request(std::size_t node_index) const {
   const Member member = make_member(node_index, MemberRole::learner);
-  return {.id = nodes[node_index]->id(), .raft_address = member.raft_address, .http_address = member.http_address, .storage_id = member.storage_id, .quota_bytes = 2 * plan.quota_bytes};
+  return {.id = nodes[node_index]->id(),
+          .raft_address = member.raft_address,
+          .http_address = member.http_address,
+          .storage_id = member.storage_id,
+          .quota_bytes = 2 * plan.quota_bytes};
 }
 
 kv::JoinRequest Cluster::make_duplicate_join_request(std::size_t node_index) {
@@ -248,6 +252,8 @@ void Cluster::on_send(Node& node, const raft::Message& message) {
   run_check([&] { checker.on_send(node, message); });
   if (std::holds_alternative<raft::ForwardRequest>(message.body)) {
     coverage.add(Counter::requests_forwarded);
+  } else if (std::holds_alternative<raft::ReadIndexReply>(message.body)) {
+    coverage.add(Counter::follower_read_indexes);
   }
   const std::size_t to = node_index_of(message.to);
   const Member* member = node.configuration().find(message.to);

@@ -53,6 +53,7 @@ constexpr std::array<std::string_view, counter_count> counter_names{
     "unknown outcomes",
     "requests lost in a crash",
     "requests forwarded",
+    "read indexes sent to followers",
     "joins",
     "removals",
     "session writes",

@@ -58,6 +58,7 @@ enum class Counter : std::uint8_t {
   unknown_outcomes,
   requests_lost_in_crash,
   requests_forwarded,
+  follower_read_indexes,
   joins,
   removals,
   session_writes,

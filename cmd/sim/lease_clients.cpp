@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration lease_ttl_min = std::chrono::seconds(1);
 constexpr Duration lease_ttl_max = std::chrono::seconds(4);
+constexpr LeaseId unknown_lease{~std::uint64_t{0} - 7};
 
 }  // namespace
 
@@ -47,7 +48,10 @@ void Clients::submit_lease_request(Node& node, LeaseHolder holder) {
     }
     request = std::move(grant);
   } else if (rng_.chance(600'000)) {
-    request = kv::KeepAliveRequest{holder.lease};
+    // An unknown lease and a repeated one must not affect the rest of a batch.
+    request = rng_.chance(500'000)
+                  ? kv::KeepAliveRequest{{holder.lease}}
+                  : kv::KeepAliveRequest{{unknown_lease, holder.lease, holder.lease}};
   } else {
     request = kv::RangeRequest{.range = {holder.key, holder.key + "/c"}};
   }
@@ -74,17 +78,18 @@ void Clients::on_lease_response(LeaseHolder& holder,
   const auto earliest_expiry = [&](Duration ttl) {
     return sent_at + ttl - ttl * static_cast<Duration::rep>(plan_.clock_drift_ppm) / 1'000'000;
   };
+  const auto* keep_alive = std::get_if<kv::KeepAliveResponse>(&response);
   if (const auto* txn = std::get_if<kv::TxnResponse>(&response)) {
     const auto& granted = std::get<kv::GrantLeaseResult>(txn->result.results.front());
     holder.lease = granted.id;
     holder.earliest_expiry = earliest_expiry(granted.ttl);
-  } else if (const auto* keep_alive = std::get_if<kv::KeepAliveResponse>(&response)) {
-    holder.earliest_expiry = earliest_expiry(keep_alive->ttl);
+  } else if (keep_alive != nullptr && keep_alive->renewals.back().ttl != Duration{}) {
+    holder.earliest_expiry = earliest_expiry(keep_alive->renewals.back().ttl);
     coverage_.add(Counter::leases_renewed);
   } else {
     const auto* range = std::get_if<kv::RangeResponse>(&response);
-    const bool is_expired = std::holds_alternative<kv::NotFound>(response) ||
-                            (range != nullptr && range->result.kvs.empty());
+    const bool is_expired =
+        keep_alive != nullptr || (range != nullptr && range->result.kvs.empty());
     require(!is_expired || scheduler_.now() >= holder.earliest_expiry,
             "a lease does not expire before its TTL has elapsed (L1)",
             [&] { return fmt::format("lease {}", holder.lease.value); });

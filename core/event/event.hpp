@@ -122,7 +122,7 @@ struct MessageFields {
   std::optional<std::uint64_t> entries;  // Number of entries, or of keys in a snapshot chunk.
   std::optional<Index> last;             // The last index in a candidate's log or in a snapshot.
   std::optional<Term> last_term;
-  std::optional<Index> commit;    // AppendEntries: the leader's commit index.
+  std::optional<Index> commit;    // The leader's commit index, or the read index.
   std::optional<bool> heartbeat;  // AppendEntries: true if there are no entries.
   std::optional<bool> ok;         // Replies: true if the request was accepted.
   std::optional<Index> match;     // Replies: the match index, or the rejected prev_index.

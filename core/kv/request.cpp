@@ -9,7 +9,6 @@ namespace graftd::kv {
 namespace {
 
 enum class RequestKind : std::uint8_t {
-  get = 1,
   put = 2,
   del = 3,
   join = 4,
@@ -18,7 +17,6 @@ enum class RequestKind : std::uint8_t {
   members = 7,
   in_session = 8,
   promote = 9,
-  range = 10,
   txn = 11,
   keep_alive = 12,
   leases = 13,
@@ -71,14 +69,12 @@ Request read_request_in_session(ByteReader& in) {
       return DeleteRequest{std::string(in.text()), std::move(key)};
     case RequestKind::txn:
       return TxnRequest{read_txn(in), std::move(key)};
-    case RequestKind::get:
     case RequestKind::join:
     case RequestKind::remove:
     case RequestKind::transfer:
     case RequestKind::members:
     case RequestKind::in_session:
     case RequestKind::promote:
-    case RequestKind::range:
     case RequestKind::keep_alive:
     case RequestKind::leases:
     case RequestKind::compact:
@@ -109,15 +105,40 @@ TransferRequest read_transfer(ByteReader& in) {
   return transfer;
 }
 
+void write_keep_alive(ByteWriter& out, const KeepAliveRequest& keep_alive) {
+  write_kind(out, RequestKind::keep_alive);
+  out.varint(keep_alive.leases.size());
+  for (const LeaseId id : keep_alive.leases) {
+    out.varint(id.value);
+  }
+}
+
+KeepAliveRequest read_keep_alive(ByteReader& in) {
+  KeepAliveRequest keep_alive;
+  keep_alive.leases.resize(in.list_size(1));
+  for (LeaseId& id : keep_alive.leases) {
+    id = {in.varint()};
+  }
+  if (keep_alive.leases.empty() || keep_alive.leases.size() > KeepAliveRequest::leases_max) {
+    in.fail();
+  }
+  return keep_alive;
+}
+
+void write_leases_request(ByteWriter& out, const LeasesRequest& leases) {
+  write_kind(out, RequestKind::leases);
+  out.varint(leases.lease.value);
+  out.boolean(leases.with_keys);
+  out.varint(leases.after_lease.value);
+  out.text(leases.after_key);
+}
+
 }  // namespace
 
 void write_request(ByteWriter& out, const Request& request) {
   std::visit(
       Overloaded{
-          [&](const GetRequest& get) {
-            write_kind(out, RequestKind::get);
-            out.text(get.key);
-          },
+          [&](const GetRequest&) { ensure(false, "a read of a key is never forwarded"); },
           [&](const PutRequest& put) { write_put_request(out, put); },
           [&](const DeleteRequest& del) {
             write_session_key(out, del.session);
@@ -152,23 +173,14 @@ void write_request(ByteWriter& out, const Request& request) {
           [&](const MembersRequest&) { write_kind(out, RequestKind::members); },
           [&](const StatusRequest&) { ensure(false, "a status request is never forwarded"); },
           [&](const WatchRequest&) { ensure(false, "a watch request is never forwarded"); },
-          [&](const RangeRequest& range) {
-            write_kind(out, RequestKind::range);
-            write_range_op(out, {range.range, range.limit, range.revision, range.mode});
-          },
+          [&](const RangeRequest&) { ensure(false, "a read of a range is never forwarded"); },
           [&](const TxnRequest& txn) {
             write_session_key(out, txn.session);
             write_kind(out, RequestKind::txn);
             write_txn(out, txn.txn);
           },
-          [&](const KeepAliveRequest& keep_alive) {
-            write_kind(out, RequestKind::keep_alive);
-            out.varint(keep_alive.lease.value);
-          },
-          [&](const LeasesRequest& leases) {
-            write_kind(out, RequestKind::leases);
-            out.varint(leases.lease.value);
-          },
+          [&](const KeepAliveRequest& keep_alive) { write_keep_alive(out, keep_alive); },
+          [&](const LeasesRequest& leases) { write_leases_request(out, leases); },
           [&](const AlarmRequest& set) {
             write_kind(out, RequestKind::alarm);
             write_alarm(out, set.alarm);
@@ -184,8 +196,6 @@ void write_request(ByteWriter& out, const Request& request) {
 
 Request read_request(ByteReader& in) {
   switch (static_cast<RequestKind>(in.byte())) {
-    case RequestKind::get:
-      return GetRequest{std::string(in.text()), ReadConsistency::linearizable};
     case RequestKind::put:
       return read_put_request(in);
     case RequestKind::del:
@@ -202,19 +212,15 @@ Request read_request(ByteReader& in) {
       return read_request_in_session(in);
     case RequestKind::promote:
       return PromoteRequest{NodeId{std::string(in.text())}};
-    case RequestKind::range: {
-      RangeOp op = read_range_op(in);
-      return RangeRequest{.range = std::move(op.range),
-                          .limit = op.limit,
-                          .revision = op.revision,
-                          .mode = op.mode};
-    }
     case RequestKind::txn:
       return TxnRequest{read_txn(in)};
     case RequestKind::keep_alive:
-      return KeepAliveRequest{{in.varint()}};
+      return read_keep_alive(in);
     case RequestKind::leases:
-      return LeasesRequest{.lease = {in.varint()}};
+      return LeasesRequest{.lease = {in.varint()},
+                           .with_keys = in.boolean(),
+                           .after_lease = {in.varint()},
+                           .after_key = std::string(in.text())};
     case RequestKind::alarm:
       return AlarmRequest{read_alarm(in)};
     case RequestKind::compact: {
@@ -258,6 +264,8 @@ std::uint64_t approximate_bytes(const Txn& txn) {
 
 std::uint64_t approximate_bytes(const Request& request) {
   constexpr std::uint64_t overhead = 256;
+  // A keep-alive also takes memory in the response and in a checkpoint.
+  constexpr std::uint64_t keep_alive_bytes = 48;
   return overhead +
          std::visit(Overloaded{
                         [](const GetRequest& get) -> std::uint64_t { return get.key.size(); },
@@ -271,6 +279,9 @@ std::uint64_t approximate_bytes(const Request& request) {
                         [](const DeleteRequest& del) -> std::uint64_t { return del.key.size(); },
                         [](const RangeRequest& read) { return approximate_bytes(read.range); },
                         [](const TxnRequest& txn) { return approximate_bytes(txn.txn); },
+                        [](const KeepAliveRequest& keep_alive) -> std::uint64_t {
+                          return keep_alive.leases.size() * keep_alive_bytes;
+                        },
                         [](const auto&) -> std::uint64_t { return 0; },
                     },
                     request);

@@ -31,9 +31,9 @@ struct RequestId {
 
 // ---- Requests ----
 
-// The consistency of a read. A `linearizable` read goes through the leader and sees every write
-// that completed before it (ReadIndex, thesis §6.4). A `local` read is served from the receiving
-// member's own state and may be stale, like etcd's serializable read.
+// The consistency of a read. A `linearizable` read is confirmed by the leader and sees every
+// write that completed before it (ReadIndex, thesis §6.4). A `local` read is served from the
+// receiving member's own state and may be stale, like etcd's serializable read.
 enum class ReadConsistency : std::uint8_t { linearizable, local };
 
 // Reads the current value of one key. The response is a GetResponse, or NotFound.
@@ -128,21 +128,31 @@ struct WatchRequest {
   std::uint64_t resume_at = 0;  // Where the previous part of `start_revision` ended, or 0.
 };
 
-// Renews a lease for its full TTL. The response is a KeepAliveResponse, or NotFound if the lease
-// has expired or does not exist.
+// Renews leases for their full TTL. The response is a KeepAliveResponse, or an Error if the client
+// may not use the first lease.
 struct KeepAliveRequest {
-  LeaseId lease;
+  // Keeps the work for one request to a few milliseconds.
+  static constexpr std::size_t leases_max = 2500;
+
+  std::vector<LeaseId> leases;  // From 1 to leases_max; an ID may occur more than once.
 };
 
-// Lists all leases, or describes one lease with its keys. The response is a LeasesResponse, or
+// Lists the leases, or describes one lease and lists its keys. The response is a LeasesResponse, or
 // NotFound if the requested lease does not exist.
 struct LeasesRequest {
+  // A page ends when it has reached this size, as measured by approximate_read_bytes().
+  static constexpr std::uint64_t page_bytes = 1 << 20;
+
   LeaseId lease{};  // 0 for all leases.
-  // Only the leader knows the remaining TTLs, so a local read on another member omits them.
+  // Only the leader knows the remaining TTLs, so a local read on another member omits them. A local
+  // read returns the whole list, and a linearizable read returns one page of it.
   ReadConsistency consistency = ReadConsistency::linearizable;
   // For a local read that starts a backup: the member pins LeasesResponse::revision for as long as
   // the caller keeps replica::ClientResponse::pin.
   bool starts_backup = false;
+  bool with_keys = true;    // Whether to list the keys of `lease`.
+  LeaseId after_lease{};    // The list of leases continues after this ID.
+  std::string after_key{};  // The list of keys continues after this key.
 };
 
 // Adds a server to the cluster, or updates the addresses, quota or storage ID of an existing
@@ -243,11 +253,17 @@ struct WatchResponse {
   WatchBatch batch;
 };
 
-// The response to a successful KeepAliveRequest. The lease will not expire until at least `ttl`
-// after the request was sent.
-struct KeepAliveResponse {
+// The result of one keep-alive. The lease will not expire until at least `ttl` after the request
+// was sent.
+struct LeaseRenewal {
   LeaseId lease;
-  Duration ttl;
+  Duration ttl;  // 0 if the lease has expired or does not exist.
+};
+
+// The response to a KeepAliveRequest, in the order of the request. It has at least one renewal, and
+// ends before the first lease that the client may not use.
+struct KeepAliveResponse {
+  std::vector<LeaseRenewal> renewals;
 };
 
 // The description of one lease in a LeasesResponse.
@@ -256,17 +272,17 @@ struct LeaseStatus {
   Duration ttl;        // The granted time to live.
   Duration remaining;  // The time until expiry; 0 if the responding member is not the leader.
   std::uint64_t key_count = 0;    // The number of attached keys.
-  std::vector<std::string> keys;  // Filled in only if the request named this lease.
+  std::vector<std::string> keys;  // Only with LeasesRequest::with_keys, for a single lease.
 };
 
 // The response to a LeasesRequest: the requested lease, or all leases in order of ID.
 struct LeasesResponse {
   std::vector<LeaseStatus> leases;
   Revision revision{};  // The revision of the store that served the request.
+  bool more = false;    // True if the list of leases or keys continues after this page.
 };
 
-// The response to a GetRequest, KeepAliveRequest or LeasesRequest whose key or lease does not
-// exist.
+// The response to a GetRequest or LeasesRequest whose key or lease does not exist.
 struct NotFound {};
 
 // One member in a MembersResponse: its configuration and its replication state. Only the leader
@@ -403,14 +419,14 @@ using Response = std::variant<AppliedResponse,
 std::uint64_t approximate_bytes(const Request& request);
 
 // Encodes a request that a follower forwards to the leader. The read consistency is not encoded,
-// because local reads are never forwarded. Requires: `request` is not a StatusRequest or a
-// WatchRequest.
+// because local reads are never forwarded. Requires: `request` is not a StatusRequest, a
+// WatchRequest or a read of keys, which every member serves itself.
 void write_request(ByteWriter& out, const Request& request);
 // Decodes a forwarded request written by write_request(). Malformed input fails the reader, and the
 // result is then meaningless.
 Request read_request(ByteReader& in);
-// Encodes the leader's response to a forwarded request. Requires: `response` is not a
-// StatusResponse or a WatchResponse.
+// Encodes the leader's response to a forwarded request. Requires: `response` belongs to a request
+// that write_request() accepts.
 void write_response(ByteWriter& out, const Response& response);
 // Decodes a response written by write_response(). Malformed input fails the reader, and the result
 // is then meaningless.

@@ -1,6 +1,6 @@
 #include "core/ensure.hpp"
-#include "core/kv/deferred_reads.hpp"
 #include "core/kv/command.hpp"
+#include "core/kv/deferred_reads.hpp"
 #include "core/kv/request.hpp"
 #include "core/overloaded.hpp"
 
@@ -40,12 +40,10 @@ std::vector<DeferredRead> read_deferred_reads(ByteReader& in, const TxnResponse&
 
 enum class ResponseKind : std::uint8_t {
   applied = 1,
-  get = 2,
   not_found = 3,
   members = 4,
   error = 5,
   unknown = 6,
-  range = 7,
   txn = 8,
   keep_alive = 9,
   leases = 10,
@@ -95,9 +93,30 @@ Error read_error(ByteReader& in) {
   return error;
 }
 
+void write_renewals(ByteWriter& out, const KeepAliveResponse& response) {
+  out.varint(response.renewals.size());
+  for (const LeaseRenewal& renewal : response.renewals) {
+    out.varint(renewal.lease.value);
+    out.signed_varint(renewal.ttl.count());
+  }
+}
+
+KeepAliveResponse read_renewals(ByteReader& in) {
+  KeepAliveResponse response;
+  response.renewals.resize(in.list_size(2));
+  for (LeaseRenewal& renewal : response.renewals) {
+    renewal = {.lease = {in.varint()}, .ttl = Duration(in.signed_varint())};
+  }
+  if (response.renewals.empty()) {
+    in.fail();
+  }
+  return response;
+}
+
 LeasesResponse read_leases(ByteReader& in) {
   LeasesResponse response;
   response.revision = {in.varint()};
+  response.more = in.boolean();
   response.leases.resize(in.list_size(5));
   for (LeaseStatus& lease : response.leases) {
     lease.id = {in.varint()};
@@ -114,6 +133,7 @@ LeasesResponse read_leases(ByteReader& in) {
 
 void write_leases(ByteWriter& out, const LeasesResponse& response) {
   out.varint(response.revision.value);
+  out.boolean(response.more);
   out.varint(response.leases.size());
   for (const LeaseStatus& lease : response.leases) {
     out.varint(lease.id.value);
@@ -137,11 +157,7 @@ void write_response(ByteWriter& out, const Response& response) {
             out.varint(applied.index.value);
             out.varint(applied.revision.value);
           },
-          [&](const GetResponse& get) {
-            write_kind(out, ResponseKind::get);
-            out.text(get.value);
-            out.varint(get.mod_revision.value);
-          },
+          [&](const GetResponse&) { ensure(false, "a read of a key is never forwarded"); },
           [&](const NotFound&) { write_kind(out, ResponseKind::not_found); },
           [&](const MembersResponse& members) {
             write_kind(out, ResponseKind::members);
@@ -161,12 +177,7 @@ void write_response(ByteWriter& out, const Response& response) {
             write_kind(out, ResponseKind::unknown);
             out.text(unknown.message);
           },
-          [&](const RangeResponse& range) {
-            write_kind(out, ResponseKind::range);
-            out.varint(range.revision.value);
-            out.varint(range.current_revision.value);
-            write_range_result(out, range.result);
-          },
+          [&](const RangeResponse&) { ensure(false, "a read of a range is never forwarded"); },
           [&](const TxnResponse& txn) {
             write_kind(out, ResponseKind::txn);
             out.varint(txn.index.value);
@@ -176,8 +187,7 @@ void write_response(ByteWriter& out, const Response& response) {
           },
           [&](const KeepAliveResponse& keep_alive) {
             write_kind(out, ResponseKind::keep_alive);
-            out.varint(keep_alive.lease.value);
-            out.signed_varint(keep_alive.ttl.count());
+            write_renewals(out, keep_alive);
           },
           [&](const LeasesResponse& leases) {
             write_kind(out, ResponseKind::leases);
@@ -191,12 +201,6 @@ Response read_response(ByteReader& in) {
   switch (static_cast<ResponseKind>(in.byte())) {
     case ResponseKind::applied:
       return AppliedResponse{.index = {in.varint()}, .revision = {in.varint()}};
-    case ResponseKind::get: {
-      GetResponse get;
-      get.value = in.text();
-      get.mod_revision = {in.varint()};
-      return get;
-    }
     case ResponseKind::not_found:
       return NotFound{};
     case ResponseKind::members:
@@ -205,13 +209,6 @@ Response read_response(ByteReader& in) {
       return read_error(in);
     case ResponseKind::unknown:
       return UnknownOutcome{std::string(in.text())};
-    case ResponseKind::range: {
-      RangeResponse range;
-      range.revision = {in.varint()};
-      range.current_revision = {in.varint()};
-      range.result = read_range_result(in);
-      return range;
-    }
     case ResponseKind::txn: {
       TxnResponse txn;
       txn.index = {in.varint()};
@@ -220,11 +217,8 @@ Response read_response(ByteReader& in) {
       txn.deferred_reads = read_deferred_reads(in, txn);
       return txn;
     }
-    case ResponseKind::keep_alive: {
-      KeepAliveResponse keep_alive{.lease = {in.varint()}, .ttl = {}};
-      keep_alive.ttl = Duration(in.signed_varint());
-      return keep_alive;
-    }
+    case ResponseKind::keep_alive:
+      return read_renewals(in);
     case ResponseKind::leases:
       return read_leases(in);
   }

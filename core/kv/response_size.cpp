@@ -73,14 +73,16 @@ class ReadEstimator {
     return at_most_maximum(bytes);
   }
 
-  // An `id` of 0 selects all leases, without their keys.
-  std::uint64_t of_leases(LeaseId id) const {
-    if (id == LeaseId{}) {
-      return store_.leases().all().size() * sizeof(LeaseStatus);
+  std::uint64_t of_leases(const LeasesRequest& request) const {
+    if (request.lease == LeaseId{}) {
+      const std::uint64_t all = store_.leases().all().size() * sizeof(LeaseStatus);
+      return request.consistency == ReadConsistency::local
+                 ? all
+                 : std::min(all, LeasesRequest::page_bytes);
     }
-    const Lease* lease = store_.leases().find(id);
+    const Lease* lease = request.with_keys ? store_.leases().find(request.lease) : nullptr;
     if (lease == nullptr || lease->keys.size() > examined_max) {
-      return lease == nullptr ? 0 : StateMachine::range_bytes_max;
+      return lease == nullptr ? 0 : LeasesRequest::page_bytes;
     }
     std::uint64_t bytes = 0;
     for (const std::string& key : lease->keys) {
@@ -154,7 +156,7 @@ std::uint64_t estimate_response_bytes(const StateMachine& store, const Request& 
                                                    {read.limit, {read.revision}, read.mode});
                  },
                  [&](const TxnRequest& txn) { return estimator.of_txn(txn.txn); },
-                 [&](const LeasesRequest& leases) { return estimator.of_leases(leases.lease); },
+                 [&](const LeasesRequest& leases) { return estimator.of_leases(leases); },
                  [](const auto&) { return std::uint64_t{0}; }},
       request);
 }

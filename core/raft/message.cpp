@@ -25,6 +25,8 @@ std::string_view kind_name(const MessageBody& body) {
           [](const TimeoutNow&) -> std::string_view { return "TimeoutNow"; },
           [](const ForwardRequest&) -> std::string_view { return "Forward"; },
           [](const ForwardReply&) -> std::string_view { return "ForwardReply"; },
+          [](const ReadIndexRequest&) -> std::string_view { return "ReadIndex"; },
+          [](const ReadIndexReply&) -> std::string_view { return "ReadIndexReply"; },
       },
       body);
 }
@@ -43,6 +45,8 @@ enum class Kind : std::uint8_t {
   install_request = 8,
   install_reply = 9,
   write_in_progress = 10,
+  read_index_request = 11,
+  read_index_reply = 12,
 };
 
 void write_body(ByteWriter& out, const AppendRequest& request) {
@@ -200,6 +204,14 @@ ForwardReply read_forward_reply(ByteReader& in) {
   return reply;
 }
 
+void write_body(ByteWriter& out, const ReadIndexRequest& request) { out.varint(request.last_read); }
+
+void write_body(ByteWriter& out, const ReadIndexReply& reply) {
+  out.varint(reply.incarnation.value);
+  out.varint(reply.last_read);
+  out.varint(reply.index.value);
+}
+
 Kind tag_of(const MessageBody& body) {
   return std::visit(Overloaded{
                         [](const AppendRequest&) { return Kind::append_request; },
@@ -212,6 +224,8 @@ Kind tag_of(const MessageBody& body) {
                         [](const TimeoutNow&) { return Kind::timeout_now; },
                         [](const ForwardRequest&) { return Kind::forward_request; },
                         [](const ForwardReply&) { return Kind::forward_reply; },
+                        [](const ReadIndexRequest&) { return Kind::read_index_request; },
+                        [](const ReadIndexReply&) { return Kind::read_index_reply; },
                     },
                     body);
 }
@@ -238,6 +252,11 @@ MessageBody read_body(ByteReader& in, Kind kind) {
       return read_forward_request(in);
     case Kind::forward_reply:
       return read_forward_reply(in);
+    case Kind::read_index_request:
+      return ReadIndexRequest{in.varint()};
+    case Kind::read_index_reply:
+      return ReadIndexReply{
+          .incarnation = {in.varint()}, .last_read = in.varint(), .index = {in.varint()}};
   }
   in.fail();
   return TimeoutNow{};

@@ -108,6 +108,20 @@ struct WriteInProgress {
 // election immediately (thesis §3.10).
 struct TimeoutNow {};
 
+// Asks the leader for a read index, so that a follower or learner can serve linearizable reads from
+// its own state (thesis §6.4). It covers all reads that arrived at the sender before it was sent.
+struct ReadIndexRequest {
+  std::uint64_t last_read = 0;  // The ID of the sender's newest read; see Raft::request_read().
+};
+
+// The response to a ReadIndexRequest, sent once a quorum has confirmed the leader after the request
+// arrived. A server that is not the leader sends no response.
+struct ReadIndexReply {
+  Incarnation incarnation;      // The process that sent the request. Read IDs restart with it.
+  std::uint64_t last_read = 0;  // Echoes ReadIndexRequest::last_read.
+  Index index;                  // The read index. Its entry is committed and has the leader's term.
+};
+
 // A client request that a follower forwards to the leader. The receiver never forwards it again.
 struct ForwardRequest {
   Duration timeout{};  // The time left until the request's deadline.
@@ -133,7 +147,9 @@ using MessageBody = std::variant<AppendRequest,
                                  TimeoutNow,
                                  ForwardRequest,
                                  ForwardReply,
-                                 WriteInProgress>;
+                                 WriteInProgress,
+                                 ReadIndexRequest,
+                                 ReadIndexReply>;
 
 // A message from one server to another: the header that all kinds share, and the body.
 struct Message {

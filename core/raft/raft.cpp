@@ -54,6 +54,8 @@ event::MessageFields to_event_fields(const MessageBody& body) {
                    fields.match = reply.match;
                    fields.ok = true;
                  },
+                 [&](const ReadIndexReply& reply) { fields.commit = reply.index; },
+                 [](const ReadIndexRequest&) {},
                  [](const TimeoutNow&) {},
                  [](const WriteInProgress&) {},
                  [](const ForwardRequest&) {},
@@ -180,6 +182,8 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
                  [&](const VoteReply& reply) { on_vote_reply(ctx, message, reply); },
                  [&](const WriteInProgress& notice) { on_write_in_progress(ctx, message, notice); },
                  [&](const TimeoutNow&) { on_timeout_now(ctx, message); },
+                 [&](const ReadIndexRequest& request) { on_read_request(ctx, message, request); },
+                 [&](const ReadIndexReply& reply) { on_read_reply(ctx, message, reply); },
                  [](const ForwardRequest&) {},
                  [](const ForwardReply&) {},
              },
@@ -239,7 +243,6 @@ void Raft::become_follower(StepContext& ctx, std::string_view reason) {
   }
   if (old_role == RaftRole::leader) {
     leader_.reset();
-    confirmed_reads_.clear();
     reset_election_timer(ctx.now.mono);
   }
   role_ = Follower{};
@@ -264,6 +267,7 @@ void Raft::on_leader_contact(StepContext& ctx, const NodeId& leader) {
   ensure(!is_leader(), "a term has at most one leader");
   become_follower(ctx, "leader-seen");
   last_leader_contact_ = ctx.now.mono;
+  repeat_overdue_read_request(ctx.now.mono);
   if (leader_ != leader) {
     leader_ = leader;
     recorder_.record(ctx, event::LeaderSeen{.leader = leader});

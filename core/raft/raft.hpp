@@ -41,6 +41,7 @@
 //                   (§10.2.2), in parallel with its own disk write (§10.2.1).
 //   ReadIndex       The leader records its commit index, confirms its leadership with a majority,
 //                   and serves the read once that index is applied (§6.4). No clocks are involved.
+//                   A follower or learner asks the leader for that index, and serves its own reads.
 //   membership      One server changes at a time (§4.1), and only after a commit in the leader's
 //                   term (Ongaro 2015). New servers join as learners (§4.2.1).
 //   snapshots       Entries that the snapshot on disk includes are compacted. A follower that needs
@@ -129,9 +130,9 @@ class Raft {
   // Returns the time at which tick() must be called next. Any input can change it.
   Instant deadline() const;
   // Ends a batch of inputs. A leader sends the entries that were proposed in the batch, and starts
-  // one heartbeat round for all of its reads. Does nothing in other roles.
+  // one heartbeat round for all of its reads. A follower requests one read index for all of its.
   void end_batch(StepContext& ctx);
-  // Returns true if this server is the leader and has proposals or reads that wait for end_batch().
+  // Returns true if proposals or reads wait for end_batch().
   bool needs_batch_end() const;
 
   // ---- Leader operations ----
@@ -160,24 +161,10 @@ class Raft {
   // Returns true if a majority of the voters of `proposed` has acknowledged heartbeat round `round`
   // (from start_heartbeat_round()) or a later one. This server counts as having acknowledged it.
   bool has_quorum_acked(std::uint64_t round, const Configuration& proposed) const;
-  // Queues a linearizable read (ReadIndex, thesis §6.4) and returns its ID. drain_confirmed_reads()
-  // returns the ID once a quorum has confirmed the leadership, or never if leadership is lost
-  // first. `op_id` identifies the client request in events and may be empty. Leader only.
-  std::uint64_t request_read(StepContext& ctx, const std::string& op_id);
   // Starts a leadership transfer (thesis §3.10) to the voter `to`, or to the most up-to-date
   // reachable voter if `to` is nullopt. Returns false if `to` is this server or not a voter, or if
   // no voter is suitable. The transfer is aborted after an election timeout. Leader only.
   bool transfer_leadership(StepContext& ctx, std::optional<NodeId> to);
-
-  // A linearizable read for which a quorum has confirmed this server's leadership.
-  struct ConfirmedRead {
-    std::uint64_t id = 0;  // The ID that request_read() returned.
-    Index index;           // The read may be served once the entry at this index has been applied.
-  };
-
-  // Removes and returns the linearizable reads that a quorum has confirmed since the last call, in
-  // the order in which request_read() queued them.
-  std::vector<ConfirmedRead> drain_confirmed_reads();
 
   // Returns the peers that need a snapshot because the entries that they lack have been compacted.
   // Empty unless this server is the leader.
@@ -226,6 +213,21 @@ class Raft {
   // is its commit index known to be up to date (thesis §6.4).
   bool has_committed_in_term() const;
   RaftRole role() const;
+
+  // Registers a linearizable read (ReadIndex, thesis §6.4) and returns its ID. IDs increase, and
+  // restart with the process. The leader confirms the read with a heartbeat round, and any other
+  // server asks the leader. After a change of leader the caller should register its waiting reads
+  // again. `op_id` identifies the client request in events and may be empty.
+  std::uint64_t request_read(StepContext& ctx, const std::string& op_id);
+
+  // Confirms all reads up to an ID: a quorum has acknowledged the leader since they arrived.
+  struct ConfirmedReads {
+    std::uint64_t last_read = 0;  // An ID that request_read() returned.
+    Index index;  // The reads may be served once the entry at this index has been applied.
+  };
+
+  // Removes and returns the confirmations since the last call, in order of read ID.
+  std::vector<ConfirmedReads> drain_confirmed_reads();
 
   // Advances a follower's commit index to `committed`, but no further than its log is known to
   // match the leader's. The value must come from a message of the current leader, such as a
@@ -388,11 +390,15 @@ class Raft {
     bool timeout_now_sent = false;  // Cleared at each heartbeat, so that TimeoutNow is repeated.
   };
 
+  // The newest ReadIndexRequest of each peer, as its incarnation and last read ID.
+  using PeerReads = std::map<NodeId, std::pair<Incarnation, std::uint64_t>>;
+
   // A group of linearizable reads that one heartbeat round confirms.
   struct ReadRound {
-    std::uint64_t number = 0;          // The heartbeat round that a quorum must acknowledge.
-    Index index;                       // The commit index when the round started.
-    std::vector<std::uint64_t> reads;  // IDs from request_read().
+    std::uint64_t number = 0;     // The heartbeat round that a quorum must acknowledge.
+    Index index;                  // The commit index when the round started.
+    std::uint64_t last_read = 0;  // This server's newest read when the round started.
+    PeerReads peer_reads;
   };
 
   // The state that exists only while this server is the leader.
@@ -407,10 +413,8 @@ class Raft {
     // The last log index at the latest quorum check and at the one before; see is_caught_up().
     Index last_index_at_check, last_index_at_previous_check;
     bool has_unsent_proposals = false;  // Entries were proposed since the last end_batch().
-    // The number of the event that caused the latest proposal or read of this batch.
-    std::uint64_t batch_cause = 0;
-    std::uint64_t round = 0;  // The current heartbeat round; see AppendRequest::round.
-    std::vector<std::uint64_t> queued_reads;  // The reads that wait for the next round.
+    std::uint64_t round = 0;            // The current heartbeat round; see AppendRequest::round.
+    PeerReads queued_peer_reads;        // The requests that wait for the next round.
     std::optional<ReadRound> active_read_round;
     std::optional<LeadershipTransfer> transfer;
     // When a leader that is short of disk space may next try to transfer leadership.
@@ -436,7 +440,7 @@ class Raft {
   void adopt_term(StepContext& ctx, Term term, std::string_view reason);
   // Adds the current term and vote to the pending disk write.
   void save_hard_state(StepContext& ctx);
-  // Becomes a follower in the current term, if not one already. A leader drops its pending reads.
+  // Becomes a follower in the current term, if not one already.
   void become_follower(StepContext& ctx, std::string_view reason);
   // Records an event::RoleChange from the role named `from` to the current one. For a new leader,
   // `votes` holds the servers that elected it.
@@ -682,9 +686,22 @@ class Raft {
   // Sends a heartbeat to just enough voters to form a majority, preferring those that replied most
   // recently. Leader only.
   void send_heartbeats_to_quorum(StepContext& ctx);
-  // If a majority has acknowledged the active read round, moves its reads to confirmed_reads_ and
-  // starts the next round.
+  // If a majority has acknowledged the active read round, confirms its reads, replies to its peers
+  // and starts the next round.
   void confirm_reads(StepContext& ctx);
+  // Adds the reads up to `last_read` to confirmed_reads_, unless they are already confirmed.
+  void add_confirmed_reads(std::uint64_t last_read, Index index);
+  // Returns true if this server follows a leader and has reads that no request covers yet.
+  bool can_send_read_request() const;
+  // If can_send_read_request(), asks the leader for one read index for all waiting reads.
+  void send_read_request(StepContext& ctx);
+  // Makes end_batch() send another request if the last one has had no reply for a heartbeat
+  // interval. The request or its reply may have been lost.
+  void repeat_overdue_read_request(Instant now);
+  // On the leader, queues a member's request for the next read round.
+  void on_read_request(StepContext& ctx, const Message& message, const ReadIndexRequest& request);
+  // Confirms the reads that the reply covers, and advances the commit index toward the read index.
+  void on_read_reply(StepContext& ctx, const Message& message, const ReadIndexReply& reply);
 
   // ---- Membership, quorum check and leadership transfer (membership.cpp) ----
   //
@@ -766,8 +783,15 @@ class Raft {
   std::map<NodeId, std::uint64_t> rejected_by_sender_;
   std::uint64_t rejected_messages_ = 0;  // The total over all senders.
   std::uint64_t last_message_number_ = 0;
-  std::uint64_t last_read_id_ = 0;
-  std::vector<ConfirmedRead> confirmed_reads_;
+  // The number of the event that caused the latest proposal or read of this batch.
+  std::uint64_t batch_cause_ = 0;
+
+  // Read IDs, with last_confirmed_read_ <= last_requested_read_ <= last_read_.
+  std::uint64_t last_read_ = 0;
+  std::uint64_t last_requested_read_ = 0;  // The newest one that a read round or request covers.
+  std::uint64_t last_confirmed_read_ = 0;
+  Instant read_requested_at_;  // When the last ReadIndexRequest was sent.
+  std::vector<ConfirmedReads> confirmed_reads_;
 };
 
 }  // namespace graftd::raft

@@ -1,4 +1,3 @@
-#include "core/ensure.hpp"
 #include "core/raft/progress.hpp"
 #include "core/raft/raft.hpp"
 
@@ -6,27 +5,58 @@
 #include <utility>
 
 // Linearizable reads with the ReadIndex protocol (thesis §6.4).
+//
+// A read needs a heartbeat round that started after the read arrived. Every round and every
+// ReadIndexRequest therefore records the ID of the newest read at that moment, and confirms only
+// the reads up to that ID. Lost, duplicated and reordered messages cannot confirm a later read.
 
 namespace graftd::raft {
 
-// A read waits for a heartbeat round that starts after the read arrived. All reads of a batch share
-// one round. While a round is active, later reads are queued for the next one.
 std::uint64_t Raft::request_read(StepContext& ctx, const std::string& op_id) {
-  ensure(is_leader(), "only a leader confirms reads");
-  const std::uint64_t id = ++last_read_id_;
-  leader_state().queued_reads.push_back(id);
-  leader_state().batch_cause = recorder_.cause();
-  if (recorder_.is_full_trace()) {
+  batch_cause_ = recorder_.cause();
+  if (recorder_.is_full_trace() && is_leader()) {
     recorder_.record(ctx, event::ReadIndex{.op = op_id, .index = commit_, .acks = {}});
   }
-  return id;
+  return ++last_read_;
+}
+
+void Raft::add_confirmed_reads(std::uint64_t last_read, Index index) {
+  if (last_read > last_confirmed_read_) {
+    last_confirmed_read_ = last_read;
+    last_requested_read_ = std::max(last_requested_read_, last_read);
+    confirmed_reads_.push_back({last_read, index});
+  }
+}
+
+std::vector<Raft::ConfirmedReads> Raft::drain_confirmed_reads() {
+  return std::exchange(confirmed_reads_, {});
+}
+
+// ---- On the leader ----
+
+// The reply to a peer's newest request also covers its earlier ones, so only that one is kept.
+void Raft::on_read_request(StepContext& ctx,
+                           const Message& message,
+                           const ReadIndexRequest& request) {
+  if (progress_of(message.from) == nullptr) {
+    return;
+  }
+  auto& queued = leader_state().queued_peer_reads[message.from];
+  queued = std::max(queued, std::pair(message.id.incarnation, request.last_read));
+  batch_cause_ = recorder_.cause();
+  if (recorder_.is_full_trace()) {
+    recorder_.record(ctx,
+                     event::ReadIndex{.op = recorder_.format_message_id(message.from, message.id),
+                                      .index = commit_,
+                                      .acks = {}});
+  }
 }
 
 // Until its no-op entry is committed, a leader's commit index may be outdated. See failure case R2
 // (docs/internals/reliability.md).
 bool Raft::can_start_read_round() const {
   return has_committed_in_term() && !leader_state().active_read_round &&
-         !leader_state().queued_reads.empty();
+         (last_requested_read_ < last_read_ || !leader_state().queued_peer_reads.empty());
 }
 
 void Raft::start_read_round(StepContext& ctx) {
@@ -34,9 +64,11 @@ void Raft::start_read_round(StepContext& ctx) {
     return;
   }
   Leader& leader = leader_state();
-  leader.active_read_round = ReadRound{
-      .number = ++leader.round, .index = commit_, .reads = std::move(leader.queued_reads)};
-  leader.queued_reads.clear();
+  leader.active_read_round = ReadRound{.number = ++leader.round,
+                                       .index = commit_,
+                                       .last_read = last_read_,
+                                       .peer_reads = std::exchange(leader.queued_peer_reads, {})};
+  last_requested_read_ = last_read_;
   send_heartbeats_to_quorum(ctx);
   confirm_reads(ctx);
 }
@@ -79,14 +111,51 @@ void Raft::confirm_reads(StepContext& ctx) {
   }
   const ReadRound confirmed = std::move(*leader.active_read_round);
   leader.active_read_round.reset();
-  for (const std::uint64_t id : confirmed.reads) {
-    confirmed_reads_.push_back({id, confirmed.index});
+  add_confirmed_reads(confirmed.last_read, confirmed.index);
+  for (const auto& [peer, request] : confirmed.peer_reads) {
+    send(ctx, peer, ReadIndexReply{request.first, request.second, confirmed.index}, false);
   }
   start_read_round(ctx);
 }
 
-std::vector<Raft::ConfirmedRead> Raft::drain_confirmed_reads() {
-  return std::exchange(confirmed_reads_, {});
+// ---- On a follower or learner ----
+
+bool Raft::can_send_read_request() const {
+  return last_requested_read_ < last_read_ && leader_ && last_leader_contact_;
+}
+
+// A read does not wait for the reply to an earlier request, which cannot confirm it anyway.
+void Raft::send_read_request(StepContext& ctx) {
+  if (!can_send_read_request()) {
+    return;
+  }
+  recorder_.begin_step(std::exchange(batch_cause_, 0));
+  last_requested_read_ = last_read_;
+  read_requested_at_ = ctx.now.mono;
+  send(ctx, *leader_, ReadIndexRequest{last_read_}, false);
+}
+
+void Raft::repeat_overdue_read_request(Instant now) {
+  if (now - read_requested_at_ >= options_.heartbeat_interval) {
+    last_requested_read_ = last_confirmed_read_;
+  }
+}
+
+void Raft::on_read_reply(StepContext& ctx, const Message& message, const ReadIndexReply& reply) {
+  // Read IDs restart with the process. See failure case R7 (docs/internals/reliability.md).
+  if (reply.incarnation != incarnation_) {
+    return;
+  }
+  if (is_leader() || leader_ != message.from || reply.last_read > last_read_) {
+    return;
+  }
+  // The leader's entries from the read index on have the current term. A server that has committed
+  // other entries there has diverged (see has_diverged()), and its state is not the cluster's.
+  if (reply.index <= commit_ && log_.term_at(commit_) != term()) {
+    return;
+  }
+  learn_commit(ctx, reply.index);
+  add_confirmed_reads(reply.last_read, reply.index);
 }
 
 }  // namespace graftd::raft

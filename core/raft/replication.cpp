@@ -35,7 +35,7 @@ std::uint64_t total_bytes(const std::vector<Entry>& entries) {
 Position Raft::propose(StepContext& ctx, Payload payload, const std::string& op_id) {
   append_as_leader(ctx, std::move(payload), op_id, "propose");
   leader_state().has_unsent_proposals = true;
-  leader_state().batch_cause = recorder_.cause();
+  batch_cause_ = recorder_.cause();
   return log_.last_position();
 }
 
@@ -43,9 +43,9 @@ Position Raft::propose(StepContext& ctx, Payload payload, const std::string& op_
 // message costs both sides much more than an additional entry does.
 void Raft::end_batch(StepContext& ctx) {
   if (!is_leader()) {
-    return;
+    return send_read_request(ctx);
   }
-  recorder_.begin_step(std::exchange(leader_state().batch_cause, 0));
+  recorder_.begin_step(std::exchange(batch_cause_, 0));
   start_read_round(ctx);
   if (is_leader() && std::exchange(leader_state().has_unsent_proposals, false)) {
     replicate(ctx);
@@ -53,7 +53,8 @@ void Raft::end_batch(StepContext& ctx) {
 }
 
 bool Raft::needs_batch_end() const {
-  return is_leader() && (leader_state().has_unsent_proposals || can_start_read_round());
+  return is_leader() ? leader_state().has_unsent_proposals || can_start_read_round()
+                     : can_send_read_request();
 }
 
 std::uint64_t Raft::sustainable_write_rate(Instant now, std::uint64_t minority_rate_min) const {

@@ -1,12 +1,15 @@
 #include "core/replica/lessor.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::replica {
 
+// Keep-alives wait while a long entry is applied, so that time must not count toward a TTL.
 void Lessor::advance_clock(Instant now) {
   if (countdown_.is_started() && raft_.is_leader()) {
-    countdown_.advance(now, countdown_.empty() || raft_.has_quorum_contact(now));
+    countdown_.advance(
+        now, countdown_.empty() || (!state_.is_applying() && raft_.has_quorum_contact(now)));
   }
 }
 
@@ -25,6 +28,7 @@ void Lessor::advance(StepContext& ctx) {
   // state may lack grants and checkpoints of earlier terms.
   if (!raft_.has_committed_in_term()) {
     countdown_.stop();
+    revocations_.clear();
     return;
   }
   if (!countdown_.is_started()) {
@@ -33,6 +37,7 @@ void Lessor::advance(StepContext& ctx) {
     }
     countdown_.start(state_.store().leases(), ctx.now.mono);
   }
+  countdown_.inherit_next(state_.store().leases());
   // Restart the timers of leases whose keep-alive was waiting for an entry that is now applied.
   countdown_.resume(state_.store().leases(), state_.index());
   // Propose nothing if there are no timers, during a leadership transfer (the successor must catch
@@ -41,10 +46,14 @@ void Lessor::advance(StepContext& ctx) {
   if (countdown_.empty() || raft_.is_transferring() || raft_.disk_space() != DiskSpace::enough) {
     return;
   }
-  for (const LeaseId id : countdown_.drain_expired(revoke_batch_max)) {
+  while (!revocations_.empty() && revocations_.front() <= state_.index()) {
+    revocations_.pop_front();
+  }
+  for (const LeaseId id : countdown_.drain_expired(
+           std::min(revoke_batch_max, revocations_max - revocations_.size()))) {
     kv::Txn revoke;
     revoke.then_ops.push_back(kv::RevokeLeaseOp{.id = id, .as_of = state_.index()});
-    raft_.propose(ctx, kv::encode_command(revoke), "");
+    revocations_.push_back(raft_.propose(ctx, kv::encode_command(revoke), "").index);
   }
   if (auto checkpoint =
           countdown_.poll_checkpoint(state_.index(), raft_.log().last_index().next())) {
@@ -52,48 +61,76 @@ void Lessor::advance(StepContext& ctx) {
   }
 }
 
-std::variant<kv::Response, kv::LeaseCheckpoint> Lessor::renew(LeaseId id) {
-  const kv::Lease* lease = state_.store().leases().find(id);
-  if (lease == nullptr || !countdown_.time_left(id)) {
-    return kv::Response(kv::NotFound{});
+std::optional<kv::KeepAliveResponse> Lessor::renew(std::span<const LeaseId> ids) {
+  kv::KeepAliveResponse response;
+  response.renewals.reserve(ids.size());
+  bool needs_checkpoint = false;
+  for (const LeaseId id : ids) {
+    const kv::Lease* lease = state_.store().leases().find(id);
+    const bool is_alive = lease != nullptr && countdown_.renew(id, *lease);
+    needs_checkpoint =
+        needs_checkpoint || (is_alive && countdown_.has_checkpoint(id, *lease, state_.index()));
+    response.renewals.push_back({id, is_alive ? lease->ttl : Duration{}});
   }
-  if (std::optional<kv::LeaseCheckpoint> checkpoint =
-          countdown_.renew(id, *lease, state_.index())) {
-    return *std::move(checkpoint);
-  }
-  return kv::Response(kv::KeepAliveResponse{id, lease->ttl});
+  return needs_checkpoint ? std::nullopt : std::optional(std::move(response));
 }
 
-kv::Response Lessor::lease_status(LeaseId id) const {
+// The revocation of a lease without a timer precedes the entry, so that lease is reported as gone.
+Position Lessor::propose_renewal(StepContext& ctx,
+                                 std::span<const LeaseId> ids,
+                                 const std::string& op_id) {
+  const kv::LeaseCheckpoint checkpoint =
+      countdown_.suspend(ids, state_.index(), raft_.log().last_index().next());
+  return raft_.propose(ctx, kv::encode_command(checkpoint), op_id);
+}
+
+kv::Response Lessor::lease_status(const kv::LeasesRequest& request) const {
+  const kv::Leases& leases = state_.store().leases();
   kv::LeasesResponse result;
   result.revision = state_.store().revisions().current;
-  const auto add = [&](LeaseId lease_id, const kv::Lease& lease) {
-    result.leases.push_back({.id = lease_id,
+  const auto add = [&](LeaseId id, const kv::Lease& lease) {
+    result.leases.push_back({.id = id,
                              .ttl = lease.ttl,
-                             .remaining = countdown_.time_left(lease_id).value_or(Duration{}),
+                             .remaining = countdown_.time_left(id, lease),
                              .key_count = lease.keys.size(),
                              .keys = {}});
   };
-  if (id == LeaseId{}) {
-    for (const auto& [lease_id, lease] : state_.store().leases().all()) {
-      add(lease_id, lease);
+  const std::uint64_t bytes_max = request.consistency == kv::ReadConsistency::local
+                                      ? ~std::uint64_t{0}
+                                      : kv::LeasesRequest::page_bytes;
+  std::uint64_t bytes = 0;
+  if (request.lease == LeaseId{}) {
+    auto next = leases.all().upper_bound(request.after_lease);
+    for (; next != leases.all().end() && bytes < bytes_max; ++next) {
+      add(next->first, next->second);
+      bytes += sizeof(kv::LeaseStatus);
     }
+    result.more = next != leases.all().end();
     return result;
   }
-  const kv::Lease* lease = state_.store().leases().find(id);
+  const kv::Lease* lease = leases.find(request.lease);
   if (lease == nullptr) {
     return kv::NotFound{};
   }
-  add(id, *lease);
-  result.leases.back().keys.assign(lease->keys.begin(), lease->keys.end());
+  add(request.lease, *lease);
+  auto key = request.with_keys ? lease->keys.upper_bound(request.after_key) : lease->keys.end();
+  for (; key != lease->keys.end() && bytes < bytes_max; ++key) {
+    result.leases.back().keys.emplace_back(*key);
+    bytes += kv::approximate_key_bytes(key->size(), 0);
+  }
+  result.more = key != lease->keys.end();
   return result;
 }
 
-kv::Response keep_alive_response(const kv::Leases& leases, LeaseId id) {
-  const kv::Lease* lease = leases.find(id);
-  return lease == nullptr || lease->deadline != Duration{}
-             ? kv::Response(kv::NotFound{})
-             : kv::Response(kv::KeepAliveResponse{id, lease->ttl});
+kv::KeepAliveResponse keep_alive_response(const kv::Leases& leases, std::span<const LeaseId> ids) {
+  kv::KeepAliveResponse response;
+  response.renewals.reserve(ids.size());
+  for (const LeaseId id : ids) {
+    const kv::Lease* lease = leases.find(id);
+    const bool is_alive = lease != nullptr && lease->deadline == Duration{};
+    response.renewals.push_back({id, is_alive ? lease->ttl : Duration{}});
+  }
+  return response;
 }
 
 }  // namespace graftd::replica

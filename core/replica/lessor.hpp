@@ -6,22 +6,32 @@
 #include "core/replica/lease_countdown.hpp"
 #include "core/replica/options.hpp"
 
+#include <deque>
 #include <optional>
-#include <variant>
+#include <span>
+#include <string>
 
 namespace graftd::replica {
 
 // Expires and renews leases on the leader. The leases themselves are replicated state
 // (core/kv/leases.hpp); their remaining time is known only to the leader's LeaseCountdown. A lease
 // expires when the lessor proposes its revocation and that entry is applied.
+//
+// No call does work in proportion to the number of leases or to the keys of a lease, except for a
+// local lease_status().
 class Lessor {
  public:
+  // The most revocations of expired leases that are proposed but not applied yet. Client writes
+  // wait behind no more than these when many leases expire together.
+  static constexpr std::size_t revocations_max = 1000;
+
   // Keeps references to all arguments, which must outlive this object.
   Lessor(const Options& options, raft::Raft& raft, const AppliedState& state)
       : raft_(raft), state_(state), countdown_(options) {}
 
   // Advances the clock on which leases expire, which runs only on a leader that is in contact with
-  // a quorum. Call it at the start of each step, before any other function.
+  // a quorum and is not in the middle of applying a long entry. Call it at the start of each step,
+  // before any other function.
   void advance_clock(Instant now);
 
   // Starts and stops timers for the leases that an applied entry granted and revoked.
@@ -33,43 +43,41 @@ class Lessor {
   // leadership transfer or while disk space is short.
   void advance(StepContext& ctx);
 
-  // Returns true if this member is the leader and runs the lease timers.
-  bool is_started() const { return countdown_.is_started(); }
-
   // Returns when advance() must run next to expire a lease or write a checkpoint, or nullopt if no
   // timer is running.
   std::optional<Instant> next_deadline() const { return countdown_.next_deadline(); }
 
-  // Handles a keep-alive by restarting the lease's timer. Returns a kv::KeepAliveResponse, or
-  // kv::NotFound if the lease is unknown or has expired.
+  // Handles keep-alives by restarting the timers of the leases `ids`, and returns the response.
   //
-  // If a deadline for the lease was saved in the log for the next leader, returns instead a
-  // checkpoint entry that clears that deadline. The caller must propose it, call suspend(), and
-  // respond with keep_alive_response() once it is applied.
+  // Returns nullopt instead if the deadline of one of the leases was saved in the log for the next
+  // leader. The caller must then call propose_renewal(), and respond with keep_alive_response()
+  // once that entry is applied.
   //
   // Requires: a quorum has confirmed the leader since the request arrived, because a deposed leader
   // must not extend a lease. See failure case L1 (docs/internals/reliability.md).
-  std::variant<kv::Response, kv::LeaseCheckpoint> renew(LeaseId id);
+  std::optional<kv::KeepAliveResponse> renew(std::span<const LeaseId> ids);
 
-  // Stops the timer of a lease until the entry that is now last in the log is applied, and then
-  // restarts it with the full TTL. Call it after proposing the checkpoint that renew() returned, so
-  // that a slow commit does not expire the lease.
-  void suspend(LeaseId id) { countdown_.suspend(id, raft_.log().last_index()); }
+  // Proposes one checkpoint that clears the saved deadlines of the leases `ids`, and returns its
+  // position. Their timers stop until the entry is applied and then restart with the full TTL, so
+  // that a slow commit does not expire them. `op_id` identifies a client request in events.
+  Position propose_renewal(StepContext& ctx,
+                           std::span<const LeaseId> ids,
+                           const std::string& op_id);
 
-  // Returns a kv::LeasesResponse with one lease and its keys, or with all leases but no keys if
-  // `id` is 0. Returns kv::NotFound for an unknown lease. Only the leader reports a remaining time
-  // other than 0.
-  kv::Response lease_status(LeaseId id) const;
+  // Returns the kv::LeasesResponse to `request`, or kv::NotFound for an unknown lease. Only the
+  // leader reports a remaining time other than 0.
+  kv::Response lease_status(const kv::LeasesRequest& request) const;
 
  private:
   raft::Raft& raft_;
   const AppliedState& state_;
   LeaseCountdown countdown_;
+  std::deque<Index> revocations_;  // The proposed revocations that have not been applied yet.
 };
 
-// Returns the response to a keep-alive that had to wait for a log entry to clear the saved deadline
-// of lease `id` (see Lessor::renew()). Call it once that entry is applied to `leases`. The result
-// is a kv::KeepAliveResponse, or kv::NotFound if the lease is gone or still has a saved deadline.
-kv::Response keep_alive_response(const kv::Leases& leases, LeaseId id);
+// Returns the response to keep-alives that had to wait for the entry of Lessor::propose_renewal().
+// Call it once that entry is applied to `leases`. A lease that is gone or still has a saved
+// deadline is reported as expired.
+kv::KeepAliveResponse keep_alive_response(const kv::Leases& leases, std::span<const LeaseId> ids);
 
 }  // namespace graftd::replica

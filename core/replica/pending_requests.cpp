@@ -99,15 +99,10 @@ std::optional<PendingId> PendingRequests::find_forwarded(MessageId message) cons
   return found == by_message_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::optional<PendingId> PendingRequests::find_read(std::uint64_t read_id) const {
-  const auto found = by_read_.find(read_id);
-  return found == by_read_.end() ? std::nullopt : std::optional(found->second);
-}
-
-std::vector<PendingId> PendingRequests::reads() const {
+std::vector<PendingId> PendingRequests::reads(std::uint64_t last_read) const {
   std::vector<PendingId> pending_ids;
-  for (const auto& [read_id, pending_id] : by_read_) {
-    pending_ids.push_back(pending_id);
+  for (auto read = by_read_.begin(); read != by_read_.end() && read->first <= last_read; ++read) {
+    pending_ids.push_back(read->second);
   }
   return pending_ids;
 }

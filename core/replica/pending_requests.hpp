@@ -41,8 +41,8 @@ struct Proposed {
   Term term;
 };
 
-// The phase of a linearizable read that waits until a quorum confirms the leader (ReadIndex, thesis
-// §6.4).
+// The phase of a linearizable read that waits until a quorum has confirmed the leader and this
+// member has applied the read index (ReadIndex, thesis §6.4).
 struct Reading {
   std::uint64_t read_id = 0;  // From raft::Raft::request_read().
 };
@@ -149,6 +149,11 @@ class PendingRequests {
   // the write is in a session and may therefore be proposed again.
   std::variant<kv::Put, kv::Delete> extract_write(PendingId pending_id);
 
+  // Drops all but the first `count` leases of a keep-alive request.
+  void truncate_keep_alive(PendingId pending_id, std::size_t count) {
+    std::get<kv::KeepAliveRequest>(requests_.at(pending_id).request).leases.resize(count);
+  }
+
   // Moves a request to another phase and updates the lookup indexes.
   void set_phase(PendingId pending_id, Phase phase);
 
@@ -164,11 +169,13 @@ class PendingRequests {
   // Returns the request that was forwarded in this message, if it still waits for the reply.
   std::optional<PendingId> find_forwarded(MessageId message) const;
 
-  // Returns the request that waits for Raft to confirm the read `read_id`, or nullopt.
-  std::optional<PendingId> find_read(std::uint64_t read_id) const;
+  // Returns true if a read with an ID up to `last_read` is in phase::Reading.
+  bool has_read_up_to(std::uint64_t last_read) const {
+    return !by_read_.empty() && by_read_.begin()->first <= last_read;
+  }
 
-  // Returns all linearizable reads that wait for confirmation (phase::Reading), ordered by read ID.
-  std::vector<PendingId> reads() const;
+  // Returns the reads in phase::Reading with an ID up to `last_read`, ordered by read ID.
+  std::vector<PendingId> reads(std::uint64_t last_read = ~std::uint64_t{0}) const;
 
   // Returns the earliest pending request that was proposed at this log index, or nullopt. Requests
   // of several terms may have been proposed at one index.

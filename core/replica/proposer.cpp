@@ -97,7 +97,7 @@ void Proposer::on_applied(StepContext& ctx, const Entry& entry, const kv::Respon
                     "not applied"});
     } else if (keep_alive != nullptr && std::holds_alternative<kv::AppliedResponse>(response)) {
       responder_.respond(
-          ctx, *pending_id, keep_alive_response(state_.store().leases(), keep_alive->lease));
+          ctx, *pending_id, keep_alive_response(state_.store().leases(), keep_alive->leases));
     } else {
       responder_.respond(ctx, *pending_id, response);
     }

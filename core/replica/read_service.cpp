@@ -2,8 +2,8 @@
 
 #include "core/kv/response_size.hpp"
 #include "core/replica/errors.hpp"
-#include "core/replica/request_traits.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -11,14 +11,8 @@ namespace graftd::replica {
 
 void ReadService::serve(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& pending = pending_.at(pending_id);
-  const bool needs_timers = std::holds_alternative<kv::KeepAliveRequest>(pending.request) ||
-                            (std::holds_alternative<kv::LeasesRequest>(pending.request) &&
-                             !is_local_read(pending.request));
-  if (needs_timers && !raft_.is_leader()) {
-    // This member lost its leadership while the request waited for entries to be applied.
-    pending_.set_phase(pending_id, phase::Queued{});
-  } else if (state_.store().is_revision_open() &&
-             std::holds_alternative<kv::LeasesRequest>(pending.request)) {
+  if (state_.store().is_revision_open() &&
+      std::holds_alternative<kv::LeasesRequest>(pending.request)) {
     pending_.set_phase(pending_id, phase::AwaitingRevision{});
   } else if (std::optional<kv::Error> error = check_guard(pending)) {
     responder_.respond(ctx, pending_id, *std::move(error));
@@ -29,10 +23,10 @@ void ReadService::serve(StepContext& ctx, PendingId pending_id) {
                        pending_id,
                        kv::Error{kv::ErrorCode::busy,
                                  "this server is sending too many large responses; try again"});
-  } else if (const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&pending.request)) {
-    renew_lease(ctx, pending_id, keep_alive->lease);
+  } else if (std::holds_alternative<kv::KeepAliveRequest>(pending.request)) {
+    renew_leases(ctx, pending_id);
   } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&pending.request)) {
-    responder_.respond(ctx, pending_id, lessor_.lease_status(leases->lease));
+    responder_.respond(ctx, pending_id, lessor_.lease_status(*leases));
   } else if (const auto* get = std::get_if<kv::GetRequest>(&pending.request)) {
     responder_.respond(ctx, pending_id, read_key(*get));
   } else {
@@ -43,17 +37,34 @@ void ReadService::serve(StepContext& ctx, PendingId pending_id) {
 void ReadService::start_linearizable(StepContext& ctx, PendingId pending_id) {
   pending_.set_phase(pending_id,
                      phase::Reading{raft_.request_read(ctx, pending_.at(pending_id).op_id)});
-  serve_confirmed(ctx);
 }
 
+// A confirmation whose reads have all timed out is dropped, so that confirmed_ stays short on a
+// member that lags for a long time.
 void ReadService::serve_confirmed(StepContext& ctx) {
-  for (const raft::Raft::ConfirmedRead& read : raft_.drain_confirmed_reads()) {
-    confirmed_.push_back(read);
+  for (const raft::Raft::ConfirmedReads& reads : raft_.drain_confirmed_reads()) {
+    confirmed_.push_back(reads);
   }
-  for (; !confirmed_.empty() && confirmed_.front().index <= state_.index();
-       confirmed_.pop_front()) {
-    if (const std::optional<PendingId> pending_id = pending_.find_read(confirmed_.front().id)) {
-      serve(ctx, *pending_id);
+  for (; !confirmed_.empty(); confirmed_.pop_front()) {
+    const auto [last_read, index] = confirmed_.front();
+    // See failure case R8 (docs/internals/reliability.md).
+    const bool is_applied = state_.index() >= index;
+    const bool can_catch_up =
+        index <= raft_.commit_index() || raft_.disk_space() != DiskSpace::none;
+    if (!is_applied && can_catch_up && pending_.has_read_up_to(last_read)) {
+      break;
+    }
+    for (const PendingId pending_id : pending_.reads(last_read)) {
+      if (is_applied) {
+        serve(ctx, pending_id);
+      } else {
+        responder_.respond(
+            ctx,
+            pending_id,
+            kv::Error{
+                kv::ErrorCode::unavailable,
+                "this member lags behind the leader because its disk is full; try another member"});
+      }
     }
   }
   if (!state_.store().is_revision_open() && pending_.any_in_phase<phase::AwaitingRevision>()) {
@@ -61,6 +72,7 @@ void ReadService::serve_confirmed(StepContext& ctx) {
       serve(ctx, pending_id);
     }
   }
+  propose_renewals(ctx);
 }
 
 std::optional<kv::Error> ReadService::check_guard(const PendingRequest& request) const {
@@ -72,11 +84,8 @@ std::optional<kv::Error> ReadService::check_guard(const PendingRequest& request)
   }
   const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request);
   const auto* leases = std::get_if<kv::LeasesRequest>(&request.request);
-  const kv::Lease* lease = state_.store().leases().find(keep_alive != nullptr ? keep_alive->lease
-                                                        : leases != nullptr   ? leases->lease
-                                                                              : LeaseId{});
-  if (lease != nullptr && request.guard->lease_key_ranges &&
-      !kv::has_only_keys_in(*lease, *request.guard->lease_key_ranges)) {
+  if ((keep_alive != nullptr && !may_use_lease(request, keep_alive->leases.front())) ||
+      (leases != nullptr && !may_use_lease(request, leases->lease))) {
     return command_error(kv::TxnError::forbidden, state_.store().revisions());
   }
   return std::nullopt;
@@ -88,15 +97,48 @@ kv::Response ReadService::read_key(const kv::GetRequest& get) const {
                           : kv::Response(kv::GetResponse{found->value, found->mod_revision});
 }
 
-void ReadService::renew_lease(StepContext& ctx, PendingId pending_id, LeaseId id) {
-  std::variant<kv::Response, kv::LeaseCheckpoint> result = lessor_.renew(id);
-  if (auto* response = std::get_if<kv::Response>(&result)) {
-    responder_.respond(ctx, pending_id, std::move(*response));
+bool ReadService::may_use_lease(const PendingRequest& request, LeaseId id) const {
+  if (!request.guard || !request.guard->lease_key_ranges) {
+    return true;
+  }
+  const kv::Lease* lease = state_.store().leases().find(id);
+  return lease == nullptr || kv::has_only_keys_in(*lease, *request.guard->lease_key_ranges);
+}
+
+void ReadService::renew_leases(StepContext& ctx, PendingId pending_id) {
+  const PendingRequest& pending = pending_.at(pending_id);
+  const std::vector<LeaseId>& ids = std::get<kv::KeepAliveRequest>(pending.request).leases;
+  const auto forbidden =
+      std::ranges::find_if_not(ids, [&](LeaseId id) { return may_use_lease(pending, id); });
+  pending_.truncate_keep_alive(pending_id, static_cast<std::size_t>(forbidden - ids.begin()));
+  if (std::optional<kv::KeepAliveResponse> response = lessor_.renew(ids)) {
+    responder_.respond(ctx, pending_id, *std::move(response));
   } else if (raft_.is_transferring()) {
     pending_.set_phase(pending_id, phase::Queued{});
   } else {
-    proposer_.propose(ctx, pending_id, std::get<kv::LeaseCheckpoint>(std::move(result)));
-    lessor_.suspend(id);
+    renewing_.push_back(pending_id);
+    renewing_leases_ += ids.size();
+    if (renewing_leases_ >= LeaseCountdown::checkpoint_leases_max) {
+      propose_renewals(ctx);
+    }
+  }
+}
+
+// The entry is not subject to the limits on writes, because overload must not cost a holder its
+// lease. Only a leader that a quorum has just confirmed gets here, so such entries do not pile up.
+void ReadService::propose_renewals(StepContext& ctx) {
+  if (renewing_.empty()) {
+    return;
+  }
+  std::vector<LeaseId> ids;
+  ids.reserve(std::exchange(renewing_leases_, 0));
+  for (const PendingId pending_id : renewing_) {
+    const auto& keep_alive = std::get<kv::KeepAliveRequest>(pending_.at(pending_id).request);
+    ids.insert(ids.end(), keep_alive.leases.begin(), keep_alive.leases.end());
+  }
+  const Position position = lessor_.propose_renewal(ctx, ids, pending_.at(renewing_.front()).op_id);
+  for (const PendingId pending_id : std::exchange(renewing_, {})) {
+    pending_.set_phase(pending_id, phase::Proposed{position.index, position.term});
   }
 }
 

@@ -5,20 +5,21 @@
 #include "core/replica/effects.hpp"
 #include "core/replica/lessor.hpp"
 #include "core/replica/pending_requests.hpp"
-#include "core/replica/proposer.hpp"
 #include "core/replica/read_views.hpp"
 #include "core/replica/responder.hpp"
 
 #include <deque>
 #include <optional>
+#include <vector>
 
 namespace graftd::replica {
 
 // The read path: get, range and lease queries. Keep-alives take this path too, because they need a
 // confirmed leader but usually no log entry.
 //
-// A local read is served at once from this member's state. A linearizable read is served by the
-// leader after a quorum has confirmed its leadership (ReadIndex, thesis §6.4).
+// A local read is served at once from this member's state. A linearizable read is served once a
+// quorum has confirmed the leader and this member has applied the read index (ReadIndex, thesis
+// §6.4). Any member serves reads of keys; lease queries and keep-alives need the leader's timers.
 class ReadService {
  public:
   // Keeps references to all arguments, which must outlive this object.
@@ -27,14 +28,12 @@ class ReadService {
               PendingRequests& pending,
               Responder& responder,
               Lessor& lessor,
-              Proposer& proposer,
               ReadViews& views)
       : raft_(raft),
         state_(state),
         pending_(pending),
         responder_(responder),
         lessor_(lessor),
-        proposer_(proposer),
         views_(views) {}
 
   // Responds to a pending read from the applied state, without confirming the leader. Fails with
@@ -43,30 +42,36 @@ class ReadService {
   // A large read fails with `busy` while Responder::is_batch_full().
   void serve(StepContext& ctx, PendingId pending_id);
 
-  // Queues a pending read until a quorum confirms this leader (ReadIndex, thesis §6.4), after which
-  // serve_confirmed() responds. Reads are confirmed in groups: the next heartbeat round starts in
-  // Raft::end_batch() or when the current round completes. Leader only.
+  // Queues a pending read until serve_confirmed() may respond to it. Reads are confirmed in groups;
+  // see Raft::request_read(). Requires: this member is the leader, or is_key_read() is true.
   void start_linearizable(StepContext& ctx, PendingId pending_id);
 
-  // Serves the reads that Raft has confirmed, once their read index is applied.
+  // Serves the reads that Raft has confirmed and whose read index has been applied. If this member
+  // has lost its leadership, the caller must first have queued its reads again.
   void serve_confirmed(StepContext& ctx);
 
  private:
   // Returns an error if the request's auth guard is stale or does not cover the keys of its lease.
   std::optional<kv::Error> check_guard(const PendingRequest& request) const;
   kv::Response read_key(const kv::GetRequest& get) const;
-  // Serves a keep-alive. If a checkpoint must be committed first, proposes it, or queues the
-  // request again during a leadership transfer.
-  void renew_lease(StepContext& ctx, PendingId pending_id, LeaseId id);
+  // Returns true if the request's auth guard covers all keys of lease `id`.
+  bool may_use_lease(const PendingRequest& request, LeaseId id) const;
+  // Serves a keep-alive request. If a checkpoint must be committed first, adds the request to
+  // renewing_, or queues it again during a leadership transfer.
+  void renew_leases(StepContext& ctx, PendingId pending_id);
+  // Proposes one checkpoint for all keep-alives in renewing_.
+  void propose_renewals(StepContext& ctx);
 
   raft::Raft& raft_;
   const AppliedState& state_;
   PendingRequests& pending_;
   Responder& responder_;
   Lessor& lessor_;
-  Proposer& proposer_;
   ReadViews& views_;
-  std::deque<raft::Raft::ConfirmedRead> confirmed_;  // Waiting for their index to be applied.
+  // The confirmations whose read index has not been applied yet, oldest first.
+  std::deque<raft::Raft::ConfirmedReads> confirmed_;
+  std::vector<PendingId> renewing_;  // The keep-alives that wait for propose_renewals().
+  std::size_t renewing_leases_ = 0;  // The number of leases in them.
 };
 
 }  // namespace graftd::replica

@@ -123,7 +123,7 @@ class Replica::Impl {
   TxnResultReader txn_results_{state_.store(), pending_, responder_};
   Lessor lessor_{options_, raft_, state_};
   ReadViews read_views_{options_, state_, pending_, responder_};
-  ReadService reads_{raft_, state_, pending_, responder_, lessor_, proposer_, read_views_};
+  ReadService reads_{raft_, state_, pending_, responder_, lessor_, read_views_};
   WatchHub watches_{state_.store()};
   std::optional<Instant> next_discard_;  // When an idle member frees more compacted history.
   MembershipController membership_{identity_, options_, raft_, pending_, responder_};
@@ -480,6 +480,8 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   } else if (pending_.at(pending_id).origin) {
     responder_.respond(
         ctx, pending_id, kv::Error{kv::ErrorCode::not_leader, "this server is not the leader"});
+  } else if (view.leader && is_key_read(pending_.at(pending_id).request)) {
+    reads_.start_linearizable(ctx, pending_id);
   } else if (view.leader) {
     forwarder_.forward(ctx, pending_id, *view.leader);
   }
@@ -582,10 +584,10 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   quota_.advance(ctx);
   snapshots_.advance(ctx, snapshot_sender_.log_needed_after(now));
   snapshot_sender_.advance(ctx);
-  reads_.serve_confirmed(ctx);
   if (const std::optional<LeaderView> previous = leader_.update_view(now)) {
     on_leader_view_changed(ctx, *previous);
   }
+  reads_.serve_confirmed(ctx);  // After the view, so that a deposed leader renews no lease.
   if (leader_.update_contact(now)) {
     respond_to_watches(ctx, watches_.on_leader_lost());
   }
@@ -673,9 +675,17 @@ Revision Replica::Impl::oldest_pinned_revision(Instant now) {
 // they are, because the log decides their outcome.
 void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& previous) {
   const LeaderView& view = leader_.view();
-  if (previous.is_leader && (!view.is_leader || previous.term != view.term)) {
+  const bool is_deposed = previous.is_leader && (!view.is_leader || previous.term != view.term);
+  if (is_deposed || previous.leader != view.leader || previous.term != view.term) {
     for (const PendingId pending_id : pending_.reads()) {
       pending_.set_phase(pending_id, phase::Queued{});
+    }
+  }
+  if (is_deposed) {
+    for (const PendingId pending_id : pending_.in_phase<phase::AwaitingRevision>()) {
+      if (!is_local_read(pending_.at(pending_id).request)) {
+        pending_.set_phase(pending_id, phase::Queued{});
+      }
     }
     for (const PendingId pending_id : pending_.in_phase<phase::Reconfiguring>()) {
       pending_.retry(pending_id);

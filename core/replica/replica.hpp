@@ -21,7 +21,7 @@
 //   AppliedState          the store and the client sessions; applies committed entries
 //   PendingRequests       the requests without a response, and what each is waiting for
 //   AdmissionControl      rejects invalid requests, and requests under overload
-//   Forwarder             sends a follower's requests to the leader; drops duplicates there
+//   Forwarder             sends a follower's writes and lease requests to the leader
 //   Proposer              the write path: from request to log entry to response
 //   TxnResultReader       executes the large reads of applied write transactions
 //   WriteThrottle         delays client writes while commits or snapshots fall behind
@@ -40,7 +40,8 @@
 //
 // A put on a follower passes AdmissionControl, enters PendingRequests and goes through the
 // Forwarder to the leader, whose Proposer appends it. When the entry is applied, the leader's
-// Responder sends the response back, and the follower responds once it has applied the entry too.
+// Responder sends the response back, and the follower responds once it has applied the entry too. A
+// read of keys is not forwarded: the follower obtains a read index and serves the read itself.
 //
 // Components receive their dependencies as constructor references, which must outlive them. The
 // dependencies have no cycles, and no component refers to the coordinator. None is thread-safe.
@@ -56,7 +57,8 @@
 //     lag behind the commit index, and a transaction can be partly applied. Reads see the state at
 //     the applied index. A step that completes a partly applied entry starts no other one, so work
 //     that needs the state between two entries, such as a snapshot, never starves.
-//   * Only a leader that a quorum has confirmed serves a linearizable read or renews a lease.
+//   * A member serves a linearizable read only after a quorum has confirmed the leader, and after
+//     it has applied the read index. Only such a confirmed leader renews a lease.
 //
 // Authentication, permission checks, wire protocols and storage are outside this module. The
 // replica does enforce a request's kv::AuthGuard (core/kv/auth_guard.hpp) when it applies the write

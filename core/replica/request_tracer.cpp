@@ -125,7 +125,7 @@ void RequestTracer::trace_request(event::Context& ctx, const PendingRequest& req
   } else if (const auto* watch = std::get_if<kv::WatchRequest>(&request.request)) {
     traced.key = watch->range.from;
   } else if (const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request)) {
-    traced.lease = keep_alive->lease;
+    traced.lease = keep_alive->leases.front();
   }
   recorder_.record_as_cause(ctx, std::move(traced));
 }
@@ -161,6 +161,9 @@ void RequestTracer::trace_response(event::Context& ctx,
                    for (const kv::WatchEvent& event : traced_events(watch.batch.events)) {
                      traced.watch_events.push_back({event.key, event.revision});
                    }
+                 },
+                 [&](const kv::KeepAliveResponse& keep_alive) {
+                   traced.status = keep_alive.renewals.front().ttl != Duration{} ? "ok" : "missing";
                  },
                  [&](const kv::NotFound&) { traced.status = "missing"; },
                  [&](const kv::Error&) { traced.status = "refused"; },

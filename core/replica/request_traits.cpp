@@ -48,6 +48,11 @@ bool is_read_only(const kv::Request& request) {
          std::holds_alternative<kv::StatusRequest>(request) || is_read_only_txn(request);
 }
 
+bool is_key_read(const kv::Request& request) {
+  return std::holds_alternative<kv::GetRequest>(request) ||
+         std::holds_alternative<kv::RangeRequest>(request) || is_read_only_txn(request);
+}
+
 bool is_local_read(const kv::Request& request) {
   const auto* get = std::get_if<kv::GetRequest>(&request);
   const auto* range = std::get_if<kv::RangeRequest>(&request);

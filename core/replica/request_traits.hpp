@@ -21,6 +21,9 @@ bool is_read_only(const kv::Request& request);
 // Returns true for a read of keys or leases that any member serves from its own state.
 bool is_local_read(const kv::Request& request);
 
+// Returns true for a get, a range read or a read-only transaction, none of which is ever forwarded.
+bool is_key_read(const kv::Request& request);
+
 // Returns the session key of a write, or nullopt if the request is not a write in a session.
 std::optional<kv::SessionKey> find_session_key(const kv::Request& request);
 

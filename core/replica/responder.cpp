@@ -170,6 +170,11 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
                      "the read did not finish before its timeout; read or compare fewer keys in "
                      "one request, or try again later"};
   }
+  if (std::holds_alternative<phase::Reading>(request.phase) && has_leader && !raft_.is_leader()) {
+    return kv::Error{kv::ErrorCode::no_quorum,
+                     "timed out waiting for a quorum to confirm the leader, or for this member to "
+                     "catch up with the leader; try another member"};
+  }
   if (std::holds_alternative<phase::Transferring>(request.phase)) {
     return kv::Error{kv::ErrorCode::unavailable,
                      "the leadership transfer timed out; no other server took over"};

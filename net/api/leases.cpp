@@ -105,7 +105,7 @@ ParseResult parse_lease_keep_alive(const RouteRequest& input) {
   const std::optional<LeaseId> id =
       path.ends_with(suffix) ? parse_lease_id(path.substr(0, path.size() - suffix.size()))
                              : std::nullopt;
-  return id ? ParseResult(kv::KeepAliveRequest{*id})
+  return id ? ParseResult(kv::KeepAliveRequest{{*id}})
             : http::bad_request(
                   "use POST /v1/leases/<id>/keepalive, as in /v1/leases/17/keepalive");
 }
@@ -141,8 +141,8 @@ http::Response render_lease_grant(const kv::GrantLeaseResult& granted) {
                                  std::to_string(to_milliseconds(granted.ttl)) + "}");
 }
 
-http::Response render_keep_alive(const kv::KeepAliveResponse& keep_alive) {
-  http::Response response = render_lease_grant({keep_alive.lease, keep_alive.ttl});
+http::Response render_keep_alive(const kv::LeaseRenewal& renewal) {
+  http::Response response = render_lease_grant({renewal.lease, renewal.ttl});
   response.status = 200;
   return response;
 }

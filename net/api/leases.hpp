@@ -38,7 +38,7 @@ std::variant<LeaseOption, http::Response> parse_lease_option(const RouteRequest&
 // Renders a newly granted lease as a 201 response with the body {"lease":17,"ttl_ms":30000}.
 http::Response render_lease_grant(const kv::GrantLeaseResult& granted);
 // Renders a renewed lease as a 200 response with the body {"lease":17,"ttl_ms":30000}.
-http::Response render_keep_alive(const kv::KeepAliveResponse& keep_alive);
+http::Response render_keep_alive(const kv::LeaseRenewal& renewal);
 // Renders the response to GET /v1/leases or GET /v1/leases/ID. The list has the form
 // {"leases":[{"lease":17,"ttl_ms":30000,"left_ms":12000,"keys":1}]}.
 // A single lease is one such inner object, with "keys" as an array of its keys instead of a count.

@@ -414,7 +414,10 @@ http::Response render_response(const RouteContext& route,
           [&](const kv::WatchResponse&) {
             return render_watch_start(route, result.revisions.current);
           },
-          [](const kv::KeepAliveResponse& keep_alive) { return render_keep_alive(keep_alive); },
+          [&](const kv::KeepAliveResponse& keep_alive) {
+            const kv::LeaseRenewal& renewal = keep_alive.renewals.front();
+            return renewal.ttl != Duration{} ? render_keep_alive(renewal) : render_not_found(route);
+          },
           [&](const kv::LeasesResponse& body) { return render_leases(route, body); },
       },
       result.body);

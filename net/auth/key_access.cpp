@@ -132,7 +132,11 @@ struct AccessCollector {
             },
             [&](const kv::DeleteRequest& del) { add_write(del.key); },
             [&](const kv::TxnRequest& txn) { add(txn.txn); },
-            [&](const kv::KeepAliveRequest& keep_alive) { add_lease(keep_alive.lease); },
+            [&](const kv::KeepAliveRequest& keep_alive) {
+              for (const LeaseId lease : keep_alive.leases) {
+                add_lease(lease);
+              }
+            },
             [&](const kv::LeasesRequest& leases) {
               access.inspects_leases = true;
               add_lease(leases.lease);

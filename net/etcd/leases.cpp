@@ -1,11 +1,13 @@
 #include "net/etcd/leases.hpp"
 
+#include "net/api/lease_pages.hpp"
 #include "net/etcd/submit_txn.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace graftd::etcd {
 
@@ -25,53 +27,105 @@ LeaseId to_lease_id(std::int64_t id) { return {static_cast<std::uint64_t>(id)}; 
 
 std::int64_t to_etcd_lease_id(LeaseId lease) { return static_cast<std::int64_t>(lease.value); }
 
-// Renews one lease at a time, and only while the client is reading the responses.
+void read_leases(ServiceContext& context,
+                 kv::LeasesRequest request,
+                 ServiceContext::ResponseCallback done) {
+  api::read_lease_pages(context.authorizer(),
+                        context.auth_context(),
+                        std::move(request),
+                        ServiceContext::request_timeout,
+                        {.op_id = {}, .account = context.account()},
+                        std::move(done));
+}
+
+// Renews leases in batches. The keep-alives that arrive while one batch is in progress form the
+// next one, which is submitted when the client has been sent all responses so far. A stream thus
+// has at most one request in the replica, and none while the client is not reading.
 class KeepAliveHandler final
     : public StreamHandler<pb::LeaseKeepAliveRequest, pb::LeaseKeepAliveResponse> {
+  // Room for the batch in progress and the next one. Beyond that, flow control slows the client.
+  static constexpr std::size_t waiting_max = 2 * kv::KeepAliveRequest::leases_max;
+
   void on_request(const pb::LeaseKeepAliveRequest& request) override {
-    pending_ = request.id();
-    pause_requests();
-    renew_next();
+    waiting_.push_back(to_lease_id(request.id()));
+    if (waiting_.size() >= waiting_max) {
+      pause_requests();
+    }
+    update_charge();
+    advance();
   }
 
-  void on_requests_done() override { renew_next(); }
+  void on_requests_done() override { advance(); }
 
-  void on_writable() override { renew_next(); }
+  void on_writable() override { advance(); }
 
-  void renew_next() {
+  // The transport may release this handler when it gets output, so that always comes last.
+  void advance() {
     if (!is_writable() || is_renewing_) {
       return;
     }
-    if (!pending_) {
-      if (is_half_closed()) {
-        finish({});
-      }
-      return;
+    if (!renewed_.empty()) {
+      send_next();
+    } else if (!waiting_.empty()) {
+      submit_batch();
+    } else if (is_half_closed()) {
+      finish({});
     }
+  }
+
+  void submit_batch() {
     is_renewing_ = true;
-    const std::int64_t id = *std::exchange(pending_, std::nullopt);
+    const auto count =
+        static_cast<std::ptrdiff_t>(std::min(waiting_.size(), kv::KeepAliveRequest::leases_max));
     context().submit(
-        kv::KeepAliveRequest{to_lease_id(id)},
-        if_alive([this, id](const replica::ClientResponse& result) { on_renewed(id, result); }));
+        kv::KeepAliveRequest{std::vector(waiting_.begin(), waiting_.begin() + count)},
+        if_alive([this](const replica::ClientResponse& result) { on_renewed(result); }));
+  }
+
+  // The response ends before a lease that the client may not use. That lease then begins the next
+  // batch, whose error ends the stream after all earlier responses.
+  void on_renewed(const replica::ClientResponse& result) {
+    const auto* response = std::get_if<kv::KeepAliveResponse>(&result.body);
+    if (response == nullptr || response->renewals.size() > waiting_.size()) {
+      return finish(to_grpc_status(result.body));
+    }
+    is_renewing_ = false;
+    context().write_header(*message_.mutable_header(), result);
+    renewed_.assign(response->renewals.rbegin(), response->renewals.rend());
+    waiting_ = std::vector(waiting_.begin() + std::ssize(renewed_), waiting_.end());
+    update_charge();
     resume_requests();
+    advance();
   }
 
   // As in etcd, a TTL of 0 informs the client that the lease no longer exists.
-  void on_renewed(std::int64_t id, const replica::ClientResponse& result) {
-    is_renewing_ = false;
-    const auto* renewed = std::get_if<kv::KeepAliveResponse>(&result.body);
-    if (renewed == nullptr && !std::holds_alternative<kv::NotFound>(result.body)) {
-      return finish(to_grpc_status(result.body));
+  void send_next() {
+    message_.set_id(to_etcd_lease_id(renewed_.back().lease));
+    message_.set_ttl(to_seconds(renewed_.back().ttl));
+    renewed_.pop_back();
+    if (renewed_.empty()) {
+      renewed_.shrink_to_fit();
+      update_charge();
     }
-    pb::LeaseKeepAliveResponse response;
-    context().write_header(*response.mutable_header(), result);
-    response.set_id(id);
-    response.set_ttl(renewed != nullptr ? to_seconds(renewed->ttl) : 0);
-    send(response);
+    send(message_);
   }
 
-  std::optional<std::int64_t> pending_;  // The next lease to renew. Requests pause while it is set.
+  void update_charge() {
+    const std::size_t bytes =
+        waiting_.capacity() * sizeof(LeaseId) + renewed_.capacity() * sizeof(kv::LeaseRenewal);
+    if (memory_) {
+      memory_.resize(bytes);
+    } else if (context().account() != nullptr) {
+      memory_ = context().account()->charge(net::Resource::memory, bytes);
+    }
+  }
+
+  std::vector<LeaseId> waiting_;  // In order of arrival, beginning with the batch in progress.
   bool is_renewing_ = false;
+  std::vector<kv::LeaseRenewal>
+      renewed_;                         // The unsent results of the last batch, in reverse order.
+  pb::LeaseKeepAliveResponse message_;  // Has the header of the last batch.
+  net::Charge memory_;
 };
 
 }  // namespace
@@ -114,54 +168,53 @@ void handle_lease_revoke(ServiceContext& context,
 void handle_lease_time_to_live(ServiceContext& context,
                                const pb::LeaseTimeToLiveRequest& request,
                                const Responder<pb::LeaseTimeToLiveResponse>& respond) {
-  const auto send_response = [self = context.shared_from_this(),
-                              id = request.id(),
-                              include_keys = request.keys(),
-                              respond](const replica::ClientResponse& result,
-                                       const kv::LeasesResponse* leases) {
+  const auto send_response = [self = context.shared_from_this(), id = request.id(), respond](
+                                 const replica::ClientResponse& result,
+                                 const kv::LeasesResponse* leases) {
     pb::LeaseTimeToLiveResponse response;
     self->write_header(*response.mutable_header(), result);
     response.set_id(id);
     response.set_ttl(-1);
-    if (leases != nullptr) {
+    if (leases != nullptr && !leases->leases.empty()) {
       const kv::LeaseStatus& lease = leases->leases.front();
       response.set_ttl(std::max<std::int64_t>(to_seconds(lease.remaining), 0));
       response.set_grantedttl(to_seconds(lease.ttl));
-      for (auto key = lease.keys.begin(); include_keys && key != lease.keys.end(); ++key) {
-        response.add_keys(*key);
+      for (const std::string& key : lease.keys) {
+        response.add_keys(key);
       }
     }
     respond(std::move(response));
   };
   // In a LeasesRequest, ID 0 selects all leases. Substitute a reserved ID that no lease can have.
   const LeaseId lease = request.id() == 0 ? kv::lease_granted_in_txn : to_lease_id(request.id());
-  context.submit(kv::LeasesRequest{.lease = lease},
-                 [send_response, respond](const replica::ClientResponse& result) {
-                   const auto* leases = std::get_if<kv::LeasesResponse>(&result.body);
-                   if (leases == nullptr && !std::holds_alternative<kv::NotFound>(result.body)) {
-                     return respond(to_grpc_status(result.body));
-                   }
-                   send_response(result, leases);
-                 });
+  read_leases(context,
+              {.lease = lease, .with_keys = request.keys()},
+              [send_response, respond](const replica::ClientResponse& result) {
+                const auto* leases = std::get_if<kv::LeasesResponse>(&result.body);
+                if (leases == nullptr && !std::holds_alternative<kv::NotFound>(result.body)) {
+                  return respond(to_grpc_status(result.body));
+                }
+                send_response(result, leases);
+              });
 }
 
 void handle_lease_leases(ServiceContext& context,
                          const pb::LeaseLeasesRequest& /*request*/,
                          const Responder<pb::LeaseLeasesResponse>& respond) {
-  context.submit(
-      kv::LeasesRequest{},
-      [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
-        const auto* leases = std::get_if<kv::LeasesResponse>(&result.body);
-        if (leases == nullptr) {
-          return respond(to_grpc_status(result.body));
-        }
-        pb::LeaseLeasesResponse response;
-        self->write_header(*response.mutable_header(), result);
-        for (const kv::LeaseStatus& lease : leases->leases) {
-          response.add_leases()->set_id(to_etcd_lease_id(lease.id));
-        }
-        respond(std::move(response));
-      });
+  read_leases(context,
+              {},
+              [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
+                const auto* leases = std::get_if<kv::LeasesResponse>(&result.body);
+                if (leases == nullptr) {
+                  return respond(to_grpc_status(result.body));
+                }
+                pb::LeaseLeasesResponse response;
+                self->write_header(*response.mutable_header(), result);
+                for (const kv::LeaseStatus& lease : leases->leases) {
+                  response.add_leases()->set_id(to_etcd_lease_id(lease.id));
+                }
+                respond(std::move(response));
+              });
 }
 
 std::shared_ptr<Handler> make_keep_alive_handler() { return std::make_shared<KeepAliveHandler>(); }

@@ -30,7 +30,9 @@ void handle_lease_leases(ServiceContext& context,
                          const etcdserverpb::LeaseLeasesRequest& request,
                          const Responder<etcdserverpb::LeaseLeasesResponse>& respond);
 
-// Creates a handler for LeaseKeepAlive, which renews a lease and responds once per request.
+// Creates a handler for LeaseKeepAlive, which renews leases in batches and responds once per
+// request, in order. A lease that the client may not use ends the stream after the earlier
+// responses.
 std::shared_ptr<Handler> make_keep_alive_handler();
 
 }  // namespace graftd::etcd

@@ -92,8 +92,10 @@ class FullDisk(unittest.TestCase):
                 self.assertGreater(len(acknowledged), 110 if leads else 55)
                 self.assertTrue(node.alive())
                 name, value = list(acknowledged.items())[-1]
-                # The node forwards this read to the leader.
-                self.assertEqual(node.get(name).json(), {name: value})
+                # A node that could not store the write rejects the read; it never returns old data.
+                read = node.get(name)
+                if read.status != 503:
+                    self.assertEqual(read.json(), {name: value})
                 self.write(node, f"through {leads}", "y", acknowledged)
                 self.assertIn(f"through {leads}", acknowledged)
                 disk.free()

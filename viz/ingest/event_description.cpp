@@ -172,6 +172,9 @@ std::string describe_message(const Details& details) {
                ? "matches up to " + format_field(details, "match")
                : "rejects entries" + format_optional(", retry from ", details, "hint");
   }
+  if (kind == "ReadIndexReply") {
+    return "read index " + format_field(details, "commit");
+  }
   if (kind == "RequestVote" || kind == "PreVote") {
     return fmt::format("{}, its log ends at {}", kind, format_field(details, "last"));
   }

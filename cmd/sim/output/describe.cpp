@@ -213,6 +213,14 @@ std::string describe_body(const raft::VoteReply& reply) {
 
 std::string describe_body(const raft::WriteInProgress&) { return "write in progress"; }
 
+std::string describe_body(const raft::ReadIndexRequest& request) {
+  return fmt::format("read index request for read {}", request.last_read);
+}
+
+std::string describe_body(const raft::ReadIndexReply& reply) {
+  return fmt::format("read index {} for read {}", reply.index.value, reply.last_read);
+}
+
 std::string describe_body(const raft::TimeoutNow&) { return "timeout now"; }
 
 std::string describe_session(const std::optional<kv::SessionKey>& key) {
@@ -305,7 +313,6 @@ std::string describe_command(const kv::SessionWrite& command) {
 std::string describe_body(const raft::ForwardRequest& request) {
   return std::visit(
       Overloaded{
-          [](const kv::GetRequest& get) { return "forward get " + get.key; },
           [](const kv::PutRequest& put) {
             return fmt::format("forward put {}{}",
                                put.pairs.empty() ? "" : put.pairs.front().key,
@@ -314,15 +321,16 @@ std::string describe_body(const raft::ForwardRequest& request) {
           [](const kv::DeleteRequest& del) {
             return fmt::format("forward delete {}{}", del.key, describe_session(del.session));
           },
-          [](const kv::RangeRequest& range) {
-            return "forward range " + describe_range(range.range);
-          },
           [](const kv::TxnRequest& txn) { return "forward " + describe_command(txn.txn); },
           [](const kv::JoinRequest& join) { return "forward join " + join.id.text; },
           [](const kv::PromoteRequest& promote) { return "forward promote " + promote.id.text; },
           [](const kv::RemoveRequest& remove) { return "forward remove " + remove.id.text; },
           [](const kv::KeepAliveRequest& keep_alive) {
-            return "forward keep-alive " + format_number(keep_alive.lease);
+            std::string text = "forward keep-alive";
+            for (const LeaseId id : keep_alive.leases) {
+              text += " " + format_number(id);
+            }
+            return text;
           },
           [](const auto&) { return std::string("forward"); },
       },
@@ -396,7 +404,12 @@ std::string describe(const kv::Response& response) {
                 "{} at {}", txn.result.succeeded ? "then" : "else", format_number(txn.index));
           },
           [](const kv::KeepAliveResponse& keep_alive) {
-            return "renewed " + format_number(keep_alive.lease);
+            std::string text = "keep-alive";
+            for (const kv::LeaseRenewal& renewal : keep_alive.renewals) {
+              text += (renewal.ttl != Duration{} ? " renewed " : " missing ") +
+                      format_number(renewal.lease);
+            }
+            return text;
           },
           [](const kv::NotFound&) { return std::string("not found"); },
           [](const kv::Error& error) { return "rejected: " + error.message; },

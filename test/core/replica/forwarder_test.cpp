@@ -51,7 +51,7 @@ TEST_CASE_FIXTURE(ForwarderFixture, "a request that the known leader rejects wai
 TEST_CASE_FIXTURE(
     ForwarderFixture,
     "K2: after a disconnect a read is retried, but a write without a session is not") {
-  const PendingId read = forward(kv::GetRequest{"k"});
+  const PendingId read = forward(kv::LeasesRequest{});
   forward(kv::DeleteRequest{"k"});
   forwarder.on_disconnected(ctx, {"n1"});
   CHECK(pending.in_phase<phase::Queued>() == std::vector{read});

@@ -40,7 +40,18 @@ struct LeaseCountdownFixture {
     }
   }
 
-  void renew() { commit(countdown.renew(id, *leases.find(id), applied)); }
+  // Handles a keep-alive, and returns the checkpoint that it has to wait for, if any.
+  std::optional<kv::LeaseCheckpoint> start_renewal() {
+    REQUIRE(countdown.renew(id, *leases.find(id)));
+    return countdown.has_checkpoint(id, *leases.find(id), applied)
+               ? std::optional(countdown.suspend({&id, 1}, applied, applied.next()))
+               : std::nullopt;
+  }
+
+  void renew() {
+    commit(start_renewal());
+    countdown.resume(leases, applied);
+  }
 
   const LeaseId id{9};
   Options options;
@@ -88,8 +99,8 @@ TEST_CASE_FIXTURE(LeaseCountdownFixture,
     countdown.advance(now += 50ms, true);
     proposed = countdown.poll_checkpoint(applied, applied.next());
   }
-  CHECK(countdown.renew(id, *leases.find(id), applied).has_value());
-  CHECK(countdown.renew(id, *leases.find(id), applied).has_value());
+  CHECK(start_renewal().has_value());
+  CHECK(start_renewal().has_value());
 }
 
 TEST_CASE_FIXTURE(LeaseCountdownFixture,
@@ -103,10 +114,8 @@ TEST_CASE_FIXTURE(LeaseCountdownFixture,
 TEST_CASE_FIXTURE(LeaseCountdownFixture,
                   "L1: the TTL starts when a slow keep-alive is acknowledged") {
   run(5s);
-  const std::optional<kv::LeaseCheckpoint> clearing =
-      countdown.renew(id, *leases.find(id), applied);
+  const std::optional<kv::LeaseCheckpoint> clearing = start_renewal();
   REQUIRE(clearing);
-  countdown.suspend(id, applied.next());
   run(10s);
   commit(clearing);
   run(5900ms);
@@ -128,6 +137,29 @@ TEST_CASE_FIXTURE(LeaseCountdownFixture, "a holder that renews on time causes no
     renew();
   }
   CHECK(applied == Index{1});
+}
+
+TEST_CASE_FIXTURE(LeaseCountdownFixture, "a new leader inherits many leases in slices") {
+  const LeaseId last{100 + 3 * LeaseCountdown::slice_leases};
+  for (LeaseId other{100}; other <= last; ++other.value) {
+    leases.grant(other, 6s);
+  }
+  elect();
+  CHECK(countdown.next_deadline() == now + 5ms);
+  CHECK(countdown.time_left(last, *leases.find(last)) == 6s);
+  for (int slice = 0; slice < 3; ++slice) {
+    countdown.advance(now += 5ms, true);
+    if (slice == 0) {
+      CHECK(countdown.renew(last, *leases.find(last)));
+    }
+    countdown.inherit_next(leases);
+  }
+  while (now < Instant(6s)) {
+    countdown.advance(now += 5ms, true);
+  }
+  CHECK(countdown.drain_expired(leases.all().size()).size() == leases.all().size() - 1);
+  CHECK(countdown.time_left(last, *leases.find(last)) == 5ms);
+  CHECK_FALSE(countdown.renew(id, *leases.find(id)));
 }
 
 TEST_CASE("a checkpoint does not affect a lease that was granted again under the same ID") {

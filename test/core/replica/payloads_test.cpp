@@ -61,10 +61,9 @@ std::vector<raft::MessageBody> sample_payloads() {
       make_body(ChunkPayload{{}, {kv}, with_revisions}),
       make_body(ChunkPayload{{}, {}, with_revisions}),
       make_body(kv::TxnRequest{txn}),
-      make_body(kv::RangeRequest{kv::single_key_range("k"), 7, {300}}),
-      make_body(kv::KeepAliveRequest{{4}},
+      make_body(kv::LeasesRequest{.lease = {4}, .after_lease = {3}, .after_key = "k"}),
+      make_body(kv::KeepAliveRequest{{LeaseId{4}, LeaseId{300}}},
                 kv::AuthGuard{{7}, {{kv::single_key_range("a"), kv::prefix_range("")}}}),
-      make_body(kv::GetRequest{"key", kv::ReadConsistency::linearizable}),
       make_body(kv::PutRequest{{{"a", "1"}, {"b", std::string("\xff\0", 2)}}}),
       make_body(kv::DeleteRequest{"gone"}),
       make_body(kv::PutRequest{{{"a", "1"}}, kv::SessionKey{"shop", 7}}),
@@ -78,10 +77,10 @@ std::vector<raft::MessageBody> sample_payloads() {
       make_body(kv::MembersRequest{}),
       make_body(kv::TxnResponse{
           {9}, {8}, {true, {{}, kv::DeleteResult{300}, kv::RangeResult{{kv}, true}}}}),
-      make_body(kv::RangeResponse{{{kv}, false}, {300}}),
+      make_body(kv::KeepAliveResponse{{{{4}, Duration(9)}, {{300}, Duration(0)}}}),
       make_body(kv::AppliedResponse{{9}, {8}}),
       make_body(kv::AppliedResponse{{7}}),
-      make_body(kv::GetResponse{"value", {3}}),
+      make_body(kv::LeasesResponse{{{{4}, Duration(9), Duration(5), 2, {"k"}}}, {3}, true}),
       make_body(kv::NotFound{}),
       make_body(kv::MembersResponse{{{{"n1"}, member, true, true, {7}, 3, -1}}}),
       make_body(kv::Error{kv::ErrorCode::busy, "later"}),
@@ -139,6 +138,15 @@ TEST_CASE("a corrupted payload is rejected or decodes to a valid one") {
       CHECK(decode_payload(reencode(*payload)).has_value());
     }
   }
+}
+
+TEST_CASE("a batch of keep-alives that is empty or too long is rejected") {
+  constexpr std::size_t leases_max = kv::KeepAliveRequest::leases_max;
+  for (const std::size_t count : {std::size_t{0}, leases_max, leases_max + 1}) {
+    const kv::KeepAliveRequest request{std::vector<LeaseId>(count)};
+    CHECK(decode_payload(make_body(request)).has_value() == (count == leases_max));
+  }
+  CHECK_FALSE(decode_payload(make_body(kv::KeepAliveResponse{})).has_value());
 }
 
 TEST_CASE("a snapshot chunk that contradicts the fields of its message is rejected") {

@@ -29,9 +29,10 @@ TEST_CASE("a pending request is found only by the lookup for its current phase")
   CHECK(pending.find_forwarded({{1}, 5}) == pending_id);
   pending.set_phase(pending_id, phase::Reading{8});
   CHECK(!pending.find_forwarded({{1}, 5}).has_value());
-  CHECK(pending.find_read(8) == pending_id);
+  CHECK(pending.reads(8) == std::vector{pending_id});
+  CHECK(pending.reads(7).empty());
   pending.set_phase(pending_id, phase::Proposed{{4}, {2}});
-  CHECK(!pending.find_read(8).has_value());
+  CHECK(!pending.has_read_up_to(8));
   CHECK(pending.find_proposed({4}) == pending_id);
   CHECK(pending.reads().empty());
   CHECK(!pending.any_in_phase<phase::Queued>());

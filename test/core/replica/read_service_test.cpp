@@ -15,7 +15,7 @@ namespace {
 struct ReadServiceFixture : MemberFixture {
   Lessor lessor{options, raft, state};
   ReadViews views{options, state, pending, responder};
-  ReadService reads{raft, state, pending, responder, lessor, proposer, views};
+  ReadService reads{raft, state, pending, responder, lessor, views};
 };
 
 }  // namespace

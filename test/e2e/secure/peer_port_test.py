@@ -27,14 +27,14 @@ def impersonate(node, context, claimed):
     """Connects as a newer incarnation of the member whose status is `claimed`, and returns the bytes
     received.
 
-    After the handshake, it forwards a write of the key "planted" and a read of the key "secret".
+    After the handshake, it forwards a write of the key "planted" and a read of the keys of lease 7.
     """
     status = node.status()
     incarnation = encode_varint(time.time_ns() // 1000)
     frames = frame(MAGIC + WIRE_VERSION + encode_string(status["cluster"]) + encode_string(claimed["id"]) +
                    int(claimed["storage_id"], 16).to_bytes(8, "little") + incarnation +
                    encode_string(node.id) + b"\0\0\0")
-    requests = (b"\2\1" + encode_string("planted") + encode_string("x"), b"\1" + encode_string("secret"))
+    requests = (b"\2\1" + encode_string("planted") + encode_string("x"), b"\x0d\7\1\0\0")
     for count, request in enumerate(requests, 1):
         frames += frame(FORWARD_REQUEST + incarnation + encode_varint(count) + b"\0\0" + encode_varint(status["term"]) +
                         encode_varint(10_000_000) + encode_varint(len(request) + 1) + request + b"\0")
@@ -63,7 +63,8 @@ class PeerPort(unittest.TestCase):
         with Cluster(secure=True) as cluster, Cluster(secure=True) as other:
             leader = cluster.start().wait_leader()
             victim, attacker = [node for node in cluster.nodes if node is not leader]
-            self.assertEqual(leader.put("secret", "4711").status, 200)
+            self.assertEqual(leader.request("POST", "/v1/leases?ttl=1h&id=7").status, 201)
+            self.assertEqual(leader.request("PUT", "/v1/kv/secret-4711?lease=7", "x").status, 200)
             claimed = victim.status()
             victim.kill()
             shutil.copy(cluster.certs("ca.crt"), other.certs(victim.id))

@@ -38,7 +38,7 @@ TEST_CASE("lease requests are parsed, and invalid ones are rejected") {
   CHECK(std::get<kv::RevokeLeaseOp>(parse_operations(make_request("DELETE", "/v1/leases/7")).at(0))
             .id == LeaseId{7});
   const Call renewal = parse_call(make_request("POST", "/v1/leases/7/keepalive"));
-  CHECK(std::get<kv::KeepAliveRequest>(renewal.request.value()).lease == LeaseId{7});
+  CHECK(std::get<kv::KeepAliveRequest>(renewal.request.value()).leases == std::vector{LeaseId{7}});
   for (const char* target : {"/v1/leases",
                              "/v1/leases?ttl=1",
                              "/v1/leases?ttl=500ms",

@@ -231,7 +231,7 @@ TEST_CASE_FIXTURE(AuthFixture, "a lease does not give access to keys outside the
     REQUIRE(is_ok(submit(with_certificate("ann"), txn_with(kv::PutOp{key, "1", id}))));
     const bool is_permitted = id == LeaseId{2};
     const std::vector<kv::Request> requests = {kv::LeasesRequest{id},
-                                               kv::KeepAliveRequest{id},
+                                               kv::KeepAliveRequest{{id}},
                                                txn_with(kv::PutOp{"shop/b", "", id}),
                                                txn_with(kv::RevokeLeaseOp{id})};
     for (const kv::Request& request : requests) {
@@ -247,7 +247,7 @@ TEST_CASE_FIXTURE(AuthFixture,
   const auto till = authenticate(with_certificate("till"), RequiredPermission::keys);
   for (const kv::Request& request : {txn_with(kv::RevokeLeaseOp{id}),
                                      txn_with(kv::PutOp{"shop/b", "", id}),
-                                     kv::Request(kv::KeepAliveRequest{id})}) {
+                                     kv::Request(kv::KeepAliveRequest{{id}})}) {
     // The lease does not exist when the request is authorized, but does when it reaches the
     // replica.
     const kv::Txn grant{.then_ops = {kv::GrantLeaseOp{id, 1min}, kv::PutOp{"bank", "1", id}}};

@@ -177,8 +177,6 @@ TEST_CASE("G7: keys and values in forwarded requests and responses count toward 
            raft::ForwardRequest{{}, replica::encode_request(range_request)},
            raft::ForwardRequest{{}, replica::encode_request(delete_request)},
            raft::ForwardReply{{}, {}, replica::encode_response(leases)},
-           raft::ForwardReply{
-               {}, {}, replica::encode_response(kv::RangeResponse{range_result, {}})},
            raft::ForwardReply{{}, {}, replica::encode_response(txn_response)},
            raft::ForwardReply{{}, {}, replica::encode_response(nested_response)}}) {
     raft::Message message{
