@@ -19,6 +19,8 @@ using std::chrono::steady_clock;
 // Nonzero only within a ScopedThrottle. It is thread-local because SQLite passes no context from
 // the caller to a VFS.
 thread_local nanoseconds sleep_budget_left{};
+// True only within a ScopedBulkWrite.
+thread_local bool is_bulk_write = false;
 
 class ThrottledFile : public FileShim {
  public:
@@ -42,6 +44,9 @@ class ThrottledFile : public FileShim {
 
  private:
   std::int64_t step_bytes() const {
+    if (is_bulk_write) {
+      return sync_step_bytes_max;
+    }
     constexpr std::int64_t ramp_up_bytes = 4 * 1024 * 1024;
     const std::int64_t excess = std::max<std::int64_t>(0, written_bytes_ - ramp_up_bytes);
     return std::min<std::int64_t>(sync_step_bytes + excess / 8, sync_step_bytes_max);
@@ -73,6 +78,10 @@ ScopedThrottle::ScopedThrottle(nanoseconds sleep_budget) : sleep_budget_(sleep_b
 ScopedThrottle::~ScopedThrottle() { sleep_budget_left = nanoseconds::zero(); }
 
 nanoseconds ScopedThrottle::time_slept() const { return sleep_budget_ - sleep_budget_left; }
+
+ScopedBulkWrite::ScopedBulkWrite() { is_bulk_write = true; }
+
+ScopedBulkWrite::~ScopedBulkWrite() { is_bulk_write = false; }
 
 const char* throttled_vfs() {
   return register_shim_vfs("paced", [](sqlite3_file& real) -> std::unique_ptr<FileShim> {

@@ -45,4 +45,15 @@ class ScopedThrottle {
   std::chrono::nanoseconds sleep_budget_;
 };
 
+// Makes the current thread's writes through throttled_vfs() use steps of `sync_step_bytes_max` for
+// the lifetime of the object. Use it when throughput matters more than the latency of the Raft log.
+// Instances must not be nested.
+class ScopedBulkWrite {
+ public:
+  ScopedBulkWrite();
+  ~ScopedBulkWrite();
+  ScopedBulkWrite(const ScopedBulkWrite&) = delete;
+  ScopedBulkWrite& operator=(const ScopedBulkWrite&) = delete;
+};
+
 }  // namespace graftd::store

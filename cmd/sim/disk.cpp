@@ -18,9 +18,6 @@ constexpr std::uint64_t saves_between_checks = 16;
 
 // Returns one record's contribution to the state hash, which is a sum over all keys and records.
 std::uint64_t digest_of_record(const std::string& name, const std::string& bytes) {
-  if (kv::is_history_record(name)) {
-    return 0;  // History pages are not hashed; their revisions reveal any gap.
-  }
   if (name.starts_with('l')) {
     return kv::Leases::digest_of({ByteReader(name.substr(1)).fixed64()}, bytes).value;
   }
@@ -132,18 +129,20 @@ replica::RecoveredState Disk::recover() {
 kv::Snapshot Disk::load_snapshot() const {
   kv::Snapshot snapshot{.metadata = snapshot_, .state_machine = {}, .sessions = {}};
   const auto detail = [&] { return std::to_string(snapshot_.position.index.value); };
-  for (const auto& [key, versioned] : content_.values) {
+  for (const auto& [key, versioned] : content_.base) {
     snapshot.state_machine.load(key, versioned);
   }
-  kv::History history;
+  for (const kv::KeyVersion& change : content_.changes) {
+    require(snapshot.state_machine.load_change(change), "the stored changes link up", detail);
+  }
   kv::Leases leases;
   for (const auto& [name, record] : content_.records) {
-    require(kv::load_record({snapshot.sessions, history, leases}, name, record.bytes),
-            "every stored session, lease and history record can be loaded",
+    require(kv::load_record({snapshot.sessions, leases}, name, record.bytes),
+            "every stored session and lease record can be loaded",
             detail);
   }
   require(snapshot.state_machine.finish_loading(
-              snapshot_.revisions, std::move(history), std::move(leases)),
+              snapshot_.revisions, std::move(leases)),
           "the stored MVCC history has no gap",
           detail);
   const Digest digest = kv::compute_state_hash(snapshot.state_machine, snapshot.sessions);
@@ -179,13 +178,12 @@ void Disk::save(const kv::SnapshotDelta& delta) {
   require(in_log(delta.metadata.position),
           "the stored log contains the last entry of a saved snapshot",
           detail);
-  for (const kv::KeyWrite& write : kv::last_writes(delta.commands, delta.put_metadata)) {
-    std::optional<kv::VersionedValue> versioned;
-    if (write.value) {
-      versioned = kv::VersionedValue{*write.value, write.revision, write.metadata};
+  for (const kv::KeyVersion& version : delta.versions) {
+    if (version.revision() > snapshot_.revisions.current) {
+      content_.add_change(version);
     }
-    content_.update_key(std::string(write.key), versioned);
   }
+  content_.compact(delta.metadata.revisions.compacted);
   for (const auto& [name, bytes] : delta.records) {
     content_.update_record(name, bytes);
   }
@@ -205,6 +203,21 @@ void Disk::Content::update_key(const std::string& key,
   if (versioned) {
     digest += kv::StateMachine::digest_of_key(key, *versioned).value;
     values.emplace(key, *versioned);
+  }
+}
+
+void Disk::Content::add_change(const kv::KeyVersion& change) {
+  update_key(change.key, change.deleted ? std::nullopt : std::optional(change.versioned));
+  changes.push_back(change);
+}
+
+void Disk::Content::compact(Revision compacted) {
+  for (; !changes.empty() && changes.front().revision() < compacted; changes.pop_front()) {
+    if (changes.front().deleted) {
+      base.erase(changes.front().key);
+    } else {
+      base.insert_or_assign(changes.front().key, changes.front().versioned);
+    }
   }
 }
 
@@ -246,6 +259,10 @@ void Disk::save(const kv::SnapshotChunk& chunk) {
   }
   for (const kv::KeyValue& kv : chunk.kvs) {
     incoming_->update_key(kv.key, kv.versioned);
+    incoming_->base.insert_or_assign(kv.key, kv.versioned);
+  }
+  for (const kv::KeyVersion& change : chunk.changes) {
+    incoming_->add_change(change);
   }
   if (chunk.metadata) {
     const auto detail = [&] { return fmt::format("at {}", chunk.metadata->position.index.value); };
@@ -253,6 +270,7 @@ void Disk::save(const kv::SnapshotChunk& chunk) {
             "the stored snapshot index only increases (S3)",
             detail);
     content_ = std::move(*std::exchange(incoming_, std::nullopt));
+    content_.compact(chunk.metadata->revisions.compacted);
     snapshot_ = *chunk.metadata;
     require(verify_state_hash(), "the received snapshot chunks match the state hash", detail);
   }

@@ -140,11 +140,16 @@ class Disk {
   // The keys and records of a snapshot. `digest` is the sum of the digests of all keys and of the
   // records that have been hashed so far.
   struct Content {
-    std::map<std::string, kv::VersionedValue, std::less<>> values;
+    std::map<std::string, kv::VersionedValue, std::less<>> values;  // The current keys.
+    std::map<std::string, kv::VersionedValue, std::less<>> base;  // The keys before `changes`.
+    std::deque<kv::KeyVersion> changes;  // The MVCC history.
     std::unordered_map<std::string, StoredRecord> records;
     std::uint64_t digest = 0;
 
     void update_key(const std::string& key, const std::optional<kv::VersionedValue>& versioned);
+    void add_change(const kv::KeyVersion& change);
+    // Moves the changes before revision `compacted` into `base`.
+    void compact(Revision compacted);
     void update_record(const std::string& name, const std::optional<std::string>& bytes);
     void hash_records();
   };

@@ -54,6 +54,7 @@ raft::MessageBody fuzz_snapshot_chunk(Rng& rng, Term near_term, Index last_index
   replica::ChunkPayload chunk;
   chunk.records.resize(rng.below(3));
   chunk.kvs.resize(rng.below(3));
+  chunk.changes.resize(chunk.records.size() / 2);
   replica::set_chunk(request, chunk);
   return request;
 }

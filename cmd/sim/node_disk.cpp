@@ -104,7 +104,7 @@ void Node::recover_corrupted_disk(const ClusterId& cluster) {
             [&] { return id_.text; });
     if (index.value > 0) {
       observer_.on_snapshot_written(
-          *this, kv::SnapshotDelta{.metadata = snapshot.metadata, .commands = {}, .records = {}});
+          *this, kv::SnapshotDelta{.metadata = snapshot.metadata});
     }
     recovered->snapshot = Disk(disk_).recover().snapshot;
   }

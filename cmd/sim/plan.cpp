@@ -44,7 +44,7 @@ void randomize_snapshots(Plan& plan, Rng& rng) {
   options.unsaved_bytes_max = 16 << 10;  // Low enough for writes to be delayed.
   options.trailing_logs = rng.chance(300'000) ? 0 : rng.skewed(1, 300);
   options.trailing_bytes_max = rng.skewed(1, 1 << 16);
-  options.snapshot_chunk_bytes_max = rng.skewed(1, 4096);
+  options.snapshot_chunk_bytes_max = rng.skewed(256, 8192);
 }
 
 NetworkPlan random_network_plan(Rng& rng) {

@@ -277,17 +277,6 @@ bool is_decodable(std::string_view payload) {
              payload, [](std::string_view, std::string_view) {}, [](std::string_view) {});
 }
 
-void append_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes) {
-  for_each_write(
-      payload,
-      [&](std::string_view key, std::string_view value) {
-        writes.push_back({.key = key, .value = value, .revision = revision});
-      },
-      [&](std::string_view key) {
-        writes.push_back({.key = key, .value = {}, .revision = revision});
-      });
-}
-
 bool is_session_write(std::string_view payload) {
   const std::string_view command = without_guard(payload);
   return has_kind(command, Kind::in_session) || has_kind(command, Kind::txn_in_session);
@@ -296,83 +285,6 @@ bool is_session_write(std::string_view payload) {
 bool needs_decoding(std::string_view payload) {
   const std::string_view command = without_guard(payload);
   return !command.empty() && command.front() >= static_cast<char>(Kind::compact_history);
-}
-
-namespace {
-
-// The sort key of a write, with the first 16 bytes of its key inline. Most keys differ in those
-// bytes, so most comparisons avoid a cache miss on the key itself.
-struct SortKey {
-  std::uint64_t prefix_high = 0;
-  std::uint64_t prefix_low = 0;
-  std::size_t index = 0;  // The write's position in log order.
-};
-
-// Returns eight bytes of `key` from offset `from` as a big-endian integer, padded with zeros, so
-// that the integers compare like the bytes.
-std::uint64_t load_key_word(std::string_view key, std::size_t from) {
-  std::uint64_t bytes = 0;
-  for (std::size_t i = from; i < from + 8; ++i) {
-    bytes = bytes << 8 | (i < key.size() ? static_cast<unsigned char>(key[i]) : 0);
-  }
-  return bytes;
-}
-
-// Sorts `writes` by key and keeps only the last write to each key.
-void deduplicate_writes(std::vector<KeyWrite>& writes) {
-  std::vector<SortKey> sort_keys;
-  sort_keys.reserve(writes.size());
-  for (const KeyWrite& write : writes) {
-    sort_keys.push_back(
-        {load_key_word(write.key, 0), load_key_word(write.key, 8), sort_keys.size()});
-  }
-  std::ranges::sort(sort_keys, [&](const SortKey& a, const SortKey& b) {
-    if (a.prefix_high != b.prefix_high) {
-      return a.prefix_high < b.prefix_high;
-    }
-    if (a.prefix_low != b.prefix_low) {
-      return a.prefix_low < b.prefix_low;
-    }
-    const int order = writes[a.index].key.compare(writes[b.index].key);
-    return order != 0 ? order < 0 : a.index < b.index;
-  });
-  std::vector<KeyWrite> kept;
-  kept.reserve(writes.size());
-  for (const SortKey& sort_key : sort_keys) {
-    if (!kept.empty() && kept.back().key == writes[sort_key.index].key) {
-      kept.back() = writes[sort_key.index];
-    } else {
-      kept.push_back(writes[sort_key.index]);
-    }
-  }
-  writes = std::move(kept);
-}
-
-}  // namespace
-
-// Also deduplicates periodically along the way, so that a few frequently written keys use little
-// memory.
-std::vector<KeyWrite> last_writes(const AppliedCommands& commands,
-                                  const std::deque<KeyMetadata>& metadata) {
-  constexpr std::size_t threshold_min = 16'384;
-  std::vector<KeyWrite> writes;
-  std::size_t threshold = threshold_min;
-  auto next_metadata = metadata.begin();
-  for (const AppliedCommand& command : commands) {
-    const std::size_t old_size = writes.size();
-    append_key_writes(command.payload, command.revision, writes);
-    for (std::size_t i = old_size; i < writes.size(); ++i) {
-      if (writes[i].value) {
-        writes[i].metadata = *next_metadata++;
-      }
-    }
-    if (writes.size() >= threshold) {
-      deduplicate_writes(writes);
-      threshold = std::max(threshold_min, 2 * writes.size());
-    }
-  }
-  deduplicate_writes(writes);
-  return writes;
 }
 
 }  // namespace graftd::kv

@@ -10,7 +10,6 @@
 #include "core/types.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,33 +19,6 @@
 // The commands that the Raft log carries for the key-value state machine, and their encoding.
 
 namespace graftd::kv {
-
-// An encoded put or delete command that the state machine has applied, with the revision that it
-// created. It is kept until the next snapshot is saved. A transaction is recorded as the individual
-// puts and deletes that it performed.
-struct AppliedCommand {
-  Revision revision;
-  Payload payload;
-};
-
-// The puts and deletes applied since the last snapshot, in log order. It is a deque because it
-// grows to hundreds of thousands of items, one at a time.
-using AppliedCommands = std::deque<AppliedCommand>;
-
-// A put or delete of one key, as saved in a snapshot. `key` and `value` point into the buffer that
-// they were decoded from, which must outlive this object.
-struct KeyWrite {
-  std::string_view key;
-  std::optional<std::string_view> value;  // nullopt if the key was deleted.
-  Revision revision;
-  KeyMetadata metadata{};  // The key's metadata after a put.
-};
-
-// Returns the net effect of `commands`: the last write to each key, sorted by key. `metadata` must
-// have one item for each key that the commands put, in log order. The results point into
-// `commands`. The snapshot writer calls this, which keeps the work off the apply path.
-std::vector<KeyWrite> last_writes(const AppliedCommands& commands,
-                                  const std::deque<KeyMetadata>& metadata);
 
 // A command that does nothing. A leader appends one at the start of its term, which lets it commit
 // the entries of earlier terms (thesis §6.4).
@@ -185,10 +157,6 @@ Digest digest_of_write(const SessionWrite& command, const HashKey& hash_key);
 std::optional<Command> decode_command(std::string_view payload);
 // Returns true if decode_command() would accept `payload`. Values are not copied.
 bool is_decodable(std::string_view payload);
-// Appends one KeyWrite to `writes` for each key of the encoded Put or Delete command in `payload`.
-// Each KeyWrite gets `revision` and empty metadata, and points into `payload`. Appends nothing for
-// other commands, including transactions. Requires: is_decodable(payload).
-void append_key_writes(std::string_view payload, Revision revision, std::vector<KeyWrite>& writes);
 // Returns true if `payload` is tagged as a SessionWrite. Does not decode or validate the command.
 bool is_session_write(std::string_view payload);
 // Returns true if applying `payload` requires decode_command(): it is a transaction, a compaction,

@@ -1,6 +1,5 @@
 #include "core/kv/history.hpp"
 
-#include "core/bytes.hpp"
 #include "core/ensure.hpp"
 
 #include <algorithm>
@@ -11,66 +10,24 @@ namespace graftd::kv {
 
 namespace {
 
-constexpr std::uint8_t deleted_flag = 1;
-constexpr std::uint8_t has_old_value_flag = 2;
-
 std::uint64_t approximate_bytes(const KeyChange& change) {
   constexpr std::uint64_t overhead = sizeof(KeyChange) + 32;
   return overhead + change.key.size() + (change.old_value ? change.old_value->value.size() : 0);
-}
-
-void write_change(ByteWriter& out, const KeyChange& change) {
-  out.byte((change.deleted ? deleted_flag : 0) | (change.old_value ? has_old_value_flag : 0));
-  out.text(change.key);
-  out.varint(change.revision.value);
-  out.varint(change.previous_revision.value);
-  out.varint(change.order);
-  if (change.old_value) {
-    out.text(change.old_value->value);
-    out.varint(change.old_value->mod_revision.value);
-    write_key_metadata(out, change.old_value->metadata);
-  }
-}
-
-KeyChange read_change(ByteReader& in) {
-  KeyChange change;
-  const std::uint8_t flags = in.byte();
-  change.deleted = (flags & deleted_flag) != 0;
-  change.key = in.text();
-  change.revision = {in.varint()};
-  change.previous_revision = {in.varint()};
-  change.order = static_cast<std::uint32_t>(in.varint());
-  if ((flags & has_old_value_flag) != 0) {
-    VersionedValue& old_value = change.old_value.emplace();
-    old_value.value = in.text();
-    old_value.mod_revision = {in.varint()};
-    old_value.metadata = read_key_metadata(in);
-  }
-  if ((flags & ~(deleted_flag | has_old_value_flag)) != 0) {
-    in.fail();
-  }
-  return change;
 }
 
 }  // namespace
 
 void History::add(KeyChange change) {
   ensure(change.revision > compacted_, "a new change is newer than the compacted revision");
+  ensure(insert(std::move(change)), "the history contains the key's previous change");
+}
+
+bool History::insert(KeyChange change) {
   if (change.old_value) {
     change.previous_revision = change.old_value->mod_revision;
   } else if (const auto tombstone = tombstones_.find(change.key); tombstone != tombstones_.end()) {
     change.previous_revision = tombstone->second;
   }
-  ByteWriter out(open_page_);
-  write_change(out, change);
-  const bool is_full = open_page_.size() >= page_bytes;
-  ensure(insert(std::move(change)), "the history contains the key's previous change");
-  if (is_full) {
-    close_page();
-  }
-}
-
-bool History::insert(KeyChange change) {
   if (change.previous_revision != Revision{} && change.previous_revision >= retained_ &&
       change.previous_revision < change.revision) {
     std::size_t previous_index = index_of(change.previous_revision, change.key);
@@ -100,10 +57,11 @@ void History::end_revision() {
   while (begin != changes_.begin() && std::prev(begin)->revision == changes_.back().revision) {
     --begin;
   }
-  if (end - begin > 1) {
-    std::sort(begin, end, [](const KeyChange& a, const KeyChange& b) {
-      return std::tie(a.key, a.order) < std::tie(b.key, b.order);
-    });
+  const auto precedes = [](const KeyChange& a, const KeyChange& b) {
+    return std::tie(a.key, a.order) < std::tie(b.key, b.order);
+  };
+  if (!std::is_sorted(begin, end, precedes)) {
+    std::sort(begin, end, precedes);
   }
 }
 
@@ -142,7 +100,6 @@ bool History::discard_compacted(Revision keep_from) {
       }
     }
     bytes_ -= approximate_bytes(oldest);
-    ++discarded_count_;
     changes_.pop_front();
   }
   return changes_.empty() || changes_.front().revision >= compacted_;
@@ -160,10 +117,8 @@ void History::relocate(std::size_t first, std::size_t count) {
 
 void History::restart_at(Revision revision) {
   compacted_ = retained_ = revision;
-  discarded_count_ += changes_.size();
   changes_.clear();
   tombstones_.clear();
-  open_page_.clear();
   bytes_ = 0;
 }
 
@@ -172,8 +127,14 @@ bool History::operator==(const History& other) const {
     return history.changes_.begin() +
            static_cast<std::ptrdiff_t>(history.index_of(history.compacted_));
   };
+  const auto is_same = [this](KeyChange a, const KeyChange& b) {
+    if (std::max(a.previous_revision, b.previous_revision) < compacted_) {
+      a.previous_revision = b.previous_revision;
+    }
+    return a == b;
+  };
   return compacted_ == other.compacted_ &&
-         std::equal(begin(*this), changes_.end(), begin(other), other.changes_.end());
+         std::equal(begin(*this), changes_.end(), begin(other), other.changes_.end(), is_same);
 }
 
 Revision History::revision_after(std::size_t changes) const {
@@ -252,41 +213,6 @@ const VersionedValue* History::find(std::string_view key,
   return change->old_value ? &*change->old_value : nullptr;
 }
 
-void History::close_page() {
-  if (open_page_.empty()) {
-    return;
-  }
-  unsaved_.push_back({.number = ++last_page_number_, .bytes = std::exchange(open_page_, {})});
-  pages_.push_back({.number = last_page_number_,
-                    .last = changes_.empty() ? compacted_ : changes_.back().revision});
-}
-
-History::Unsaved History::drain_unsaved() {
-  close_page();
-  Unsaved unsaved{.pages = std::exchange(unsaved_, {}), .compacted = {}};
-  while (!pages_.empty() && pages_.front().last < compacted_) {
-    unsaved.compacted.push_back(pages_.front().number);
-    pages_.pop_front();
-  }
-  std::erase_if(unsaved.pages, [&](const Page& page) {
-    return std::ranges::find(unsaved.compacted, page.number) != unsaved.compacted.end();
-  });
-  return unsaved;
-}
-
-void History::rebase_on(const History& saved, Revision latest) {
-  pages_ = saved.pages_;
-  last_page_number_ = saved.last_page_number_;
-  unsaved_.clear();
-  open_page_.clear();
-  ByteWriter out(open_page_);
-  for (const KeyChange& change : changes_) {
-    if (change.revision > latest) {
-      write_change(out, change);
-    }
-  }
-}
-
 bool History::discard_batch(std::size_t changes) {
   for (; changes > 0 && !changes_.empty(); --changes) {
     changes_.pop_back();
@@ -294,66 +220,29 @@ bool History::discard_batch(std::size_t changes) {
   return changes_.empty();
 }
 
-std::optional<Revision> History::revision_needed_by(const Reader& reader) const {
-  if (reader.position < discarded_count_) {
-    return std::nullopt;
+bool History::load(KeyChange change) {
+  if (changes_.empty()) {
+    retained_ = change.revision;
+  } else if (change.revision == changes_.back().revision.next()) {
+    end_revision();
+  } else if (change.revision != changes_.back().revision) {
+    return false;
   }
-  const std::uint64_t index = reader.position - discarded_count_;
-  return index < changes_.size() ? changes_[index].revision : reader.up_to.next();
-}
-
-std::optional<History::Page> History::read_page(Reader& reader) const {
-  ensure(reader.position >= discarded_count_, "the changes that a reader needs are retained");
-  Page page{.number = reader.pages + 1, .bytes = {}};
-  ByteWriter out(page.bytes);
-  for (std::uint64_t i = reader.position - discarded_count_; i < changes_.size(); ++i) {
-    if (changes_[i].revision > reader.up_to || page.bytes.size() >= page_bytes) {
-      break;
-    }
-    write_change(out, changes_[i]);
-    ++reader.position;
-  }
-  if (page.bytes.empty()) {
-    return std::nullopt;
-  }
-  ++reader.pages;
-  return page;
-}
-
-bool History::load_page(std::uint64_t number, std::string_view bytes) {
-  ByteReader in(bytes);
-  std::vector<KeyChange> changes;
-  while (in.ok() && in.remaining() > 0) {
-    changes.push_back(read_change(in));
-  }
-  return in.ok() && !changes.empty() && loading_.emplace(number, std::move(changes)).second;
+  return change.revision > Revision{1} && insert(std::move(change));
 }
 
 bool History::finish_loading(Revision compacted, Revision latest) {
-  compacted_ = retained_ = compacted;
-  // Neither of these revisions needs to have changes.
-  Revision last = std::max(compacted, Revision{1});
-  for (auto& [number, changes] : std::exchange(loading_, {})) {
-    pages_.push_back({.number = number, .last = changes.back().revision});
-    last_page_number_ = number;
-    for (KeyChange& change : changes) {
-      if (change.revision < compacted) {
-        continue;
-      }
-      if (change.revision != last && change.revision != last.next()) {
-        return false;
-      }
-      if (change.revision != last) {
-        end_revision();
-        last = change.revision;
-      }
-      if (!insert(std::move(change))) {
-        return false;
-      }
-    }
-  }
   end_revision();
-  return last == latest;
+  compacted_ = compacted;
+  // Neither of these revisions needs to have changes.
+  const Revision start = std::max(compacted, Revision{1});
+  if (changes_.empty()) {
+    retained_ = compacted;
+    return start == latest;
+  }
+  retained_ = std::min(retained_, compacted);
+  return start <= latest && changes_.front().revision <= start.next() &&
+         changes_.back().revision == latest;
 }
 
 }  // namespace graftd::kv

@@ -133,81 +133,24 @@ class History {
   const std::map<std::string, Revision, std::less<>>& tombstones() const { return tombstones_; }
 
   // Compares the compacted revisions and the changes from there on. Ignores older changes that are
-  // waiting to be freed.
+  // waiting to be freed, and links to them.
   bool operator==(const History& other) const;
 
   // ---- Snapshots ----
-
-  // A sequence of encoded changes: the unit in which the history is saved and sent to followers.
-  struct Page {
-    std::uint64_t number = 0;  // Starts at 1. Later pages hold later changes.
-    std::string bytes;
-  };
-
-  // The target size of a history page. A page is closed once it reaches this size, so its last
-  // change can make it larger.
-  static constexpr std::size_t page_bytes = std::size_t{16} << 10;
-
-  // The page writes and deletions that bring the history in the saved snapshot up to date.
-  struct Unsaved {
-    std::vector<Page> pages;               // New pages to write.
-    std::vector<std::uint64_t> compacted;  // The numbers of fully compacted pages, to delete.
-  };
-
-  // Returns the history pages to write and to delete since the previous call, and treats them as
-  // saved from now on. The partly filled last page is closed and included. Call it when saving a
-  // snapshot.
-  Unsaved drain_unsaved();
-
-  // A cursor for encoding the history page by page while a snapshot is sent to a follower. Create
-  // it with open_reader() and advance it with read_page().
-  struct Reader {
-    std::uint64_t position = 0;  // The next change, counted from the first ever held.
-    Revision up_to;              // The last revision to read, inclusive.
-    std::uint64_t pages = 0;     // The number of pages read so far.
-  };
-
-  // Returns a cursor for read_page() over the changes from compacted() through `up_to`. The caller
-  // must keep unread changes from being freed; see revision_needed_by().
-  Reader open_reader(Revision up_to) const {
-    return {discarded_count_ + index_of(compacted_), up_to, 0};
-  }
-
-  // Returns the oldest revision that `reader` has not finished reading, which discard_compacted()
-  // must keep. The result is greater than reader.up_to if the reader is done. Returns nullopt if
-  // unread changes were already freed.
-  std::optional<Revision> revision_needed_by(const Reader& reader) const;
-
-  // Encodes the next page of changes and advances `reader`, or returns nullopt at the end. The page
-  // numbers are independent of those of the saved pages. Requires: no unread change was freed.
-  std::optional<Page> read_page(Reader& reader) const;
-
-  // Makes the next drain_unsaved() return all changes after revision `latest`. Call it after the
-  // snapshot on disk has been replaced by one that is older than this history. `saved` is that
-  // snapshot's history, whose list of pages is adopted, and `latest` is its revision. The changes
-  // in memory stay as they are.
-  void rebase_on(const History& saved, Revision latest);
 
   // Frees up to `changes` changes, so that a large obsolete history can be destroyed in steps
   // without stalling the replica. Returns true if none remain. Afterward the history must not be
   // read or added to.
   bool discard_batch(std::size_t changes);
 
-  // Decodes one page of a snapshot and holds it for finish_loading(). Pages may arrive in any
-  // order. Returns false if the page is empty or malformed, or if `number` was already loaded.
-  bool load_page(std::uint64_t number, std::string_view bytes);
-  // Builds the history from the pages passed to load_page(), ignoring changes before `compacted`.
-  // Returns false unless they cover every revision after `compacted`, end at `latest` and link up
-  // for each key; the history is then unusable. Requires: the history is empty.
+  // Appends a change of a snapshot that is being loaded. Returns false if a
+  // revision or the key's previous change is missing; the history is then unusable.
+  bool load(KeyChange change);
+  // Completes loading. Returns false unless the loaded changes cover every revision after
+  // `compacted` and end at `latest`; the history is then unusable.
   bool finish_loading(Revision compacted, Revision latest);
 
  private:
-  // A page can be deleted from disk once its last revision is older than the compacted revision.
-  struct SavedPage {
-    std::uint64_t number = 0;
-    Revision last;
-  };
-
   // Appends and links `change`. Returns false if the key's previous change should be in memory but
   // is not.
   bool insert(KeyChange change);
@@ -215,20 +158,12 @@ class History {
   std::size_t find_change(std::string_view key, Revision revision) const;
   // Returns the revision of the key's latest put or delete, or 0 if none is known.
   Revision last_change_revision(std::string_view key, const VersionedValue* current) const;
-  void close_page();
 
   std::deque<KeyChange> changes_;
   std::map<std::string, Revision, std::less<>> tombstones_;
   Revision compacted_;
   Revision retained_;
   std::uint64_t bytes_ = 0;
-  std::uint64_t discarded_count_ = 0;  // The total number of changes freed so far.
-
-  std::string open_page_;  // Encoded changes that are not in a closed page yet.
-  std::vector<Page> unsaved_;
-  std::deque<SavedPage> pages_;  // Closed pages, saved or not, oldest first.
-  std::uint64_t last_page_number_ = 0;
-  std::map<std::uint64_t, std::vector<KeyChange>> loading_;  // Loaded pages, by number.
 };
 
 }  // namespace graftd::kv

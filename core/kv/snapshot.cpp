@@ -14,7 +14,6 @@ Digest compute_state_hash(const StateMachine& state_machine, const Sessions& ses
 namespace {
 
 // Session records use other prefixes (RecordKind in core/kv/session_codec.cpp).
-constexpr char history_prefix = 'h';
 constexpr char lease_prefix = 'l';
 
 std::string numbered_record_name(char prefix, std::uint64_t number) {
@@ -24,12 +23,6 @@ std::string numbered_record_name(char prefix, std::uint64_t number) {
 }
 
 }  // namespace
-
-bool is_history_record(std::string_view name) { return name.starts_with(history_prefix); }
-
-StateRecord to_record(History::Page page) {
-  return {numbered_record_name(history_prefix, page.number), std::move(page.bytes)};
-}
 
 StateRecord to_record(LeaseId id, Duration ttl) {
   return {numbered_record_name(lease_prefix, id.value), Leases::encode({.ttl = ttl})};
@@ -46,27 +39,18 @@ std::vector<StateRecord> collect_records(const StateMachine& state_machine,
 }
 
 bool load_record(const LoadTargets& targets, std::string_view name, std::string_view bytes) {
-  const bool is_lease = name.starts_with(lease_prefix);
-  if (!is_lease && !is_history_record(name)) {
+  if (!name.starts_with(lease_prefix)) {
     return targets.sessions.load(name, bytes);
   }
   ByteReader in(name.substr(1));
   const std::uint64_t number = in.fixed64();
-  return in.finished() && (is_lease ? targets.leases.load({number}, bytes)
-                                    : targets.history.load_page(number, bytes));
+  return in.finished() && targets.leases.load({number}, bytes);
 }
 
 StateRecordChanges drain_record_changes(StateMachine& state_machine, Sessions& sessions) {
   StateRecordChanges changes = sessions.drain_changes();
   for (Leases::SavedRecord& lease : state_machine.leases().drain_changes()) {
     changes.emplace(numbered_record_name(lease_prefix, lease.id.value), std::move(lease.bytes));
-  }
-  History::Unsaved unsaved = state_machine.history().drain_unsaved();
-  for (const std::uint64_t number : unsaved.compacted) {
-    changes.emplace(numbered_record_name(history_prefix, number), std::nullopt);
-  }
-  for (History::Page& page : unsaved.pages) {
-    changes.emplace(numbered_record_name(history_prefix, page.number), std::move(page.bytes));
   }
   return changes;
 }

@@ -47,18 +47,20 @@ struct Snapshot {
 // to `metadata`.
 struct SnapshotDelta {
   SnapshotMetadata metadata;
-  AppliedCommands commands;                // The puts and deletes since the previous save.
-  StateRecordChanges records;              // The changes to sessions, leases and history pages.
-  std::deque<KeyMetadata> put_metadata{};  // One item for each key that `commands` put, in order.
+  // The puts and deletes since the previous save. The writer skips those at or before the revision
+  // on disk, which a snapshot from the leader may have advanced meanwhile.
+  std::deque<KeyVersion> versions{};
+  StateRecordChanges records{};  // The changes to sessions and leases.
 };
 
 // One chunk of a full snapshot that is being written to disk, such as one that the leader sends to
 // a follower. After the last chunk, the new snapshot replaces the one on disk.
 struct SnapshotChunk {
   bool first = false;                // Starts a new snapshot and discards any incomplete one.
-  std::vector<StateRecord> records;  // Sessions, leases and history pages.
-  std::vector<KeyValue> kvs;
+  std::vector<StateRecord> records;  // Sessions and leases.
+  std::vector<KeyValue> kvs;         // Keys as they were before the history begins.
   std::optional<SnapshotMetadata> metadata;  // Set only in the last chunk.
+  std::vector<KeyVersion> changes{};  // The next part of the history, which is loaded after `kvs`.
 };
 
 // A background write to the snapshot on disk: an incremental save, or one chunk of a full snapshot.
@@ -71,28 +73,22 @@ void write_snapshot_metadata(ByteWriter& out, const SnapshotMetadata& metadata);
 SnapshotMetadata read_snapshot_metadata(ByteReader& in);
 
 // The objects into which load_record() restores a snapshot's records. After the last record, pass
-// `history` and `leases` to StateMachine::finish_loading().
+// `leases` to StateMachine::finish_loading().
 struct LoadTargets {
   Sessions& sessions;
-  History& history;
   Leases& leases;
 };
 
-// Decodes one StateRecord of a snapshot and adds it to the sessions, the history or the leases,
+// Decodes one StateRecord of a snapshot and adds it to the sessions or the leases,
 // depending on its name. Returns false if the record is unknown, malformed or a duplicate.
 bool load_record(const LoadTargets& targets, std::string_view name, std::string_view bytes);
-// Returns true if `name` is the name of a StateRecord that holds a page of the MVCC history.
-bool is_history_record(std::string_view name);
-// Returns the snapshot record for a page of the MVCC history.
-StateRecord to_record(History::Page page);
 // Returns the snapshot record for a lease that is restored from a backup, and so has no grant index
 // or checkpoint.
 StateRecord to_record(LeaseId id, Duration ttl);
-// Returns all snapshot records of the sessions and leases, for a full snapshot. History pages are
-// not included; read them with History::read_page().
+// Returns all snapshot records of the sessions and leases, for a full snapshot.
 std::vector<StateRecord> collect_records(const StateMachine& state_machine,
                                          const Sessions& sessions);
-// Returns the session, lease and history records that were changed or deleted since the previous
+// Returns the session and lease records that were changed or deleted since the previous
 // call, for a SnapshotDelta.
 StateRecordChanges drain_record_changes(StateMachine& state_machine, Sessions& sessions);
 

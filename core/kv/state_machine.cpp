@@ -36,7 +36,6 @@ StateMachine::ApplyResult StateMachine::apply_plain(const Payload& payload) {
   ensure(valid, "a committed entry is decodable");
   if (changed) {
     revision_ = revision;
-    record_applied(revision, payload);
     history_.end_revision();
   }
   return {.revision = revision_};
@@ -107,8 +106,15 @@ bool StateMachine::is_stale(const AuthGuard& guard) const {
   return auth_state != nullptr && auth_state->mod_revision > guard.auth_revision;
 }
 
-void StateMachine::record_applied(Revision revision, const Payload& payload) {
-  unsaved_.commands.push_back({.revision = revision, .payload = payload});
+void StateMachine::record_change(KeyChange change, const VersionedValue* written) {
+  unsaved_.push_back(
+      {.key = change.key,
+       .versioned = written != nullptr ? *written : VersionedValue{.value = {}, .mod_revision = change.revision},
+       .deleted = change.deleted,
+       .order = change.order,
+       .replaced_bytes =
+           change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0});
+  history_.add(std::move(change));
 }
 
 Digest StateMachine::digest_of_key(std::string_view key, const VersionedValue& versioned) {
@@ -151,11 +157,10 @@ void StateMachine::put(Revision revision,
     leases_.detach(stored.metadata.lease, key);
     change.old_value = std::move(stored);
   }
-  history_.add(std::move(change));
   leases_.attach(lease, key);
-  unsaved_.put_metadata.push_back(metadata);
   stored = {.value = value, .mod_revision = revision, .metadata = metadata};
   digest_ += digest_of_key(key, stored).value;
+  record_change(std::move(change), &stored);
 }
 
 bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::string_view key) {
@@ -173,7 +178,7 @@ bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::strin
   change.old_value = std::move(old_value);
   change.deleted = true;
   change.order = order;
-  history_.add(std::move(change));
+  record_change(std::move(change), nullptr);
   return true;
 }
 
@@ -187,14 +192,6 @@ void StateMachine::preserve_for_views(std::string_view key, const VersionedValue
 
 void StateMachine::load(std::string_view key, VersionedValue versioned) {
   const auto [stored, inserted] = keys_.find_or_insert(key);
-  if (inserted) {
-    digest_ += digest_of_key(key, versioned).value;
-    stored = std::move(versioned);
-  }
-}
-
-void StateMachine::set(std::string_view key, VersionedValue versioned) {
-  const auto [stored, inserted] = keys_.find_or_insert(key);
   if (!inserted) {
     digest_ -= digest_of_key(key, stored).value;
   }
@@ -202,20 +199,31 @@ void StateMachine::set(std::string_view key, VersionedValue versioned) {
   stored = std::move(versioned);
 }
 
-void StateMachine::update(const KeyWrite& write) {
-  if (write.value || write.metadata.version > 0) {
-    set(write.key, {write.value.value_or(""), write.revision, write.metadata});
-  } else if (const std::optional<VersionedValue> deleted = keys_.extract(write.key)) {
-    digest_ -= digest_of_key(write.key, *deleted).value;
+void StateMachine::load_compacted(KeyVersion version) {
+  if (!version.deleted) {
+    load(version.key, std::move(version.versioned));
+  } else if (const std::optional<VersionedValue> deleted = keys_.extract(version.key)) {
+    digest_ -= digest_of_key(version.key, *deleted).value;
   }
 }
 
-void StateMachine::update_value(std::string_view key, Revision revision, std::string_view value) {
-  const VersionedValue* existing = keys_.find(key);
-  set(key, {value, revision, existing != nullptr ? existing->metadata : KeyMetadata{}});
+// The digest does not cover the history, but the version numbers of a key reveal a missing put.
+bool StateMachine::load_change(KeyVersion version) {
+  KeyChange change{.key = version.key, .revision = version.revision()};
+  change.deleted = version.deleted;
+  change.order = version.order;
+  if (const VersionedValue* old = keys_.find(version.key)) {
+    change.old_value = *old;
+  }
+  const std::uint64_t puts = change.old_value ? change.old_value->metadata.version : 0;
+  if (version.deleted ? !change.old_value : version.versioned.metadata.version != puts + 1) {
+    return false;
+  }
+  load_compacted(std::move(version));
+  return history_.load(std::move(change));
 }
 
-bool StateMachine::finish_loading(const Revisions& revisions, History history, Leases leases) {
+bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {
   revision_ = revisions.current;
   leases_ = std::move(leases);
   for (auto cursor = keys_.first(); cursor.item() != nullptr; cursor.advance()) {
@@ -227,7 +235,6 @@ bool StateMachine::finish_loading(const Revisions& revisions, History history, L
     quota_.add_key(
         Quota::key_cost(cursor.item()->key.size(), cursor.item()->versioned.value.size(), lease));
   }
-  history_ = std::move(history);
   if (!history_.finish_loading(revisions.compacted, revisions.current)) {
     return false;
   }
@@ -269,34 +276,34 @@ void SnapshotView::preserve(std::string_view key, const std::optional<VersionedV
 // Merges the live keys with the preserved ones. A preserved value takes precedence, and a key
 // preserved as nullopt was created after the view was opened, so it is skipped.
 KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
+  constexpr std::size_t omitted_max = 10'000;
   KeyValueMap chunk;
   std::uint64_t bytes = 0;
+  std::size_t omitted = 0;
   auto cursor = last_read_key_ ? keys.upper_bound(*last_read_key_) : keys.first();
   const KeyMap::Item* item = cursor.item();
   while (!preserved_.empty() || item != nullptr) {
     const bool from_preserved =
         !preserved_.empty() && (item == nullptr || preserved_.begin()->first <= item->key);
     const std::string& key = from_preserved ? preserved_.begin()->first : item->key;
-    const std::uint64_t item_bytes = from_preserved
-                                         ? approximate_bytes(key, preserved_.begin()->second)
-                                         : approximate_bytes(key, item->versioned);
-    if (bytes > 0 && bytes + item_bytes > bytes_max) {
+    const std::optional<VersionedValue> value =
+        from_preserved ? preserved_.begin()->second : item->versioned;
+    const bool is_omitted = !value || value->mod_revision >= before_;
+    const std::uint64_t item_bytes = is_omitted ? 0 : approximate_bytes(key, value);
+    if (is_omitted ? ++omitted > omitted_max : bytes > 0 && bytes + item_bytes > bytes_max) {
       return chunk;
     }
     bytes += item_bytes;
     last_read_key_ = key;
-    if (item != nullptr && item->key == *last_read_key_) {
-      if (!from_preserved) {
-        chunk.emplace_hint(chunk.end(), item->key, item->versioned);
-      }
+    if (!is_omitted) {
+      chunk.emplace_hint(chunk.end(), key, value);
+    }
+    if (item != nullptr && item->key == key) {
       cursor.advance();
       item = cursor.item();
     }
     if (from_preserved) {
-      auto node = preserved_.extract(preserved_.begin());
-      if (node.mapped()) {
-        chunk.insert(chunk.end(), std::move(node));
-      }
+      preserved_.erase(preserved_.begin());
     }
   }
   finished_ = true;

@@ -4,6 +4,7 @@
 #include "core/kv/command.hpp"
 #include "core/kv/history.hpp"
 #include "core/kv/key_map.hpp"
+#include "core/kv/key_version.hpp"
 #include "core/kv/leases.hpp"
 #include "core/kv/quota.hpp"
 #include "core/kv/transaction.hpp"
@@ -60,12 +61,13 @@
 // the original result (thesis §6.3). The caller consults Sessions before StateMachine::apply().
 // These sessions are unrelated to leases and to the sessions of etcd's concurrency package.
 //
-// Snapshots (snapshot.hpp). A snapshot holds the keys, plus opaque records for the history, leases
-// and sessions. Local saves are incremental: a SnapshotDelta has only the changes since the last
-// save. A lagging follower gets a full snapshot in SnapshotChunks, which the leader reads through a
-// copy-on-write SnapshotView while writes continue. The state hash is a sum over keys and records,
-// so writes update it cheaply, and loading a snapshot verifies it. A backup (backup.hpp) is a
-// separate file format with only keys and leases.
+// Snapshots (snapshot.hpp). A snapshot holds each put and delete as a KeyVersion, plus opaque
+// records for the leases and sessions. Loading replays the versions, which rebuilds the keys and
+// the history. Local saves are incremental: a SnapshotDelta has only the changes since the last
+// save. A lagging follower gets a full snapshot in SnapshotChunks, which the leader reads with a
+// SnapshotReader while writes continue. The state hash is a sum over keys and records, so writes
+// update it cheaply, and loading a snapshot verifies it. A backup (backup.hpp) is a separate file
+// format with only keys and leases.
 //
 // Invariants:
 //  * The state depends only on the log. Times and random IDs are chosen before a command is
@@ -105,6 +107,9 @@ inline std::size_t approximate_bytes(std::string_view key,
 // the view, so the view holds at most one old value per key.
 class SnapshotView {
  public:
+  // Creates a view that omits the keys that were last written at or after revision `before`.
+  explicit SnapshotView(Revision before) : before_(before) {}
+
   // Saves the value of `key` in the view; call it before the key changes. `old` is the current
   // value, or nullopt if the key does not exist. Does nothing if the view has already read or saved
   // that key.
@@ -116,8 +121,8 @@ class SnapshotView {
 
   // Returns the next keys in order, with the values that they had when the view was opened, up to
   // about `bytes_max`. `keys` is the live key map. Each call advances by at least one key. Keys
-  // created after the view was opened are omitted but count toward the limit, which bounds the
-  // work, so the result can be empty before finished() is true.
+  // created after the view was opened are omitted. One call omits a limited number of keys, so
+  // the result can be empty before finished() is true.
   KeyValueMap next(const KeyMap& keys, std::uint64_t bytes_max);
 
   // Returns true once next() has returned all keys of the view.
@@ -128,6 +133,7 @@ class SnapshotView {
     return last_read_key_ && key <= *last_read_key_;
   }
 
+  Revision before_;
   std::optional<std::string> last_read_key_;
   KeyValueMap preserved_;  // Old values of unread keys that have changed.
   bool finished_ = false;
@@ -174,16 +180,12 @@ class StateMachine {
   // guarded request must be authorized again.
   bool is_stale(const AuthGuard& guard) const;
 
-  // The key writes applied since the previous drain_unsaved(), which the next incremental snapshot
-  // must save.
-  struct Unsaved {
-    AppliedCommands commands;
-    std::deque<KeyMetadata> put_metadata;  // One item for each key that `commands` put, in order.
-  };
+  // Returns the puts and deletes applied since the previous call, in order, and clears that list.
+  // Their values are shared with the store. Call it when saving a snapshot.
+  std::deque<KeyVersion> drain_unsaved() { return std::exchange(unsaved_, {}); }
 
-  // Returns the key writes applied since the previous call and clears that list. Call it when
-  // saving a snapshot.
-  Unsaved drain_unsaved() { return std::exchange(unsaved_, {}); }
+  // Returns the number of puts and deletes that drain_unsaved() would return.
+  std::size_t unsaved_count() const { return unsaved_.size(); }
 
   // A range read stops once it has returned this many bytes, whatever its limit.
   static constexpr std::uint64_t range_bytes_max = std::uint64_t{4} << 20;
@@ -236,21 +238,19 @@ class StateMachine {
 
   // ---- Snapshots ----
 
-  // Inserts a key while a snapshot is being loaded, without recording history or advancing the
-  // revision. Does nothing if the key already exists.
+  // Sets a key while a snapshot is being loaded, without recording history or advancing the
+  // revision.
   void load(std::string_view key, VersionedValue versioned);
-  // Replays a saved put or delete while a snapshot is being loaded from disk, without recording
-  // history. A `write` without a value is a delete if its metadata.version is 0. Otherwise it is a
-  // put of a large, separately stored value, which the caller must then pass to update_value().
-  void update(const KeyWrite& write);
-  // Sets the value and modification revision of `key` while a snapshot is being loaded from disk,
-  // for a large value that is stored separately. Keeps the key's other metadata, or creates the key
-  // with empty metadata.
-  void update_value(std::string_view key, Revision revision, std::string_view value);
+  // Replays a put or delete from before the compacted revision while a snapshot is being loaded,
+  // without recording history.
+  void load_compacted(KeyVersion version);
+  // Replays a put or delete while a snapshot is being loaded, and adds it to the history. Returns
+  // false if a revision or the version that it replaced is missing; the store is then unusable.
+  bool load_change(KeyVersion version);
   // Completes loading a snapshot, after all its keys and records: sets the revisions, adopts
-  // `history` and `leases`, and attaches the keys to their leases. Returns false if a key's lease
-  // or a history page is missing; the store is then unusable.
-  bool finish_loading(const Revisions& revisions, History history, Leases leases);
+  // `leases`, and attaches the keys to them. Returns false if a key's lease or part of the history
+  // is missing; the store is then unusable.
+  bool finish_loading(const Revisions& revisions, Leases leases);
 
   // Sets the quota's limit and alarm from the metadata of a snapshot, after finish_loading().
   void restore_quota(const Configuration& configuration, const Alarm& alarm);
@@ -266,15 +266,18 @@ class StateMachine {
   // Returns the store's leases, with their TTLs and attached keys.
   const Leases& leases() const { return leases_; }
 
-  // Returns the MVCC history, with write access for saving snapshots and freeing compacted changes.
+  // Returns the MVCC history, with write access for freeing compacted changes.
   History& history() { return history_; }
 
   // Returns the MVCC history, which serves watches and reads at past revisions.
   const History& history() const { return history_; }
 
   // Opens a copy-on-write view of the current keys, for sending a snapshot to the follower `reader`
-  // while writes continue. Replaces that follower's earlier view, if any.
-  void open_view(const NodeId& reader) { views_.insert_or_assign(reader, SnapshotView{}); }
+  // while writes continue. The view omits keys that were last written at or after revision
+  // `before`. Replaces that follower's earlier view, if any.
+  void open_view(const NodeId& reader, Revision before = {json_safe_limit}) {
+    views_.insert_or_assign(reader, SnapshotView(before));
+  }
 
   // Discards the snapshot view of the follower `reader`, if there is one.
   void close_view(const NodeId& reader) { views_.erase(reader); }
@@ -311,8 +314,6 @@ class StateMachine {
            std::string_view value,
            LeaseId lease = {});
   bool delete_key(Revision revision, std::uint32_t order, std::string_view key);
-  // Stores a key while a snapshot is loaded. Updates the digest, but not the history or the leases.
-  void set(std::string_view key, VersionedValue versioned);
   void preserve_for_views(std::string_view key, const VersionedValue* old);
   ApplyResult apply_decoded(Index index, std::string_view payload);
   TxnError compact(const CompactHistory& compaction);
@@ -333,8 +334,9 @@ class StateMachine {
   TxnError validate(LeaseId lease_id, const GrantLeaseOp* grant, const AuthGuard& guard) const;
   TxnError validate(const RevokeLeaseOp& revoke, const AuthGuard& guard) const;
   LeaseId unused_lease_id(LeaseId preferred) const;
-  // Queues a put or delete for the next snapshot.
-  void record_applied(Revision revision, const Payload& payload);
+  // Adds `change` to the history and queues it for the next snapshot. `written` is the key's new
+  // value, or null for a delete.
+  void record_change(KeyChange change, const VersionedValue* written);
 
   KeyMap keys_;
   std::uint64_t digest_ = 0;  // The sum of digest_of_key() over all keys.
@@ -343,7 +345,7 @@ class StateMachine {
   History history_;
   Leases leases_;
   Quota quota_;
-  Unsaved unsaved_;
+  std::deque<KeyVersion> unsaved_;
   std::map<NodeId, SnapshotView> views_;
 };
 

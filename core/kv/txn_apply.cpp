@@ -323,7 +323,6 @@ void TxnExecution::put_key(StateMachine& store,
   budget.charge_write(key_.size() + value.size());
   store.put(
       revision, step.position, key_, value, lease == lease_granted_in_txn ? granted_lease_ : lease);
-  store.record_applied(revision, encode_command(Put{{{key_, std::string(value)}}}));
   has_changes_ = true;
 }
 
@@ -331,7 +330,6 @@ void TxnExecution::delete_key(StateMachine& store, const Step& step, WorkBudget&
   const Revision revision = store.revision_.next();
   budget.charge_write(key_.size());
   if (store.delete_key(revision, step.position, key_)) {
-    store.record_applied(revision, encode_command(Delete{key_}));
     ++std::get<DeleteResult>(*step.result).deleted;
     has_changes_ = true;
   }

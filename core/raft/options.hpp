@@ -56,6 +56,12 @@ struct Options {
   // The seed for the randomized election timeouts. It is combined with the node ID and the
   // incarnation, so all servers may use the same value.
   std::uint64_t seed = 0;
+
+  // Returns the size up to which the log is kept for a follower that is receiving a snapshot or
+  // catching up after one.
+  std::uint64_t follower_log_bytes_max() const {
+    return 10 * (snapshot_bytes_max + trailing_bytes_max);
+  }
 };
 
 }  // namespace graftd::raft

@@ -44,9 +44,7 @@ void Raft::on_snapshot_written(Position position) {
 // forever.
 void Raft::compact(StepContext& ctx, std::optional<Index> needed_after) {
   Index to = compact_to_;
-  const std::uint64_t bytes_kept_max =
-      10 * (options_.snapshot_bytes_max + options_.trailing_bytes_max);
-  if (needed_after && log_.bytes() <= bytes_kept_max) {
+  if (needed_after && log_.bytes() <= options_.follower_log_bytes_max()) {
     to = std::min(to, *needed_after);
   }
   if (to <= log_.base().index || ctx.out.write.compact_to) {

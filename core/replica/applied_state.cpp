@@ -178,16 +178,13 @@ kv::StateMachine AppliedState::restore(Index index,
 void AppliedState::rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions) {
   sessions_.rebase_on(sessions);
   store_.leases().rebase_on(store.leases());
-  store_.history().rebase_on(store.history(), store.revisions().current);
 }
 
 kv::SnapshotDelta AppliedState::drain_unsaved(kv::SnapshotMetadata metadata) {
   ensure(!is_applying(), "a snapshot is saved between two entries");
-  kv::StateMachine::Unsaved unsaved = store_.drain_unsaved();
   return {.metadata = std::move(metadata),
-          .commands = std::move(unsaved.commands),
-          .records = kv::drain_record_changes(store_, sessions_),
-          .put_metadata = std::move(unsaved.put_metadata)};
+          .versions = store_.drain_unsaved(),
+          .records = kv::drain_record_changes(store_, sessions_)};
 }
 
 }  // namespace graftd::replica

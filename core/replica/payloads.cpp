@@ -27,6 +27,11 @@ ChunkPayload read_chunk(ByteReader& in) {
   for (kv::KeyValue& kv : chunk.kvs) {
     kv = kv::read_key_value(in);
   }
+  chunk.changes.resize(in.list_size(6));
+  for (kv::KeyVersion& change : chunk.changes) {
+    const kv::VersionHeader header = kv::read_version_header(in);
+    change = header.with_value(header.deleted ? std::string_view() : in.text());
+  }
   if (in.boolean()) {
     chunk.metadata = kv::read_snapshot_metadata(in);
   }
@@ -67,7 +72,7 @@ std::string encode_response(const kv::Response& response) {
 
 void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk) {
   request.done = chunk.metadata.has_value();
-  request.items = chunk.kvs.size();
+  request.items = chunk.kvs.size() + chunk.changes.size();
   request.data.clear();
   ByteWriter out(request.data);
   out.varint(chunk.records.size());
@@ -78,6 +83,13 @@ void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk)
   out.varint(chunk.kvs.size());
   for (const kv::KeyValue& kv : chunk.kvs) {
     kv::write_key_value(out, kv);
+  }
+  out.varint(chunk.changes.size());
+  for (const kv::KeyVersion& change : chunk.changes) {
+    kv::write_version_header(out, change);
+    if (!change.deleted) {
+      out.text(change.versioned.value);
+    }
   }
   out.boolean(chunk.metadata.has_value());
   if (chunk.metadata) {
@@ -95,7 +107,7 @@ std::optional<MessagePayload> decode_payload(const raft::MessageBody& body) {
   if (const auto* install = std::get_if<raft::InstallSnapshotRequest>(&body)) {
     return decode_exactly(install->data, [install](ByteReader& in) {
       ChunkPayload chunk = read_chunk(in);
-      if (install->done != chunk.metadata.has_value() || install->items != chunk.kvs.size()) {
+      if (install->done != chunk.metadata.has_value() || install->items != chunk.kvs.size() + chunk.changes.size()) {
         in.fail();
       }
       return chunk;

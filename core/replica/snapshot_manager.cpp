@@ -14,6 +14,9 @@ namespace {
 
 // The number of keys of a replaced store that one step frees.
 constexpr std::uint64_t keys_freed_per_step = 500;
+// A snapshot is due after this many puts and deletes, because one small entry can delete millions
+// of keys, which take memory until they are saved.
+constexpr std::size_t unsaved_versions_max = 100'000;
 
 }  // namespace
 
@@ -42,7 +45,8 @@ SnapshotManager::SnapshotManager(const NodeId& self,
       raft_(raft),
       state_(state),
       recorder_(recorder),
-      next_check_(next_check_after(now)) {}
+      next_check_(next_check_after(now)),
+      saved_compacted_(state.store().revisions().compacted) {}
 
 void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_after) {
   // A transfer ends with its leader's term, unless the last chunk has been received (`metadata` is
@@ -91,21 +95,27 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
   return now.mono + (into_interval < Duration::zero() ? -into_interval : interval - into_interval);
 }
 
-// The entry threshold is checked once per interval, the byte limit in every step. See failure case
-// S16 (docs/internals/reliability.md).
+// The entry threshold is checked once per interval, the size limits in every step. See failure case
+// S16 (docs/internals/reliability.md). A compaction frees disk space only once it is saved.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
-  const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
   const bool is_check_time = now.mono >= next_check_;
   if (is_check_time) {
     next_check_ = next_check_after(now);
   }
-  return entries > 0 && ((is_check_time && entries >= options_.snapshot_threshold) ||
-                         unsaved_bytes_ >= options_.snapshot_bytes_max);
+  if (state_.index() <= raft_.snapshot_position().index) {
+    return false;
+  }
+  const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
+  return (is_check_time && (entries >= options_.snapshot_threshold ||
+                            state_.store().revisions().compacted > saved_compacted_)) ||
+         unsaved_bytes_ >= options_.snapshot_bytes_max ||
+         state_.store().unsaved_count() >= unsaved_versions_max;
 }
 
 void SnapshotManager::save(StepContext& ctx) {
   kv::SnapshotMetadata metadata = make_snapshot_metadata(raft_, state_);
   pacer_.on_save_started(ctx.now.mono, std::exchange(unsaved_bytes_, 0));
+  saved_compacted_ = metadata.revisions.compacted;
   recorder_.record(
       ctx, event::SnapshotBegin{.position = metadata.position, .state_hash = metadata.state_hash});
   in_flight_ = DeltaWrite{metadata.position, metadata.state_hash};
@@ -168,6 +178,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
                                  .transfer_id = request.transfer_id,
                                  .position = request.position};
   }
+  incoming_->position = request.position;  // Advances if the leader extends the transfer.
   incoming_->last_message_at = ctx.now.mono;
   if (request.chunk > incoming_->durable_chunks) {
     // This member restarted, and then received a late copy of the first chunk. See failure case S10
@@ -189,19 +200,19 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
   IncomingSnapshot& snapshot = *incoming_;
   bool valid = true;
   for (const kv::StateRecord& record : chunk.records) {
-    valid =
-        kv::load_record(
-            {snapshot.sessions, snapshot.history, snapshot.leases}, record.name, record.bytes) &&
-        valid;
+    valid = kv::load_record({snapshot.sessions, snapshot.leases}, record.name, record.bytes) && valid;
   }
   for (const kv::KeyValue& kv : chunk.kvs) {
     snapshot.store.load(kv.key, kv.versioned);
+  }
+  for (const kv::KeyVersion& change : chunk.changes) {
+    valid = valid && snapshot.store.load_change(change);
   }
   if (!valid || !chunk.metadata) {
     return valid;
   }
   return snapshot.store.finish_loading(
-             chunk.metadata->revisions, std::move(snapshot.history), std::move(snapshot.leases)) &&
+             chunk.metadata->revisions, std::move(snapshot.leases)) &&
          kv::compute_state_hash(snapshot.store, snapshot.sessions) == chunk.metadata->state_hash;
 }
 
@@ -223,7 +234,8 @@ void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
   kv::SnapshotChunk snapshot_chunk{.first = incoming_->durable_chunks == 0,
                                    .records = std::move(chunk.records),
                                    .kvs = std::move(chunk.kvs),
-                                   .metadata = std::move(chunk.metadata)};
+                                   .metadata = std::move(chunk.metadata),
+.changes = std::move(chunk.changes)};
   if (in_flight_) {
     incoming_->queued_chunk = std::move(snapshot_chunk);
   } else {
@@ -261,6 +273,7 @@ void SnapshotManager::install(StepContext& ctx,
                               IncomingSnapshot snapshot,
                               const std::function<void()>& on_restored) {
   const kv::SnapshotMetadata& metadata = *snapshot.metadata;
+  saved_compacted_ = metadata.revisions.compacted;
   // The log may have caught up during the write. This call can advance the commit index.
   if (raft_.try_skip_snapshot(ctx, metadata.position)) {
     superseded_ = std::move(snapshot);

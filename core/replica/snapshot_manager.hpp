@@ -86,7 +86,6 @@ class SnapshotManager {
     std::uint64_t durable_chunks = 0;
     kv::StateMachine store{};
     kv::Sessions sessions{};
-    kv::History history{};             // Moved into `store` with the last chunk.
     kv::Leases leases{};               // Moved into `store` with the last chunk.
     bool has_unwritten_chunk = false;  // The next chunk is loaded but not durable yet.
     // That chunk, while it waits for another write to complete.
@@ -137,6 +136,7 @@ class SnapshotManager {
   SnapshotPacer pacer_{options_};
   Instant next_check_;
   std::uint64_t unsaved_bytes_ = 0;
+  Revision saved_compacted_;  // The compacted revision of the latest snapshot.
   std::optional<DiskWrite> in_flight_;
   std::optional<IncomingSnapshot> incoming_;
   // A received snapshot that is on disk but is not installed, because the log has all its entries.

@@ -14,6 +14,8 @@ namespace {
 constexpr std::size_t records_per_chunk_min = 32;
 // A follower that has been silent for this long no longer pins the log or the history.
 constexpr Duration follower_silence_timeout = std::chrono::seconds(10);
+// Each extension is shorter than the one before, unless the follower is slower than the writes.
+constexpr int extensions_max = 8;
 
 }  // namespace
 
@@ -24,9 +26,7 @@ void SnapshotSender::advance(StepContext& ctx) {
   }
   for (auto transfer = transfers_.begin(); transfer != transfers_.end();) {
     const NodeId& peer = transfer->first;
-    const std::optional<kv::History::Reader>& reader = transfer->second.history;
-    const bool lost_history =
-        reader && !state_.store().history().revision_needed_by(*reader);  // Restarted below.
+    const bool lost_history = transfer->second.reader.is_lost(state_.store());  // Restarted below.
     if (lost_history || std::ranges::find(awaiting, peer) == awaiting.end()) {
       // The follower may have caught up or been removed, or the leader has changed. See failure
       // case S12 (docs/internals/reliability.md).
@@ -37,36 +37,62 @@ void SnapshotSender::advance(StepContext& ctx) {
     }
   }
   for (const NodeId& peer : awaiting) {
-    if (!transfers_.contains(peer) && !can_take_snapshot(raft_, state_)) {
-      continue;
-    }
-    Transfer& transfer = transfers_[peer];
-    if (transfer.id == 0) {
-      start(ctx, peer, transfer);
-    } else if (ctx.now.mono - transfer.sent_at >= options_.election_timeout) {
-      send_chunk(ctx, peer, transfer);
+    const auto found = transfers_.find(peer);
+    if (found == transfers_.end()) {
+      if (can_take_snapshot(raft_, state_)) {
+        start(ctx, peer);
+      }
+    } else if (ctx.now.mono - found->second.sent_at >= options_.election_timeout) {
+      send_chunk(ctx, peer, found->second);
     }
   }
 }
 
-void SnapshotSender::start(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
-  transfer.id = ++last_transfer_id_;
-  transfer.metadata = make_snapshot_metadata(raft_, state_);
-  transfer.records = kv::collect_records(state_.store(), state_.sessions());
-  transfer.history = state_.store().history().open_reader(transfer.metadata.revisions.current);
-  state_.store().open_view(peer);
-  transfer.in_flight = {
-      .transfer_id = transfer.id, .chunk = 0, .position = transfer.metadata.position};
-  set_chunk(transfer.in_flight, next_chunk(peer, transfer));
-  send_chunk(ctx, peer, transfer);
+void SnapshotSender::start(StepContext& ctx, const NodeId& peer) {
+  Transfer started{.id = ++last_transfer_id_,
+                   .reader = {state_.store(), peer},
+                   .extensions_left = extensions_max};
+  Transfer& transfer = transfers_.emplace(peer, std::move(started)).first->second;
+  transfer.in_flight.transfer_id = transfer.id;
+  set_target(transfer);
+  send_next_chunk(ctx, peer, transfer);
 }
 
-// The records go first, because they take memory until they are sent. Then comes the history, which
-// is pinned until it has been read, and then the keys.
-ChunkPayload SnapshotSender::next_chunk(const NodeId& peer, Transfer& transfer) {
+void SnapshotSender::set_target(Transfer& transfer) {
+  transfer.metadata = make_snapshot_metadata(raft_, state_);
+  transfer.records = kv::collect_records(state_.store(), state_.sessions());
+  transfer.in_flight.position = transfer.metadata.position;
+}
+
+// Raft::compact() keeps the log for a follower up to a limit. Half of that limit is left for the
+// time in which the follower catches up.
+bool SnapshotSender::needs_extension(const Transfer& transfer) const {
+  const Index target = transfer.metadata.position.index;
+  return transfer.extensions_left > 0 && state_.index() > target &&
+         (raft_.log().base().index > target ||
+          raft_.log().bytes() > options_.follower_log_bytes_max() / 2);
+}
+
+// The records go last, because an extension replaces them.
+ChunkPayload SnapshotSender::next_chunk(Transfer& transfer) {
   const std::uint64_t bytes_max = options_.snapshot_chunk_bytes_max;
   ChunkPayload chunk;
   std::uint64_t bytes = 0;
+  if (!transfer.reader.finished()) {
+    bytes = transfer.reader.read(state_.store(), bytes_max, chunk.kvs, chunk.changes);
+  }
+  if (!transfer.reader.finished()) {
+    return chunk;
+  }
+  if (needs_extension(transfer) && !can_take_snapshot(raft_, state_)) {
+    return chunk;  // The next chunk tries again.
+  }
+  if (needs_extension(transfer) && transfer.reader.extend(state_.store())) {
+    --transfer.extensions_left;
+    set_target(transfer);
+    return chunk;
+  }
+  transfer.extensions_left = 0;
   for (; transfer.records_sent < transfer.records.size(); ++transfer.records_sent) {
     kv::StateRecord& record = transfer.records[transfer.records_sent];
     const std::uint64_t record_bytes = kv::approximate_record_bytes(record.name, record.bytes);
@@ -76,33 +102,13 @@ ChunkPayload SnapshotSender::next_chunk(const NodeId& peer, Transfer& transfer) 
     bytes += record_bytes;
     chunk.records.push_back(std::move(record));
   }
-  transfer.records = {};
-  transfer.records_sent = 0;
-  if (bytes >= bytes_max) {
-    return chunk;
-  }
-  // The end of the history shares a chunk with the first keys, so a small snapshot takes one round
-  // trip.
-  while (transfer.history) {
-    if (state_.store().history().revision_needed_by(*transfer.history) > transfer.history->up_to) {
-      transfer.history.reset();
-    } else if (bytes >= bytes_max) {
-      return chunk;
-    } else {
-      kv::History::Page page = state_.store().history().read_page(*transfer.history).value();
-      bytes += page.bytes.size();
-      chunk.records.push_back(kv::to_record(std::move(page)));
-    }
-  }
-  // The last page of the history may have exceeded the limit. The view then yields a single key.
-  const std::uint64_t bytes_left = bytes_max - std::min(bytes, bytes_max);
-  for (auto& [key, versioned] : state_.store().read_view(peer, bytes_left)) {
-    chunk.kvs.push_back({key, std::move(*versioned)});
-  }
-  if (state_.store().is_view_finished(peer)) {
-    chunk.metadata = transfer.metadata;
-  }
+  chunk.metadata = transfer.metadata;
   return chunk;
+}
+
+void SnapshotSender::send_next_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
+  set_chunk(transfer.in_flight, next_chunk(transfer));
+  send_chunk(ctx, peer, transfer);
 }
 
 void SnapshotSender::send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
@@ -119,19 +125,19 @@ void SnapshotSender::on_snapshot_reply(StepContext& ctx,
     return;
   }
   Transfer& transfer = found->second;
+  const bool has_lost_chunks = reply.next_chunk == 0 && transfer.in_flight.chunk > 0;
   if (reply.match.value > 0) {
     state_.store().close_view(message.from);
     transfers_.erase(found);
     catching_up_.insert(message.from);
-  } else if (reply.next_chunk == transfer.in_flight.chunk + 1 && !transfer.in_flight.done) {
-    ++transfer.in_flight.chunk;
-    set_chunk(transfer.in_flight, next_chunk(message.from, transfer));
-    send_chunk(ctx, message.from, transfer);
-  } else if (reply.next_chunk == 0 && transfer.in_flight.chunk > 0) {
-    // The follower has lost its chunks. advance() starts over with a fresh view. See failure case
-    // S10 (docs/internals/reliability.md).
+  } else if (has_lost_chunks || transfer.reader.is_lost(state_.store())) {
+    // The follower has lost its chunks, or this member the history. advance() starts over with a
+    // fresh view. See failure case S10 (docs/internals/reliability.md).
     state_.store().close_view(message.from);
     transfers_.erase(found);
+  } else if (reply.next_chunk == transfer.in_flight.chunk + 1 && !transfer.in_flight.done) {
+    ++transfer.in_flight.chunk;
+    send_next_chunk(ctx, message.from, transfer);
   }
 }
 
@@ -161,12 +167,17 @@ std::optional<Index> SnapshotSender::log_needed_after(Instant now) {
 
 Revision SnapshotSender::oldest_pinned(Instant now) const {
   Revision needed{json_safe_limit};
+  // An extension is optional, so it keeps only a limited amount of compacted history in memory.
+  const kv::Quota& quota = state_.store().quota();
+  const bool has_room = quota.pinned_bytes() <=
+                        std::max(quota.status().limit_bytes / 4, options_.follower_log_bytes_max());
   for (const auto& [peer, transfer] : transfers_) {
     const raft::Progress* progress = raft_.progress_of(peer);
-    if (transfer.history && progress != nullptr && progress->last_contact &&
+    const bool needs_history =
+        transfer.reader.has_unread_history() || (transfer.extensions_left > 0 && has_room);
+    if (needs_history && progress != nullptr && progress->last_contact &&
         now - *progress->last_contact <= follower_silence_timeout) {
-      needed = std::min(
-          needed, state_.store().history().revision_needed_by(*transfer.history).value_or(needed));
+      needed = std::min(needed, transfer.reader.revision_needed());
     }
   }
   return needed;

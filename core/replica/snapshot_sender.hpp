@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/kv/snapshot_reader.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/applied_state.hpp"
 #include "core/replica/effects.hpp"
@@ -20,6 +21,9 @@ namespace graftd::replica {
 //
 // A transfer reads a copy-on-write view of the store, so writes continue while it runs. One chunk
 // is in flight per follower, and the next is sent when the follower has made it durable.
+//
+// A large transfer can outlast the log entries that the follower needs after it. The transfer is
+// then extended: it continues with the changes from the MVCC history, and ends at a later entry.
 class SnapshotSender {
  public:
   // Keeps references to all arguments, which must outlive this object.
@@ -44,7 +48,7 @@ class SnapshotSender {
   // have caught up or have been silent for ten seconds.
   std::optional<Index> log_needed_after(Instant now);
 
-  // Returns the oldest revision of the MVCC history that a snapshot transfer has yet to read, or
+  // Returns the oldest revision of the MVCC history that a snapshot transfer may yet read, or
   // json_safe_limit (higher than any revision) if there is none. The caller must keep that history
   // in memory: a snapshot must carry the history that the leader had at its index, or members would
   // disagree on what is compacted. A follower that has stopped replying is not counted, and its
@@ -55,17 +59,23 @@ class SnapshotSender {
   // A snapshot that is being sent to one follower.
   struct Transfer {
     std::uint64_t id = 0;
-    kv::SnapshotMetadata metadata;
-    // The sessions and leases, encoded when the transfer starts because they have no old versions.
-    std::vector<kv::StateRecord> records;
+    kv::SnapshotReader reader;
+    kv::SnapshotMetadata metadata{};
+    // The sessions and leases, encoded along with `metadata` because they have no old versions.
+    std::vector<kv::StateRecord> records{};
     std::size_t records_sent = 0;
-    std::optional<kv::History::Reader> history;  // nullopt once all of it has been read.
-    raft::InstallSnapshotRequest in_flight;      // The unacknowledged chunk, kept for resending.
-    Instant sent_at;
+    // The number of times that the transfer may still be extended; 0 once it sends its records.
+    int extensions_left = 0;
+    raft::InstallSnapshotRequest in_flight{};  // The unacknowledged chunk, kept for resending.
+    Instant sent_at{};
   };
 
-  void start(StepContext& ctx, const NodeId& peer, Transfer& transfer);
-  ChunkPayload next_chunk(const NodeId& peer, Transfer& transfer);
+  void start(StepContext& ctx, const NodeId& peer);
+  // Makes `transfer` end at the last applied entry.
+  void set_target(Transfer& transfer);
+  bool needs_extension(const Transfer& transfer) const;
+  ChunkPayload next_chunk(Transfer& transfer);
+  void send_next_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
   void send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
 
   const Options& options_;

@@ -5,7 +5,6 @@
 #include "store/database_file.hpp"
 #include "store/log/recovery.hpp"
 #include "store/log/tables.hpp"
-#include "store/state/sorted_runs.hpp"
 #include "store/state/tables.hpp"
 #include "store/throttled_vfs.hpp"
 
@@ -15,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace graftd::store::state {
 
@@ -78,15 +78,6 @@ SnapshotRow read_snapshot_row(Statement& query) {
   return row;
 }
 
-std::size_t database_bytes(const DataDirectory& directory) {
-  return directory.file_size("state.db") + directory.file_size("state.db-wal");
-}
-
-// Returns true if the database is too small to be worth a reader thread.
-bool is_small(const DataDirectory& directory) {
-  return database_bytes(directory) <= KeyLoader::buffer_bytes / 2;
-}
-
 void read_records(VerifiedState& state) {
   const std::uint64_t generation = state.row.generation;
   Statement& query = state.statements.read_records;
@@ -97,44 +88,76 @@ void read_records(VerifiedState& state) {
     if (record_checksum(generation, name, bytes).value != query.integer(2)) {
       throw CorruptionError(fmt::format("metadata row {} does not match its checksum", number));
     }
-    if (!kv::load_record({state.sessions, state.history, state.leases}, name, bytes)) {
+    if (!kv::load_record({state.sessions, state.leases}, name, bytes)) {
       throw CorruptionError(fmt::format("metadata row {} cannot be read", number));
     }
   }
 }
 
-void read_blocks(VerifiedState& state, KeyLoader& loader) {
-  const std::uint64_t generation = state.row.generation;
-  Statement& query = state.statements.read_blocks;
-  query.bind(generation);
-  while (query.step()) {
-    loader.add_block(read_run_block(query, generation).bytes);
+// Consecutive blocks, which one thread reads while another loads the previous ones.
+struct BlockBatch {
+  std::vector<Block> blocks;
+  bool is_last = false;
+};
+
+BlockBatch read_block_batch(Statement& query, std::uint64_t generation) {
+  constexpr std::size_t batch_bytes = 4 << 20;
+  BlockBatch batch;
+  for (std::size_t bytes = 0; bytes < batch_bytes;) {
+    if (!query.step()) {
+      batch.is_last = true;
+      break;
+    }
+    const Block& block = batch.blocks.emplace_back(read_block(query, generation));
+    bytes += block.keys.size() + block.values.size();
+  }
+  return batch;
+}
+
+// Does not use the database.
+void load_block(VerifiedState& state, const Block& block) {
+  const Revisions& revisions = state.row.metadata.revisions;
+  if (block.oldest > revisions.current) {
+    return;  // Left by an interrupted save. The next save deletes it.
+  }
+  state.usage.next_number = block.number + 1;
+  for (kv::KeyVersion& version : decode_versions(block)) {
+    state.usage.add(version);
+    const Revision revision = version.revision();
+    if (revision < revisions.compacted) {
+      state.state_machine.load_compacted(std::move(version));
+    } else if (!state.state_machine.load_change(std::move(version))) {
+      throw CorruptionError(
+          fmt::format("its history has a gap before revision {}", revision.value));
+    }
   }
 }
 
-// Loads the metadata records and passes all blocks and large values to `loader`. Then runs SQLite's
-// quick_check while the loader is still working, and returns its result.
-std::optional<std::string> read_rows(VerifiedState& state, KeyLoader& loader) {
-  try {
-    read_records(state);
-    read_blocks(state, loader);
-    Statement& query = state.statements.read_large_values;
-    query.bind(state.row.generation);
-    while (query.step()) {
-      loader.add_large_value(query.blob(0), {query.integer(1)}, query.blob(2), query.integer(3));
+// Replays all blocks, and returns the result of SQLite's quick_check. In a large database, a second
+// thread reads ahead and runs the check.
+std::optional<std::string> load_blocks(VerifiedState& state) {
+  const std::uint64_t generation = state.row.generation;
+  Statement& query = state.statements.read_blocks.bind(generation, std::uint64_t{0});
+  BlockBatch batch = read_block_batch(query, generation);
+  const std::launch policy = batch.is_last ? std::launch::deferred : std::launch::async;
+  const auto load_batch = [&] {
+    for (const Block& block : batch.blocks) {
+      load_block(state, block);
     }
-  } catch (...) {
-    loader.finish();
-    throw;
+  };
+  while (!batch.is_last) {
+    auto next = std::async(policy, [&] { return read_block_batch(query, generation); });
+    load_batch();
+    batch = next.get();
   }
-  loader.finish();
-  return state.database.quick_check();
+  auto page_error = std::async(policy, [&] { return state.database.quick_check(); });
+  load_batch();
+  return page_error.get();
 }
 
 void finish_loading(VerifiedState& state) {
   const Revisions& revisions = state.row.metadata.revisions;
-  if (!state.state_machine.finish_loading(
-          revisions, std::move(state.history), std::move(state.leases))) {
+  if (!state.state_machine.finish_loading(revisions, std::move(state.leases))) {
     throw CorruptionError(fmt::format("its history from revision {} to {} has a gap",
                                       revisions.compacted.value,
                                       revisions.current.value));
@@ -193,15 +216,8 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
         state = std::make_unique<VerifiedState>(std::move(database));
         state->row = read_snapshot_row(state->statements.read_snapshot);
         check_origin(directory, state->row, identity, log_base);
-        KeyLoader loader(state->row.generation);
-        const bool small = is_small(directory);
-        auto reader = std::async(small ? std::launch::deferred : std::launch::async,
-                                 [&] { return read_rows(*state, loader); });
-        if (small) {
-          reader.wait();  // Cannot block: all rows fit into the loader's queue.
-        }
-        state->state_machine = loader.load();
-        const std::optional<std::string> page_error = reader.get();
+        read_records(*state);
+        const std::optional<std::string> page_error = load_blocks(*state);
         finish_loading(*state);
         check_state_hash(*state);
         if (page_error) {
@@ -210,117 +226,6 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
       },
       [&](const std::string& problem) { throw_corruption(directory, problem); });
   return state;
-}
-
-namespace {
-
-constexpr std::size_t batch_bytes = 256 << 10;
-// The reader thread blocks while this many batches are queued.
-constexpr std::size_t queued_batches_max = KeyLoader::buffer_bytes / batch_bytes;
-
-}  // namespace
-
-void KeyLoader::add_large_value(std::string_view key,
-                                Revision revision,
-                                std::string_view value,
-                                std::uint64_t checksum) {
-  if (current_batch_.rows.empty() && !current_batch_.bytes.empty()) {
-    submit_batch();
-  }
-  current_batch_.bytes += key;
-  current_batch_.bytes += value;
-  current_batch_.rows.push_back({key.size(), value.size(), revision, checksum});
-  if (current_batch_.bytes.size() >= batch_bytes) {
-    submit_batch();
-  }
-}
-
-void KeyLoader::add_block(std::string_view bytes) {
-  current_batch_.bytes += bytes;
-  if (current_batch_.bytes.size() >= batch_bytes) {
-    submit_batch();
-  }
-}
-
-void KeyLoader::submit_batch() {
-  {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return queue_.size() < queued_batches_max; });
-    queue_.push_back(std::exchange(current_batch_, {}));
-    if (!free_batches_.empty()) {
-      current_batch_ = std::move(free_batches_.back());
-      free_batches_.pop_back();
-    }
-  }
-  changed_.notify_all();
-}
-
-void KeyLoader::finish() {
-  submit_batch();
-  {
-    const std::lock_guard lock(mutex_);
-    finished_ = true;
-  }
-  changed_.notify_all();
-}
-
-// After an error, the queue is still drained so that the reader thread does not block forever.
-kv::StateMachine KeyLoader::load() {
-  std::optional<CorruptionError> first_error;
-  for (Batch batch; next_batch(batch);) {
-    try {
-      if (!first_error) {
-        batch.rows.empty() ? load_blocks(batch) : load_large_values(batch);
-      }
-    } catch (const CorruptionError& error) {
-      first_error = error;
-    }
-  }
-  if (first_error) {
-    throw CorruptionError(*first_error);
-  }
-  return std::move(state_machine_);
-}
-
-// Recycles `batch` and replaces it with the next one. Returns false at the end of the input.
-bool KeyLoader::next_batch(Batch& batch) {
-  batch.bytes.clear();
-  batch.rows.clear();
-  {
-    std::unique_lock lock(mutex_);
-    free_batches_.push_back(std::move(batch));
-    changed_.wait(lock, [this] { return !queue_.empty() || finished_; });
-    if (queue_.empty()) {
-      return false;
-    }
-    batch = std::move(queue_.front());
-    queue_.pop_front();
-  }
-  changed_.notify_all();
-  return true;
-}
-
-// Concatenated blocks can be decoded as one block.
-void KeyLoader::load_blocks(const Batch& batch) {
-  BlockReader reader(batch.bytes);
-  while (const std::optional<kv::KeyWrite> write = reader.next()) {
-    state_machine_.update(*write);
-  }
-}
-
-void KeyLoader::load_large_values(const Batch& batch) {
-  std::string_view rest = batch.bytes;
-  for (const Row& row : batch.rows) {
-    ++loaded_rows_;
-    const std::string_view key = rest.substr(0, row.key_bytes);
-    const std::string_view value = rest.substr(row.key_bytes, row.value_bytes);
-    rest.remove_prefix(row.key_bytes + row.value_bytes);
-    if (large_value_checksum(generation_, key, value, row.revision).value != row.checksum) {
-      throw CorruptionError(
-          fmt::format("large_value row {} does not match its checksum", loaded_rows_));
-    }
-    state_machine_.update_value(key, row.revision, value);
-  }
 }
 
 }  // namespace graftd::store::state

@@ -5,13 +5,14 @@
 #include "store/data_directory.hpp"
 #include "store/failed_write.hpp"
 #include "store/log/files.hpp"
+#include "store/state/garbage_collector.hpp"
 #include "store/state/recovery.hpp"
-#include "store/state/sorted_runs.hpp"
 #include "store/throttled_vfs.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <stdexcept>
 #include <utility>
 
@@ -21,9 +22,31 @@ namespace {
 
 // The WAL size (16 MiB) at which the WAL is checkpointed into state.db.
 constexpr int wal_pages_max = 4096;
-// Runs are constantly written and deleted, so this many free pages (8 MiB) or half of the file,
+// Blocks are constantly written and deleted, so this many free pages (8 MiB) or half of the file,
 // whichever is more, are kept for reuse. Beyond that, the file shrinks in steps.
 constexpr std::int64_t free_pages_min = 2048;
+// A large delta commits its blocks in transactions of this size, which bounds the page cache and
+// the WAL.
+constexpr std::uint64_t transaction_bytes_max = 4 << 20;
+// A larger delta shows that snapshots are falling behind, so it is written at full speed.
+constexpr std::uint64_t throttled_bytes_max = 16 << 20;
+constexpr std::chrono::milliseconds delta_sleep_max{500};
+constexpr std::chrono::milliseconds maintenance_sleep_max{100};
+// Once this much has been saved while a garbage collection was unfinished, each delta performs one
+// step of it per `bytes_per_overdue_step`. Otherwise constant writes could fill the disk.
+constexpr std::uint64_t overdue_bytes = 256 << 20;
+constexpr std::uint64_t bytes_per_overdue_step = 1 << 20;
+
+// Returns the size of the versions of a delta, or 0 for a chunk.
+std::uint64_t delta_bytes(const kv::SnapshotWrite& write) {
+  std::uint64_t bytes = 0;
+  if (const auto* delta = std::get_if<kv::SnapshotDelta>(&write)) {
+    for (const kv::KeyVersion& version : delta->versions) {
+      bytes += kv::stored_bytes(version);
+    }
+  }
+  return bytes;
+}
 
 // Returns true if state.db exists. Throws StoreError if it is missing although the log has been
 // compacted.
@@ -47,7 +70,10 @@ struct StateStore::Impl {
   Impl(DataDirectory& directory_, std::unique_ptr<VerifiedState> verified_)
       : directory(directory_),
         verified(std::move(verified_)),
-        runs(verified->database, verified->statements, verified->row.generation) {
+        collector(std::in_place, verified->statements, verified->row.generation, std::move(verified->usage)) {
+    // If SQLite spilled a page to the WAL and then changed it again, it would rewrite the checksums
+    // of all later frames, and so write them twice.
+    verified->database.execute("PRAGMA cache_spill=OFF");
     incoming.generation = verified->statements.newest_generation.step()
                               ? verified->statements.newest_generation.integer(0)
                               : 0;
@@ -72,7 +98,6 @@ struct StateStore::Impl {
     // so that the rows of an interrupted transfer never mix with those of another.
     std::uint64_t generation = 0;
     bool receiving = false;
-    Run run;  // Holds the keys received so far.
   };
 
   // Changes to the in-memory bookkeeping, which on_committed() applies only after the transaction
@@ -80,15 +105,16 @@ struct StateStore::Impl {
   struct WriteResult {
     std::uint64_t bytes = 0;
     std::optional<SnapshotRow> row;  // Set if the `snapshot` row changed.
-    std::optional<Run> run;
     IncomingSnapshot incoming;
+    BlockUsage usage{};  // The blocks that were written.
   };
 
   std::optional<std::uint64_t> commit(const kv::SnapshotWrite& write);
-  void on_committed(WriteResult result);
-  bool run_maintenance(std::size_t run_threshold);
-  bool merge_throttled(std::size_t run_threshold);
-  bool merge_runs(std::size_t run_threshold);
+  void on_committed(const kv::SnapshotWrite& write, WriteResult result);
+  bool run_maintenance(std::uint64_t garbage_bytes_min);
+  bool collect_garbage(std::uint64_t garbage_bytes_min);
+  void collect_overdue_garbage(std::uint64_t bytes);
+  BlockUsage save_versions(const std::deque<kv::KeyVersion>& versions);
   void checkpoint_if_due();
   void truncate_wal();
   WriteResult save(const kv::SnapshotDelta& delta);
@@ -99,8 +125,10 @@ struct StateStore::Impl {
 
   DataDirectory& directory;
   std::unique_ptr<VerifiedState> verified;
-  SortedRuns runs;
+  std::optional<GarbageCollector> collector;  // For the current generation; always set.
+  std::uint64_t bytes_since_collected = 0;  // Saved since `collector` last had nothing to do.
   IncomingSnapshot incoming;
+  BlockUsage incoming_usage;
   bool has_stale_generations = true;
   bool has_vacuumed = false;
   int checkpoint_threshold = wal_pages_max;
@@ -108,17 +136,19 @@ struct StateStore::Impl {
 
 // Returns nullopt, with the stored snapshot unchanged, if the disk is full.
 std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& write) {
+  // Only small local snapshots are throttled: their changes can wait in memory, whereas the leader
+  // waits for each chunk.
+  const std::uint64_t version_bytes = delta_bytes(write);
   std::optional<ScopedThrottle> throttle;
+  std::optional<ScopedBulkWrite> bulk_write;
+  if (std::holds_alternative<kv::SnapshotDelta>(write) && version_bytes <= throttled_bytes_max) {
+    throttle.emplace(delta_sleep_max);
+  } else {
+    bulk_write.emplace();
+  }
   WriteResult result;
   try {
-    while (runs.size() >= SortedRuns::runs_max) {
-      merge_runs(SortedRuns::runs_max);
-    }
-    // Only local snapshots are throttled: their changes can wait in memory, whereas the leader
-    // waits for each chunk.
-    if (std::holds_alternative<kv::SnapshotDelta>(write)) {
-      throttle.emplace();
-    }
+    collect_overdue_garbage(version_bytes);
     Transaction transaction(verified->database);
     result = std::visit([this](const auto& content) { return save(content); }, write);
     transaction.commit();
@@ -130,15 +160,18 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
     return std::nullopt;
   }
   const std::uint64_t bytes = result.bytes;
-  on_committed(std::move(result));
+  on_committed(write, std::move(result));
   checkpoint_if_due();
   return bytes;
 }
 
 // Also returns false if the disk is full; a later call retries.
-bool StateStore::Impl::run_maintenance(std::size_t run_threshold) {
+bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
+  const ScopedThrottle throttle(maintenance_sleep_max);
   try {
-    return delete_stale_generations() || merge_throttled(run_threshold) || vacuum_step();
+    const bool has_more = collect_garbage(garbage_bytes_min) || vacuum_step();
+    checkpoint_if_due();
+    return has_more;
   } catch (const SqliteError& error) {
     if (!error.is_no_space()) {
       throw;
@@ -148,28 +181,47 @@ bool StateStore::Impl::run_maintenance(std::size_t run_threshold) {
   }
 }
 
-// Does not merge during a snapshot transfer, which is about to replace the runs.
-bool StateStore::Impl::merge_throttled(std::size_t run_threshold) {
-  const ScopedThrottle throttle;
-  return !incoming.receiving && merge_runs(run_threshold);
-}
-
-bool StateStore::Impl::merge_runs(std::size_t run_threshold) {
-  const bool has_more = runs.merge_step(run_threshold);
-  checkpoint_if_due();
+bool StateStore::Impl::collect_garbage(std::uint64_t garbage_bytes_min) {
+  const bool has_more = delete_stale_generations() ||
+                        collector->step(verified->row.metadata.revisions.compacted, garbage_bytes_min);
+  if (!has_more) {
+    bytes_since_collected = 0;
+  }
   return has_more;
 }
 
-void StateStore::Impl::on_committed(WriteResult result) {
-  incoming = result.incoming;
-  if (result.run) {
-    runs.add(*result.run);
+// A full disk is left for the delta to report, because the delta may still fit.
+void StateStore::Impl::collect_overdue_garbage(std::uint64_t bytes) {
+  bytes_since_collected += bytes;
+  try {
+    for (std::uint64_t covered = 0; covered < bytes && bytes_since_collected > overdue_bytes;
+         covered += bytes_per_overdue_step) {
+      collect_garbage(default_garbage_bytes_min);
+      checkpoint_if_due();
+    }
+  } catch (const SqliteError& error) {
+    if (!error.is_no_space()) {
+      throw;
+    }
+    truncate_wal();
   }
+}
+
+void StateStore::Impl::on_committed(const kv::SnapshotWrite& write, WriteResult result) {
+  if (std::holds_alternative<kv::SnapshotDelta>(write)) {
+    collector->add(result.usage);
+  } else {
+    if (result.incoming.generation != incoming.generation) {
+      incoming_usage = {};
+    }
+    incoming_usage.add(result.usage);
+  }
+  incoming = result.incoming;
   if (!result.row) {
     return;
   }
   if (result.row->generation != verified->row.generation) {
-    runs.begin_generation(result.row->generation);
+    collector.emplace(verified->statements, result.row->generation, std::exchange(incoming_usage, {}));
     has_stale_generations = true;
   }
   verified->row = std::move(*result.row);
@@ -215,14 +267,33 @@ SnapshotRow StateStore::Impl::write_metadata(std::uint64_t generation,
   return row;
 }
 
-StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotDelta& delta) {
-  WriteResult result{.row = {}, .run = {}, .incoming = incoming};
+// May commit the caller's transaction and begin another. That keeps the delta atomic, because
+// startup ignores blocks that are newer than the revision in the `snapshot` row.
+BlockUsage StateStore::Impl::save_versions(const std::deque<kv::KeyVersion>& versions) {
   const std::uint64_t generation = verified->row.generation;
-  const std::vector<kv::KeyWrite> writes = kv::last_writes(delta.commands, delta.put_metadata);
-  for (const kv::KeyWrite& write : writes) {
-    result.bytes += kv::approximate_key_bytes(write.key.size(), write.value.value_or("").size());
+  const std::uint64_t first_number = collector->next_block_number();
+  verified->statements.delete_blocks_from.bind(generation, first_number).run();
+  BlockWriter writer(verified->statements, generation, first_number);
+  std::uint64_t committed_bytes = 0;
+  for (const kv::KeyVersion& version : versions) {
+    if (writer.usage().bytes - committed_bytes >= transaction_bytes_max) {
+      committed_bytes = writer.usage().bytes;
+      verified->database.execute("COMMIT");
+      checkpoint_if_due();
+      verified->database.execute("BEGIN IMMEDIATE");
+    }
+    if (version.revision() > verified->row.metadata.revisions.current) {
+      writer.add(version);
+    }
   }
-  result.run = runs.write(writes);
+  writer.flush();
+  return writer.usage();
+}
+
+StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotDelta& delta) {
+  WriteResult result{.row = {}, .incoming = incoming, .usage = save_versions(delta.versions)};
+  result.bytes = result.usage.bytes;
+  const std::uint64_t generation = verified->row.generation;
   for (const auto& [name, bytes] : delta.records) {
     if (bytes) {
       write_record(verified->statements, generation, name, *bytes);
@@ -236,22 +307,28 @@ StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotDelta& de
 }
 
 StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotChunk& chunk) {
-  WriteResult result{.row = {}, .run = {}, .incoming = incoming};
+  WriteResult result{.row = {}, .incoming = incoming};
   if (chunk.first) {
     result.incoming = {.generation = std::max(incoming.generation, verified->row.generation) + 1,
-                       .receiving = true,
-                       .run = {.number = 1}};
+                       .receiving = true};
   }
   ensure(result.incoming.receiving, "a snapshot transfer begins with its first chunk");
   for (const kv::StateRecord& record : chunk.records) {
     write_record(verified->statements, result.incoming.generation, record.name, record.bytes);
     result.bytes += kv::approximate_record_bytes(record.name, record.bytes);
   }
-  result.incoming.run = write_key_values(
-      verified->statements, result.incoming.generation, result.incoming.run, chunk.kvs);
+  BlockWriter writer(verified->statements,
+                     result.incoming.generation,
+                     chunk.first ? 0 : incoming_usage.next_number);
   for (const kv::KeyValue& kv : chunk.kvs) {
-    result.bytes += kv::approximate_bytes(kv.key, kv.versioned);
+    writer.add({.key = kv.key, .versioned = kv.versioned});
   }
+  for (const kv::KeyVersion& change : chunk.changes) {
+    writer.add(change);
+  }
+  writer.flush();
+  result.usage = writer.usage();
+  result.bytes += result.usage.bytes;
   if (chunk.metadata) {
     result.row = write_metadata(result.incoming.generation, *chunk.metadata);
     result.incoming.receiving = false;
@@ -269,12 +346,7 @@ bool StateStore::Impl::delete_stale_generations() {
   Transaction transaction(verified->database);
   bool deleted = false;
   PreparedStatements& statements = verified->statements;
-  for (Statement* statement : {&statements.delete_older_large_values,
-                               &statements.delete_newer_large_values,
-                               &statements.delete_older_records,
-                               &statements.delete_newer_records,
-                               &statements.delete_older_runs,
-                               &statements.delete_newer_runs}) {
+  for (Statement* statement : {&statements.delete_older_records, &statements.delete_newer_records, &statements.delete_older_blocks, &statements.delete_newer_blocks}) {
     statement->bind(current).run();
     deleted = deleted || verified->database.changes() > 0;
   }
@@ -332,14 +404,14 @@ std::uint64_t StateStore::write(const kv::SnapshotWrite& write) {
 std::optional<std::uint64_t> StateStore::try_write(const kv::SnapshotWrite& write) {
   try {
     return impl_->commit(write);
-  } catch (const std::runtime_error& error) {  // SqliteError, or CorruptionError from a merge.
+  } catch (const std::runtime_error& error) {  // SqliteError, or CorruptionError from a garbage collection.
     abort_on_failed_write(impl_->directory.path_of("state.db"), error);
   }
 }
 
-bool StateStore::run_maintenance(std::size_t run_threshold) {
+bool StateStore::run_maintenance(std::uint64_t garbage_bytes_min) {
   try {
-    return impl_->run_maintenance(run_threshold);
+    return impl_->run_maintenance(garbage_bytes_min);
   } catch (const std::runtime_error& error) {
     abort_on_failed_write(impl_->directory.path_of("state.db"), error);
   }

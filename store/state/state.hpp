@@ -12,7 +12,7 @@
 // compacted (thesis §5.1). The SQLite database state.db always holds the state as of exactly one
 // log entry. It is loaded into memory at startup and serves no client reads.
 //
-// There are two kinds of write (kv::SnapshotWrite), and each is one transaction:
+// There are two kinds of write (kv::SnapshotWrite), and each is atomic:
 //
 //   * A delta is a local, incremental snapshot. It stores only what has changed since the previous
 //     snapshot, so its cost does not depend on the size of the state.
@@ -21,14 +21,15 @@
 //     and the last chunk makes it current, so an interrupted transfer leaves the old snapshot
 //     intact.
 //
-// Keys are stored in sorted runs, as in an LSM tree. Sessions, leases and the MVCC history are
-// opaque records in the `metadata` table.
+// Each put and delete is appended once to the `block` table, from which startup rebuilds both the
+// keys and the MVCC history. Sessions and leases are opaque records in the `metadata` table.
 //
-//   state.hpp         StateStore, and Stores, which pairs it with the Raft log
-//   tables.hpp        the schema, the row checksums and the SQL statements
-//   sorted_runs.hpp   writing and merging sorted runs
-//   recovery.hpp      loading and verifying the snapshot at startup
-//   wipe.hpp          deleting or archiving the files of a node
+//   state.hpp              StateStore, and Stores, which pairs it with the Raft log
+//   tables.hpp             the schema, the row checksums and the SQL statements
+//   blocks.hpp             the encoding of puts and deletes
+//   garbage_collector.hpp  removing the versions that compaction has made unreachable
+//   recovery.hpp           loading and verifying the snapshot at startup
+//   wipe.hpp               deleting or archiving the files of a node
 //
 // Invariants: the snapshot's log index only increases, and is never before the base of the log.
 // Every row has a checksum, and a hash of the whole state reveals missing or stale rows at startup.
@@ -64,26 +65,25 @@ class StateStore {
   // first write.
   kv::Snapshot release_recovered();
 
-  // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, in one
-  // transaction; durable on return. Returns the approximate size of its keys and records in bytes.
+  // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, atomically;
+  // durable on return. Returns the approximate size of its keys and records in bytes.
   // Aborts the process on any failure, including a full disk. Requires: a completed snapshot has a
   // higher log index than the stored one.
   std::uint64_t write(const kv::SnapshotWrite& write);
-  // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, in one
-  // transaction; durable on return. Returns the approximate size of its keys and records in bytes.
+  // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, atomically;
+  // durable on return. Returns the approximate size of its keys and records in bytes.
   // Returns nullopt if the disk is full: the stored snapshot is then unchanged, and the caller may
   // retry. Aborts the process on any other failure.
   std::optional<std::uint64_t> try_write(const kv::SnapshotWrite& write);
 
-  // The default number of sorted runs at which run_maintenance() starts a merge, however small they
-  // are.
-  static constexpr std::size_t default_run_threshold = 64;
+  // The default amount of garbage below which run_maintenance() starts no collection.
+  static constexpr std::uint64_t default_garbage_bytes_min = 8 << 20;
 
-  // Performs one small step of background work: deleting the rows of obsolete snapshots, merging
-  // sorted runs (if there are `run_threshold` of them or they are large), or returning free pages
-  // to the file system. Returns true if the caller should call again, and false if nothing is left
-  // to do or the disk is full.
-  bool run_maintenance(std::size_t run_threshold = default_run_threshold);
+  // Performs one small step of background work: deleting the rows of obsolete snapshots, removing
+  // compacted versions (if they exceed `garbage_bytes_min`), or returning free pages to the file
+  // system. Returns true if the caller should call again, and false if nothing is left to do or the
+  // disk is full.
+  bool run_maintenance(std::uint64_t garbage_bytes_min = default_garbage_bytes_min);
 
  private:
   struct Impl;

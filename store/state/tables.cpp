@@ -11,17 +11,15 @@ namespace graftd::store::state {
 
 namespace {
 
-// `run` has a separate index instead of being WITHOUT ROWID. In such a table, SQLite reads the
+// `block` has a separate index instead of being WITHOUT ROWID. In such a table, SQLite reads the
 // whole of each large row whose key it compares.
 constexpr std::array schema_statements = {
-    "CREATE TABLE large_value(generation INTEGER NOT NULL, key BLOB NOT NULL, revision INTEGER NOT "
-    "NULL, value BLOB NOT NULL, checksum INTEGER NOT NULL, PRIMARY KEY(generation, key)) STRICT, "
-    "WITHOUT ROWID",
     "CREATE TABLE metadata(generation INTEGER NOT NULL, name BLOB NOT NULL, bytes BLOB NOT NULL, "
     "checksum INTEGER NOT NULL, PRIMARY KEY(generation, name)) STRICT, WITHOUT ROWID",
-    "CREATE TABLE run(generation INTEGER NOT NULL, number INTEGER NOT NULL, part INTEGER NOT NULL, "
-    "writes INTEGER NOT NULL, bytes BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT",
-    "CREATE UNIQUE INDEX run_part ON run(generation, number, part)",
+    "CREATE TABLE block(generation INTEGER NOT NULL, number INTEGER NOT NULL, oldest INTEGER NOT "
+    "NULL, checksum INTEGER NOT NULL, values_checksum INTEGER NOT NULL, keys BLOB NOT NULL, vals "
+    "BLOB NOT NULL) STRICT",
+    "CREATE UNIQUE INDEX block_number ON block(generation, number)",
     "CREATE TABLE snapshot(generation INTEGER NOT NULL, node TEXT NOT NULL, directory INTEGER NOT "
     "NULL, head BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT",
 };
@@ -38,24 +36,8 @@ Digest row_checksum(const SnapshotRow& row, std::string_view metadata) {
   return digest_of(bytes);
 }
 
-Digest large_value_checksum(std::uint64_t generation,
-                            std::string_view key,
-                            std::string_view value,
-                            Revision revision) {
-  return digest_of(value, digest_of(key, {generation * 0x9e3779b97f4a7c15U + revision.value}));
-}
-
 Digest record_checksum(std::uint64_t generation, std::string_view name, std::string_view bytes) {
   return digest_of(bytes, digest_of(name, digest_of("record", {generation})));
-}
-
-Digest row_checksum(std::uint64_t generation, const RunBlock& block) {
-  std::string header = "run";
-  ByteWriter writer(header);
-  for (const std::uint64_t number : {generation, block.run, block.number, block.writes}) {
-    writer.varint(number);
-  }
-  return digest_of(block.bytes, digest_of(header));
 }
 
 std::string encode_snapshot_metadata(const kv::SnapshotMetadata& metadata) {
@@ -96,45 +78,6 @@ void write_snapshot_row(PreparedStatements& statements, const SnapshotRow& row) 
             Blob{metadata},
             row_checksum(row, metadata).value)
       .run();
-}
-
-void write_large_value(PreparedStatements& statements,
-                       std::uint64_t generation,
-                       std::string_view key,
-                       std::string_view value,
-                       Revision revision) {
-  statements.write_large_value
-      .bind(generation,
-            Blob{key},
-            revision.value,
-            Blob{value},
-            large_value_checksum(generation, key, value, revision).value)
-      .run();
-}
-
-void write_run_block(PreparedStatements& statements,
-                     std::uint64_t generation,
-                     const RunBlock& block) {
-  statements.write_block
-      .bind(generation,
-            block.run,
-            block.number,
-            block.writes,
-            Blob{block.bytes},
-            row_checksum(generation, block).value)
-      .run();
-}
-
-RunBlock read_run_block(Statement& query, std::uint64_t generation) {
-  const RunBlock block{.run = query.integer(0),
-                       .number = query.integer(1),
-                       .writes = query.integer(2),
-                       .bytes = query.blob(3)};
-  if (row_checksum(generation, block).value != query.integer(4)) {
-    throw CorruptionError(
-        fmt::format("part {} of run {} does not match its checksum", block.number, block.run));
-  }
-  return block;
 }
 
 void write_record(PreparedStatements& statements,

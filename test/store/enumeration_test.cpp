@@ -23,8 +23,8 @@ constexpr int attempts_max = 3;
 
 // Small enough that the log's WAL is checkpointed several times during the script.
 constexpr int test_wal_pages = 10;
-// Small enough that the sorted runs are merged several times during the script.
-constexpr std::size_t test_runs_max = 2;
+// Small enough that garbage is collected several times during the script.
+constexpr std::uint64_t test_garbage_bytes_min = 1;
 
 // Reports the number of completed steps from the child process to the parent.
 struct ProgressReporter {
@@ -57,7 +57,7 @@ void execute_step(state::Stores& stores, const Step& step) {
     stores.log.maybe_checkpoint(test_wal_pages);
   } else if (const auto* state = std::get_if<kv::SnapshotWrite>(&step)) {
     retry_until_space([&] { return stores.state.try_write(*state).has_value(); });
-    stores.state.run_maintenance(test_runs_max);  // Performs only one step of a merge.
+    stores.state.run_maintenance(test_garbage_bytes_min);  // Performs only one step.
   }
 }
 

@@ -1,6 +1,7 @@
 #include "test/store/script.hpp"
 
 #include "core/kv/snapshot.hpp"
+#include "core/kv/snapshot_reader.hpp"
 
 #include <map>
 #include <utility>
@@ -116,12 +117,9 @@ class ScriptBuilder {
       apply(it->second);
     }
     saved_ = last_;
-    kv::SnapshotMetadata metadata = make_metadata();
-    kv::StateMachine::Unsaved unsaved = state_.drain_unsaved();
-    add(kv::SnapshotWrite{kv::SnapshotDelta{std::move(metadata),
-                                            std::move(unsaved.commands),
-                                            kv::drain_record_changes(state_, sessions_),
-                                            std::move(unsaved.put_metadata)}});
+    state_.history().compact(state_.revisions().current);  // Leaves garbage to collect.
+    add(kv::SnapshotWrite{kv::SnapshotDelta{
+        make_metadata(), state_.drain_unsaved(), kv::drain_record_changes(state_, sessions_)}});
   }
 
   void compact() {
@@ -144,23 +142,9 @@ class ScriptBuilder {
       chunks.push_back(
           {.first = chunks.empty(), .records = {{name, bytes}}, .kvs = {}, .metadata = {}});
     }
-    kv::History::Reader reader = state_.history().open_reader(state_.revisions().current);
-    kv::History sent;
-    while (std::optional<kv::History::Page> page = state_.history().read_page(reader)) {
-      sent.load_page(page->number, page->bytes);
-      chunks.push_back({.first = chunks.empty(),
-                        .records = {kv::to_record(std::move(*page))},
-                        .kvs = {},
-                        .metadata = {}});
-    }
-    sent.finish_loading({}, reader.up_to);
-    state_.history().rebase_on(sent, reader.up_to);
-    state_.open_view(node0);
-    while (!state_.is_view_finished(node0)) {
+    for (kv::SnapshotReader reader(state_, node0); !reader.finished();) {
       kv::SnapshotChunk chunk{.first = chunks.empty(), .records = {}, .kvs = {}, .metadata = {}};
-      for (auto& [key, versioned] : state_.read_view(node0, 3000)) {
-        chunk.kvs.push_back({key, *versioned});
-      }
+      reader.read(state_, 3000, chunk.kvs, chunk.changes);
       chunks.push_back(std::move(chunk));
     }
     state_.close_view(node0);

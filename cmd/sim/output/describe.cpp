@@ -182,14 +182,15 @@ std::string describe_body(const raft::InstallSnapshotRequest& request) {
                                  format_position(request.position.index, request.position.term),
                                  request.chunk,
                                  request.done ? " (last):" : ":");
-  const auto sessions = std::ranges::count_if(chunk.records, [](const kv::StateRecord& record) {
-    return !kv::is_history_record(record.name);
-  });
-  if (sessions > 0) {
-    text += fmt::format(" {} metadata records", sessions);
+  if (!chunk.records.empty()) {
+    text += fmt::format(" {} metadata records", chunk.records.size());
   }
   for (const kv::KeyValue& kv : chunk.kvs) {
     text += fmt::format(" {}={}", kv.key, kv.versioned.value.view());
+  }
+  for (const kv::KeyVersion& change : chunk.changes) {
+    text += change.deleted ? fmt::format(" -{}", change.key)
+                           : fmt::format(" {}={}", change.key, change.versioned.value.view());
   }
   return text;
 }

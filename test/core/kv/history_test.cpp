@@ -1,12 +1,13 @@
 #include "core/kv/history.hpp"
 
-#include "core/kv/snapshot.hpp"
+#include "core/kv/snapshot_reader.hpp"
 #include "core/kv/state_machine.hpp"
 #include "core/random.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <string>
 #include <vector>
@@ -80,27 +81,33 @@ void check_history(const StateMachine& store,
   check_events(store, {(revisions.compacted.value + revisions.current.value) / 2 + 1});
 }
 
-// Builds a store from the keys of `store` and the loaded history `pages`, as recovery or a snapshot
-// transfer does. Checks that it equals `store`.
-StateMachine reload(const StateMachine& store, History pages) {
-  StateMachine loaded;
-  for (const KeyValue& kv : store.range({prefix_range("")}).kvs) {
-    loaded.load(kv.key, kv.versioned);
-  }
-  CHECK(loaded.finish_loading(store.revisions(), std::move(pages), {}));
+void check_loaded(StateMachine& loaded, const StateMachine& store) {
+  CHECK(loaded.finish_loading(store.revisions(), {}));
   CHECK(loaded.digest() == store.digest());
   CHECK(loaded.history() == store.history());
-  return loaded;
+}
+
+// Loads the next chunk of `reader` into `received`, as a follower does.
+void transfer_chunk(SnapshotReader& reader, StateMachine& store, StateMachine& received) {
+  std::vector<KeyValue> kvs;
+  std::vector<KeyVersion> changes;
+  reader.read(store, 300, kvs, changes);
+  for (const KeyValue& kv : kvs) {
+    received.load(kv.key, kv.versioned);
+  }
+  for (const KeyVersion& change : changes) {
+    CHECK(received.load_change(change));
+  }
 }
 
 // Returns the store as a follower has it after a snapshot transfer.
-StateMachine transfer_snapshot(const StateMachine& store) {
-  History::Reader reader = store.history().open_reader(store.revisions().current);
-  History pages;
-  while (std::optional<History::Page> page = store.history().read_page(reader)) {
-    CHECK(pages.load_page(page->number, page->bytes));
+StateMachine transfer_snapshot(StateMachine store) {
+  StateMachine received;
+  for (SnapshotReader reader(store, {"follower"}); !reader.finished();) {
+    transfer_chunk(reader, store, received);
   }
-  return reload(store, std::move(pages));
+  check_loaded(received, store);
+  return received;
 }
 
 // Formats each event as "key=value@revision " for a put or "key@revision " for a delete.
@@ -131,7 +138,7 @@ TEST_CASE("H3: a read at any uncompacted revision returns the contents at that r
 TEST_CASE("H5: a saved history loads unchanged for any interleaving of saves and compactions") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     RandomWorkload workload(seed);
-    std::map<std::string, std::string> disk;
+    std::vector<KeyVersion> disk;
     for (int save = 0; save < 30; ++save) {
       for (std::uint64_t writes = workload.random.below(20); writes > 0; --writes) {
         workload.write();
@@ -139,27 +146,21 @@ TEST_CASE("H5: a saved history loads unchanged for any interleaving of saves and
       if (workload.random.below(3) == 0) {
         workload.compact();
       }
-      Sessions sessions;
-      for (auto& [name, bytes] : drain_record_changes(workload.store, sessions)) {
-        if (bytes) {
-          disk.insert_or_assign(name, *bytes);
+      std::ranges::move(workload.store.drain_unsaved(), std::back_inserter(disk));
+      StateMachine loaded;
+      for (const KeyVersion& version : disk) {
+        if (version.revision() < workload.store.revisions().compacted) {
+          loaded.load_compacted(version);
         } else {
-          disk.erase(name);
+          CHECK(loaded.load_change(version));
         }
       }
-      Sessions empty_sessions;
-      Leases leases;
-      History pages;
-      for (const auto& [name, bytes] : disk) {
-        CHECK(load_record({empty_sessions, pages, leases}, name, bytes));
-      }
-      StateMachine loaded = reload(workload.store, std::move(pages));
+      check_loaded(loaded, workload.store);
       check_history(loaded, workload.ranges_by_revision);
       if (workload.random.below(4) == 0) {
         workload.store = std::move(loaded);  // Simulates a restart.
       }
     }
-    CHECK(disk.size() < 31);
   }
 }
 
@@ -167,50 +168,54 @@ TEST_CASE(
     "H5: a history that is compacted while it is sent arrives as it was when the transfer began") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     RandomWorkload workload(seed);
-    for (int i = 0; i < 2000; ++i) {
+    for (int i = 0; i < 200; ++i) {
       workload.write();
     }
-    const StateMachine::Unsaved unsaved = workload.store.drain_unsaved();
-    const RangeResult keys = workload.store.range({workload.all_keys});
     workload.compact();
-    const Revisions sent_revisions = workload.store.revisions();
-    History::Reader reader = workload.store.history().open_reader(sent_revisions.current);
-    History pages;
-    while (std::optional<History::Page> page = workload.store.history().read_page(reader)) {
-      CHECK(pages.load_page(page->number, page->bytes));
+    const StateMachine sent = workload.store;
+    SnapshotReader reader(workload.store, {"follower"});
+    StateMachine received;
+    while (!reader.finished()) {
+      transfer_chunk(reader, workload.store, received);
       workload.write();
-      workload.keep_from = workload.store.history().revision_needed_by(reader).value();
+      workload.keep_from = reader.revision_needed();
       workload.compact();
     }
-    StateMachine received;
-    for (const KeyValue& kv : keys.kvs) {
-      received.load(kv.key, kv.versioned);
+    if (seed % 2 == 0) {
+      check_loaded(received, sent);
+    } else {  // An extended transfer arrives as it was at the extension.
+      REQUIRE(reader.extend(workload.store));
+      while (!reader.finished()) {
+        transfer_chunk(reader, workload.store, received);
+      }
+      check_loaded(received, workload.store);
     }
-    CHECK(received.finish_loading(sent_revisions, std::move(pages), {}));
     check_history(received, workload.ranges_by_revision);
   }
 }
 
-TEST_CASE("loading a history with a missing page fails") {
-  RandomWorkload workload(1);
-  for (int i = 0; i < 8000; ++i) {
-    workload.write();
-  }
-  const Revisions revisions = workload.store.revisions();
-  History::Reader reader = workload.store.history().open_reader(revisions.current);
-  std::vector<History::Page> pages;
-  while (std::optional<History::Page> page = workload.store.history().read_page(reader)) {
-    pages.push_back(*std::move(page));
-  }
-  REQUIRE(pages.size() > 3);
-  for (std::size_t missing = 0; missing < pages.size(); ++missing) {
-    History history;
-    for (std::size_t i = 0; i < pages.size(); ++i) {
-      CHECK((i == missing || history.load_page(pages[i].number, pages[i].bytes)));
+TEST_CASE("loading a history with a missing change fails") {
+  StateMachine store;
+  store.apply({1}, encode_command(Put{{{"a", "1"}, {"b", "1"}}}));
+  store.apply({2}, encode_command(Put{{{"a", "2"}}}));
+  store.apply({3}, encode_command(Delete{"b"}));
+  store.apply({4}, encode_command(Put{{{"c", "1"}}}));
+  const std::deque<KeyVersion> versions = store.drain_unsaved();
+  for (std::size_t missing = 0; missing <= versions.size(); ++missing) {
+    StateMachine loaded;
+    bool is_valid = true;
+    for (std::size_t i = 0; i < versions.size(); ++i) {
+      is_valid = is_valid && (i == missing || loaded.load_change(versions[i]));
     }
-    CHECK(!history.finish_loading(revisions.compacted, revisions.current));
+    is_valid = is_valid && loaded.finish_loading(store.revisions(), {});
+    CHECK(is_valid == (missing == versions.size()));
   }
-  CHECK(!History().load_page(1, pages.front().bytes.substr(1)));
+}
+
+TEST_CASE("unsaved versions share their values with the store") {
+  StateMachine store;
+  store.apply({1}, encode_command(Txn{.then_ops = {PutOp{"a", "1"}}}));
+  CHECK(store.drain_unsaved().at(0).versioned.value.data() == store.find("a")->value.data());
 }
 
 TEST_CASE("a new store is at revision 1 and has history from its first write") {

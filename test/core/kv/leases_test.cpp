@@ -124,15 +124,14 @@ TEST_CASE("leases and their attached keys are restored from saved records") {
     disk.insert_or_assign(name, std::move(bytes));
   }
   StateMachine loaded;
-  History pages;
   Leases leases;
   for (const auto& [name, bytes] : disk) {
-    CHECK((!bytes || load_record({sessions, pages, leases}, name, *bytes)));
+    CHECK((!bytes || load_record({sessions, leases}, name, *bytes)));
   }
-  for (const KeyValue& kv : store.state.range({prefix_range("")}).kvs) {
-    loaded.load(kv.key, kv.versioned);
+  for (const KeyVersion& version : store.state.drain_unsaved()) {
+    CHECK(loaded.load_change(version));
   }
-  CHECK(loaded.finish_loading(store.state.revisions(), std::move(pages), std::move(leases)));
+  CHECK(loaded.finish_loading(store.state.revisions(), std::move(leases)));
   CHECK(loaded.leases() == store.state.leases());
   CHECK(loaded.leases().find(kept)->keys.contains("a"));
   CHECK(loaded.digest() == store.state.digest());
@@ -141,5 +140,5 @@ TEST_CASE("leases and their attached keys are restored from saved records") {
 TEST_CASE("loading fails if a key is attached to a missing lease") {
   StateMachine loaded;
   loaded.load("a", {"x", {3}, {{3}, 1, {9}}});
-  CHECK(!loaded.finish_loading({{3}, {3}}, History(), {}));
+  CHECK(!loaded.finish_loading({{3}, {3}}, {}));
 }

@@ -43,13 +43,13 @@ TEST_CASE("the digest depends on the state, not on the commands that produced it
   CHECK(direct.digest() == indirect.digest());
 }
 
-TEST_CASE("update() applies saved puts and deletes to a loaded state") {
+TEST_CASE("load_compacted() applies saved puts and deletes to a loaded state") {
   StateMachine state;
   state.load("a", {"old", {5}});
   state.load("b", {"old", {5}});
-  state.update({.key = "a", .value = "new", .revision = {6}});
-  state.update({.key = "b", .value = {}, .revision = {6}});
-  state.update({.key = "c", .value = {}, .revision = {6}});
+  state.load_compacted({.key = "a", .versioned = {"new", {6}}});
+  state.load_compacted({.key = "b", .versioned = {"", {6}}, .deleted = true});
+  state.load_compacted({.key = "c", .versioned = {"", {6}}, .deleted = true});
   StateMachine direct;
   direct.load("a", {"new", {6}});
   CHECK(state.digest() == direct.digest());
@@ -124,7 +124,6 @@ TEST_CASE("a view shows the keys as they were when it was opened") {
   apply_put(state, 7, "c", "back");               // and created again
   apply_put(state, 8, "e", "2");
   apply_put(state, 9, "f", "new");
-  CHECK(format_chunk(state.read_view(view_owner, 1)).empty());  // skips "b"
   CHECK(format_chunk(state.read_view(view_owner, 1)) == "c=1 ");
   CHECK(!state.is_view_finished(view_owner));
   CHECK(format_chunk(state.read_view(view_owner, 1000)) == "e=1 ");

@@ -57,7 +57,9 @@ std::vector<raft::MessageBody> sample_payloads() {
   return {
       make_body(ChunkPayload{{}, {{"a", {"1", {4}}}, {"b", {"", {5}}}}, std::nullopt}),
       make_body(ChunkPayload{{{"s1", std::string("\0x", 2)}, {"c", ""}}, {}, metadata}),
-      make_body(ChunkPayload{{{"h1", "x"}}, {kv}, std::nullopt}),
+      make_body(ChunkPayload{
+          .kvs = {kv},
+          .changes = {{"k", {"w", {8}, {{5}, 3}}, false, 1, 18}, {"k", {"", {9}}, true}}}),
       make_body(ChunkPayload{{}, {kv}, with_revisions}),
       make_body(ChunkPayload{{}, {}, with_revisions}),
       make_body(kv::TxnRequest{txn}),

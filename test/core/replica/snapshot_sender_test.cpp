@@ -70,9 +70,12 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture, "the history and the keys share the limit of a chunk") {
   options.snapshot_chunk_bytes_max = 40'000;
-  // Each key is written twice, which yields 30 kB of history and 30 kB of current values.
+  // Yields 30 kB of keys from before the compacted revision, and 30 kB of history.
   for (int i = 0; i < 60; ++i) {
-    execute(kv::Put{{{"key" + std::to_string(i % 30), std::string(1000, 'x')}}});
+    execute(kv::Put{{{"key" + std::to_string(i), std::string(1000, 'x')}}});
+    if (i == 30) {
+      execute(kv::CompactHistory{});
+    }
   }
   // The transfer starts over, and now includes the new keys.
   reply({.transfer_id = 1, .next_chunk = 1});
@@ -81,6 +84,28 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture, "the history and the keys share the lim
   REQUIRE(last_chunk().transfer_id == 2);
   CHECK(last_chunk().data.size() > 30'000);
   CHECK(last_chunk().data.size() < 45'000);
+}
+
+TEST_CASE_FIXTURE(SnapshotSenderFixture,
+                  "a transfer that outlasts the log ends at an entry that the log still follows") {
+  execute(kv::Put{{{"a", "3"}}});
+  execute(kv::Delete{"b"});
+  raft.on_snapshot_written(raft.log().last_position());
+  raft.compact(ctx, std::nullopt);
+  kv::StateMachine received;
+  ChunkPayload payload;
+  for (std::uint64_t chunk = 1; chunk < 10 && !payload.metadata; ++chunk) {
+    payload = std::get<ChunkPayload>(decode_payload(last_chunk()).value());
+    for (const kv::KeyVersion& change : payload.changes) {
+      CHECK(received.load_change(change));
+    }
+    reply({.transfer_id = 1, .next_chunk = chunk});
+  }
+  REQUIRE(payload.metadata);
+  CHECK(payload.metadata->position == raft.log().last_position());
+  CHECK(last_chunk().position == payload.metadata->position);
+  CHECK(received.finish_loading(payload.metadata->revisions, {}));
+  CHECK(received.digest() == state.store().digest());
 }
 
 }  // namespace graftd::replica

@@ -34,8 +34,8 @@ namespace {
 
 // The WAL size that triggers a checkpoint. It is small so that checkpoints are frequent.
 constexpr int sim_wal_pages = 20;
-// The limit on sorted runs in the state store. It is small so that merges are frequent.
-constexpr std::size_t sim_runs_max = 3;
+// Small, so that the state store collects garbage often.
+constexpr std::uint64_t sim_garbage_bytes_min = 1;
 
 // The approximate number of disk calls in a start. Crashes are scheduled within this range.
 constexpr std::uint64_t calls_per_start = 60;
@@ -195,7 +195,7 @@ bool RealStorage::write_snapshot(const kv::SnapshotWrite& write) {
   if (!stores_->state.try_write(write)) {
     return false;
   }
-  while (stores_->state.run_maintenance(sim_runs_max)) {
+  while (stores_->state.run_maintenance(sim_garbage_bytes_min)) {
   }
   return true;
 }

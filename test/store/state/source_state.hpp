@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/kv/snapshot.hpp"
+#include "core/kv/snapshot_reader.hpp"
 #include "store/database_file.hpp"
 #include "store/log/log.hpp"
 #include "store/state/state.hpp"
@@ -49,11 +50,7 @@ struct SourceState {
 
   // Returns the changes since the previous call as an incremental snapshot.
   kv::SnapshotDelta drain_delta() {
-    kv::StateMachine::Unsaved unsaved = state.drain_unsaved();
-    return {metadata(),
-            std::move(unsaved.commands),
-            kv::drain_record_changes(state, sessions),
-            std::move(unsaved.put_metadata)};
+    return {metadata(), state.drain_unsaved(), kv::drain_record_changes(state, sessions)};
   }
 
   // Returns the whole state as the chunks that a leader would send. `bytes_max` limits the size of
@@ -64,19 +61,9 @@ struct SourceState {
       chunks.push_back(
           {.first = chunks.empty(), .records = {{name, bytes}}, .kvs = {}, .metadata = {}});
     }
-    kv::History::Reader reader = state.history().open_reader(state.revisions().current);
-    while (std::optional<kv::History::Page> page = state.history().read_page(reader)) {
-      chunks.push_back({.first = chunks.empty(),
-                        .records = {kv::to_record(std::move(*page))},
-                        .kvs = {},
-                        .metadata = {}});
-    }
-    state.open_view(node0);
-    while (!state.is_view_finished(node0)) {
+    for (kv::SnapshotReader reader(state, node0); !reader.finished();) {
       kv::SnapshotChunk chunk{.first = chunks.empty(), .records = {}, .kvs = {}, .metadata = {}};
-      for (auto& [key, versioned] : state.read_view(node0, bytes_max)) {
-        chunk.kvs.push_back({key, *versioned});
-      }
+      reader.read(state, bytes_max, chunk.kvs, chunk.changes);
       chunks.push_back(std::move(chunk));
     }
     chunks.back().metadata = metadata();

@@ -21,8 +21,7 @@ namespace graftd::test {
 
 namespace {
 
-// Saves two runs: one with 500 keys in two blocks, and one with a single key. The value of "key9"
-// goes to the large_value table.
+// Saves two blocks: one with 500 keys, and one with a single key.
 void make_state(const std::string& path, SourceState& source) {
   NodeDirectory node(path);
   StateStore store = node.open_state();
@@ -256,27 +255,25 @@ TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and le
     replace_files(path, intact);
   };
   execute_sql(path, "UPDATE metadata SET bytes = x'00' WHERE name = CAST('sclient' AS BLOB)");
-  check_rejected("metadata row 5 does not match its checksum");
+  check_rejected("metadata row 3 does not match its checksum");
   execute_sql(path, "DELETE FROM metadata WHERE name = CAST('sclient' AS BLOB)");
   check_rejected("do not match the stored digest");
   execute_sql(path, "DELETE FROM metadata WHERE substr(name, 1, 1) = CAST('p' AS BLOB)");
   check_rejected("do not match the stored digest");
   execute_sql(path, "UPDATE metadata SET generation = 0 WHERE name = CAST('c' AS BLOB)");
   check_rejected("do not match the stored digest");
-  execute_sql(path, "UPDATE large_value SET value = x'00' WHERE key = CAST('key9' AS BLOB)");
-  check_rejected("large_value row 1 does not match its checksum");
-  execute_sql(path, "DELETE FROM large_value WHERE key = CAST('key9' AS BLOB)");
-  check_rejected("do not match the stored digest");
-  execute_sql(path, "UPDATE run SET bytes = x'00'");
-  check_rejected("part 0 of run 1 does not match its checksum");
-  execute_sql(path, "UPDATE run SET number = 3 WHERE number = 2");
-  check_rejected("part 0 of run 3 does not match its checksum");
-  execute_sql(path, "UPDATE run SET part = 9 WHERE part = 1");
-  check_rejected("part 9 of run 1 does not match its checksum");
-  execute_sql(path, "UPDATE run SET writes = 9 WHERE number = 2");
-  check_rejected("part 0 of run 2 does not match its checksum");
-  execute_sql(path, "DELETE FROM run WHERE part = 1");
-  check_rejected("do not match the stored digest");
+  execute_sql(path, "UPDATE block SET vals = x'00' WHERE number = 1");
+  check_rejected("block 1 has values that do not match their checksum");
+  execute_sql(path, "UPDATE block SET keys = x'00'");
+  check_rejected("block 0 does not match its checksum");
+  execute_sql(path, "UPDATE block SET number = 9 WHERE number = 1");
+  check_rejected("block 9 does not match its checksum");
+  execute_sql(path, "UPDATE block SET oldest = 9999 WHERE number = 1");
+  check_rejected("block 1 does not match its checksum");
+  execute_sql(path, "DELETE FROM block WHERE number = 0");
+  check_rejected("has a gap");
+  execute_sql(path, "DELETE FROM block WHERE number = 1");
+  check_rejected("has a gap");
   execute_sql(path, "UPDATE snapshot SET generation = 2");
   check_rejected("snapshot row does not match");
   execute_sql(path, "DELETE FROM snapshot");

@@ -1,0 +1,204 @@
+#include "store/state/garbage_collector.hpp"
+
+#include "core/digest.hpp"
+#include "core/keyed_hash.hpp"
+#include "store/database_file.hpp"
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include <algorithm>
+#include <array>
+#include <random>
+#include <utility>
+#include <vector>
+
+namespace graftd::store::state {
+
+namespace {
+
+// The limits of one step, for which a snapshot may have to wait.
+constexpr int blocks_per_step = 64;
+constexpr std::uint64_t rewritten_bytes_per_step = 1 << 20;
+
+// Identifies a key by 96 bits, of which 64 come from a secret hash key, so that clients cannot
+// construct collisions. The keys themselves would take too much memory.
+using KeyFingerprint = std::array<std::uint32_t, 3>;
+
+struct HashKeyFingerprint {
+  std::size_t operator()(const KeyFingerprint& fingerprint) const {
+    return std::size_t{fingerprint[0]} * 0x10001U + fingerprint[1];
+  }
+};
+
+// The state of a collection for the compacted versions of one key.
+struct CompactedVersions {
+  std::uint32_t unswept : 31 = 0;
+  std::uint32_t has_kept_put : 1 = 0;  // An unreachable put remains in a block.
+};
+
+HashKey random_hash_key() {
+  std::random_device device;
+  std::uniform_int_distribution<std::uint64_t> any;
+  return {any(device), any(device)};
+}
+
+std::uint64_t entry_bytes(const BlockEntry& entry) {
+  return kv::stored_bytes(entry.header.key.size(), entry.value_bytes);
+}
+
+}  // namespace
+
+struct GarbageCollector::Collection {
+  CompactedVersions& versions_of(std::string_view key) {
+    const std::uint64_t hash = keyed_hash(hash_key, key);
+    return keys[{static_cast<std::uint32_t>(hash),
+                 static_cast<std::uint32_t>(hash >> 32),
+                 static_cast<std::uint32_t>(hash_content(key).value)}];
+  }
+
+  Revision compacted;
+  std::uint64_t new_garbage_bytes = 0;  // The estimate at the start.
+  // A block is rewritten if at most one in this many of its bytes is still needed.
+  std::uint64_t rewrite_ratio = 0;
+  HashKey hash_key = random_hash_key();
+  boost::unordered_flat_map<KeyFingerprint, CompactedVersions, HashKeyFingerprint> keys{};
+  bool is_sweeping = false;
+  std::uint64_t next_number = 0;
+  std::uint64_t removed_bytes = 0;  // In the current step.
+  std::uint64_t kept_garbage_bytes = 0;
+};
+
+GarbageCollector::GarbageCollector(PreparedStatements& statements,
+                                   std::uint64_t generation,
+                                   BlockUsage usage)
+    : statements_(statements), generation_(generation), usage_(std::move(usage)) {}
+
+GarbageCollector::~GarbageCollector() = default;
+
+bool GarbageCollector::is_due(Revision compacted, std::uint64_t garbage_bytes_min) {
+  auto& future = usage_.future_garbage;
+  for (; !future.empty() && future.front().revision < compacted; future.pop_front()) {
+    new_garbage_bytes_ += future.front().bytes;
+  }
+  return new_garbage_bytes_ > std::max(garbage_bytes_min, usage_.bytes / 4);
+}
+
+bool GarbageCollector::step(Revision compacted, std::uint64_t garbage_bytes_min) {
+  // An exception destroys the collection, whose counts no longer match the blocks.
+  std::unique_ptr<Collection> collection = std::move(collection_);
+  if (!collection) {
+    if (!is_due(compacted, garbage_bytes_min)) {
+      return false;
+    }
+    // Rewriting fuller blocks costs more writes, so it waits until garbage dominates the file.
+    const bool is_mostly_garbage = kept_garbage_bytes_ + new_garbage_bytes_ > usage_.bytes / 3 * 2;
+    collection =
+        std::make_unique<Collection>(Collection{.compacted = compacted,
+                                                .new_garbage_bytes = new_garbage_bytes_,
+                                                .rewrite_ratio = is_mostly_garbage ? 2U : 4U});
+  }
+  if (!collection->is_sweeping && count_step(*collection)) {
+    collection->is_sweeping = true;
+    collection->next_number = 0;
+  }
+  if (collection->is_sweeping && sweep_step(*collection)) {
+    new_garbage_bytes_ -= collection->new_garbage_bytes;
+    kept_garbage_bytes_ = collection->kept_garbage_bytes;
+  } else {
+    collection_ = std::move(collection);
+  }
+  return true;
+}
+
+std::optional<Block> GarbageCollector::next_block(Collection& collection) {
+  Statement& query = statements_.read_next_block_keys.bind(
+      generation_, collection.next_number, collection.compacted.value);
+  if (!query.step()) {
+    return std::nullopt;
+  }
+  Block block = read_block(query, generation_);
+  query.reset();
+  collection.next_number = block.number + 1;
+  return block;
+}
+
+bool GarbageCollector::count_step(Collection& collection) {
+  for (int blocks = 0; blocks < blocks_per_step; ++blocks) {
+    const std::optional<Block> block = next_block(collection);
+    if (!block) {
+      return true;
+    }
+    for (const BlockEntry& entry : decode_entries(*block)) {
+      if (entry.header.revision < collection.compacted) {
+        ++collection.versions_of(entry.header.key).unswept;
+      }
+    }
+  }
+  return false;
+}
+
+bool GarbageCollector::sweep_step(Collection& collection) {
+  Transaction transaction(statements_.database);
+  bool is_complete = false;
+  std::uint64_t rewritten_bytes = 0;
+  for (int blocks = 0;
+       !is_complete && blocks < blocks_per_step && rewritten_bytes < rewritten_bytes_per_step;
+       ++blocks) {
+    const std::optional<Block> block = next_block(collection);
+    is_complete = !block;
+    rewritten_bytes += block ? sweep(collection, *block) : 0;
+  }
+  transaction.commit();
+  usage_.bytes -= std::exchange(collection.removed_bytes, 0);
+  return is_complete;
+}
+
+std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block) {
+  const std::vector<BlockEntry> entries = decode_entries(block);
+  std::vector<bool> is_garbage(entries.size());
+  std::uint64_t needed_bytes = 0;
+  std::uint64_t garbage_bytes = 0;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    const kv::VersionHeader& header = entries[i].header;
+    if (header.revision < collection.compacted) {
+      CompactedVersions& versions = collection.versions_of(header.key);
+      const bool is_last = --versions.unswept == 0;
+      is_garbage[i] = !is_last || (header.deleted && versions.has_kept_put == 0);
+    }
+    (is_garbage[i] ? garbage_bytes : needed_bytes) += entry_bytes(entries[i]);
+  }
+  if (needed_bytes * collection.rewrite_ratio > needed_bytes + garbage_bytes) {
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+      if (is_garbage[i] && !entries[i].header.deleted) {
+        collection.versions_of(entries[i].header.key).has_kept_put = 1;
+      }
+    }
+    collection.kept_garbage_bytes += garbage_bytes;
+    return 0;
+  }
+  collection.removed_bytes += garbage_bytes;
+  if (needed_bytes == 0) {
+    statements_.delete_block.bind(generation_, block.number).run();
+    return 0;
+  }
+  Statement& query = statements_.read_blocks.bind(generation_, block.number);
+  if (!query.step()) {
+    throw CorruptionError("a block has disappeared");
+  }
+  const Block complete = read_block(query, generation_);
+  query.reset();
+  std::vector<kv::KeyVersion> versions = decode_versions(complete);
+  Block rewritten{.generation = generation_, .number = block.number};
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    if (versions[i].revision() < collection.compacted) {
+      versions[i].replaced_bytes = 0;  // Must not count as new garbage after a restart.
+    }
+    if (!is_garbage.at(i)) {
+      append_version(rewritten, versions[i]);
+    }
+  }
+  write_block(statements_.update_block, rewritten);
+  return needed_bytes;
+}
+
+}  // namespace graftd::store::state

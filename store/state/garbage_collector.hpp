@@ -1,0 +1,62 @@
+#pragma once
+
+#include "store/state/blocks.hpp"
+#include "store/state/tables.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+namespace graftd::store::state {
+
+// Removes the versions that compaction has made unreachable from the blocks of one generation.
+//
+// Of the versions of a key from before the compacted revision, only the last is needed. A
+// tombstone is needed only while an earlier put remains on disk. A collection starts when a
+// quarter of the stored bytes has become garbage, and makes two passes over the keys of the blocks.
+// The first counts the compacted versions of each key. The second deletes each block that holds
+// only garbage, and rewrites each block that holds mostly garbage. It proceeds oldest first, so no
+// step changes the state that a restart would load.
+//
+// A collection needs about 30 bytes of memory for each key. Not thread-safe.
+class GarbageCollector {
+ public:
+  // `usage` describes the stored blocks of `generation`. `statements` must outlive this object.
+  GarbageCollector(PreparedStatements& statements, std::uint64_t generation, BlockUsage usage);
+  ~GarbageCollector();
+  GarbageCollector(const GarbageCollector&) = delete;
+  GarbageCollector& operator=(const GarbageCollector&) = delete;
+
+  // Accounts for newly committed blocks.
+  void add(const BlockUsage& written) { usage_.add(written); }
+
+  // Returns the number of the next block to write.
+  std::uint64_t next_block_number() const { return usage_.next_number; }
+
+  // Performs one bounded step of a collection, in a transaction of its own. `compacted` is the
+  // compacted revision on disk. Starts no collection for less than `garbage_bytes_min`. Returns
+  // false if there was nothing to do. After a SqliteError, the next call starts the collection
+  // over. Throws CorruptionError if a block is corrupt.
+  bool step(Revision compacted, std::uint64_t garbage_bytes_min);
+
+ private:
+  struct Collection;
+
+  bool is_due(Revision compacted, std::uint64_t garbage_bytes_min);
+  // Returns the next block that has compacted versions, without its values.
+  std::optional<Block> next_block(Collection& collection);
+  // These two return true when their pass is complete.
+  bool count_step(Collection& collection);
+  bool sweep_step(Collection& collection);
+  // Returns the number of bytes rewritten.
+  std::uint64_t sweep(Collection& collection, const Block& block);
+
+  PreparedStatements& statements_;
+  std::uint64_t generation_;
+  BlockUsage usage_;
+  std::uint64_t new_garbage_bytes_ = 0;   // Estimated, since the last collection began.
+  std::uint64_t kept_garbage_bytes_ = 0;  // In blocks that the last collection did not rewrite.
+  std::unique_ptr<Collection> collection_;
+};
+
+}  // namespace graftd::store::state
