@@ -229,7 +229,7 @@ void TxnExecution::prepare_writes(StateMachine& store) {
     } else if (const auto* revoke = std::get_if<RevokeLeaseOp>(step.operation)) {
       *step.result = DeleteResult{};
       revoked_lease_ = revoke->id;
-      return;  // It is the only step.
+      return;  // A revocation is the only step.
     }
     if (first_key != nullptr) {
       step.first_key = *first_key;

@@ -5,11 +5,58 @@
 
 namespace graftd::replica {
 
-// Keep-alives wait while a long entry is applied, so that time must not count toward a TTL.
+namespace {
+
+// Adds the leases that any branch of `txn` revokes.
+void add_revoked_leases(const kv::Txn& txn, std::set<LeaseId>& ids) {
+  for (const std::vector<kv::Operation>* branch : {&txn.then_ops, &txn.else_ops}) {
+    for (const kv::Operation& operation : *branch) {
+      if (const auto* revoke = std::get_if<kv::RevokeLeaseOp>(&operation)) {
+        ids.insert(revoke->id);
+      } else if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
+        add_revoked_leases(nested->nested.front(), ids);
+      }
+    }
+  }
+}
+
+}  // namespace
+
 void Lessor::advance_clock(Instant now) {
   if (countdown_.is_started() && raft_.is_leader()) {
     countdown_.advance(
-        now, countdown_.empty() || (!state_.is_applying() && raft_.has_quorum_contact(now)));
+        now,
+        countdown_.empty() || (state_.index() >= paused_until_ && raft_.has_quorum_contact(now)));
+  }
+}
+
+bool Lessor::admit_early_renewal(std::span<const LeaseId> ids, Index read_index) {
+  if (!countdown_.is_started()) {
+    return false;
+  }
+  find_unapplied_revocations(read_index);
+  const bool is_unaffected = std::ranges::all_of(ids, [&](LeaseId id) {
+    return state_.store().leases().find(id) != nullptr && !being_revoked_.contains(id);
+  });
+  if (!is_unaffected) {
+    paused_until_ = std::max(paused_until_, read_index);
+  }
+  return is_unaffected;
+}
+
+void Lessor::find_unapplied_revocations(Index up_to) {
+  if (searched_index_ <= state_.index()) {
+    searched_index_ = state_.index();
+    being_revoked_.clear();
+  }
+  while (searched_index_ < std::min(up_to, raft_.commit_index())) {
+    searched_index_ = searched_index_.next();
+    const Payload& payload = raft_.log().at(searched_index_).payload;
+    const std::optional<kv::Command> command =
+        kv::needs_decoding(payload) ? kv::decode_command(payload) : std::nullopt;
+    if (const kv::Txn* txn = command ? kv::find_txn(*command) : nullptr) {
+      add_revoked_leases(*txn, being_revoked_);
+    }
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 
@@ -30,9 +31,14 @@ class Lessor {
       : raft_(raft), state_(state), countdown_(options) {}
 
   // Advances the clock on which leases expire, which runs only on a leader that is in contact with
-  // a quorum and is not in the middle of applying a long entry. Call it at the start of each step,
+  // a quorum and has no keep-alive waiting behind a long entry. Call it at the start of each step,
   // before any other function.
   void advance_clock(Instant now);
+
+  // Returns true if a confirmed keep-alive may be served although its read index is not applied
+  // yet: all its leases exist, and no entry up to `read_index` revokes one. Otherwise the
+  // keep-alive must wait, and the clock stands still until that index is applied.
+  bool admit_early_renewal(std::span<const LeaseId> ids, Index read_index);
 
   // Starts and stops timers for the leases that an applied entry granted and revoked.
   void on_applied(const AppliedState::Result& result);
@@ -69,10 +75,17 @@ class Lessor {
   kv::Response lease_status(const kv::LeasesRequest& request) const;
 
  private:
+  // Extends being_revoked_ to the committed entries up to `up_to`.
+  void find_unapplied_revocations(Index up_to);
+
   raft::Raft& raft_;
   const AppliedState& state_;
   LeaseCountdown countdown_;
   std::deque<Index> revocations_;  // The proposed revocations that have not been applied yet.
+  Index paused_until_;             // The clock stands still until this entry is applied.
+  // Includes the leases that the unapplied entries up to searched_index_ may revoke.
+  std::set<LeaseId> being_revoked_;
+  Index searched_index_;
 };
 
 // Returns the response to keep-alives that had to wait for the entry of Lessor::propose_renewal().

@@ -2,6 +2,7 @@
 
 #include "core/kv/response_size.hpp"
 #include "core/replica/errors.hpp"
+#include "core/replica/request_traits.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -44,6 +45,9 @@ void ReadService::start_linearizable(StepContext& ctx, PendingId pending_id) {
 void ReadService::serve_confirmed(StepContext& ctx) {
   for (const raft::Raft::ConfirmedReads& reads : raft_.drain_confirmed_reads()) {
     confirmed_.push_back(reads);
+    if (reads.index > state_.index() && raft_.is_leader()) {
+      renew_early(ctx, confirmed_.back());
+    }
   }
   for (; !confirmed_.empty(); confirmed_.pop_front()) {
     const auto [last_read, index] = confirmed_.front();
@@ -69,6 +73,17 @@ void ReadService::serve_confirmed(StepContext& ctx) {
   }
   if (!state_.store().is_revision_open() && pending_.any_in_phase<phase::AwaitingRevision>()) {
     for (const PendingId pending_id : pending_.in_phase<phase::AwaitingRevision>()) {
+      serve(ctx, pending_id);
+    }
+  }
+  propose_renewals(ctx);
+}
+
+void ReadService::renew_early(StepContext& ctx, const raft::Raft::ConfirmedReads& reads) {
+  const auto [last_read, index] = reads;
+  for (const PendingId pending_id : pending_.reads(last_read)) {
+    const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&pending_.at(pending_id).request);
+    if (keep_alive != nullptr && lessor_.admit_early_renewal(keep_alive->leases, index)) {
       serve(ctx, pending_id);
     }
   }

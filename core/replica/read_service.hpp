@@ -51,6 +51,8 @@ class ReadService {
   void serve_confirmed(StepContext& ctx);
 
  private:
+  // Serves the keep-alives among `reads` that need not wait for a long apply to reach their index.
+  void renew_early(StepContext& ctx, const raft::Raft::ConfirmedReads& reads);
   // Returns an error if the request's auth guard is stale or does not cover the keys of its lease.
   std::optional<kv::Error> check_guard(const PendingRequest& request) const;
   kv::Response read_key(const kv::GetRequest& get) const;

@@ -113,7 +113,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
     Revision start_revision{};
     SharedBatch batch{};
     std::vector<std::pair<net::Charge, net::Charge>> charges{};
-    bool reads_events = false;  // Otherwise it searches for the next event.
+    bool reads_events = false;  // False for a search for the next event.
     // The parts of a large revision that have arrived, and where the next one starts.
     RevisionAssembler assembler{};
     std::uint64_t resume_at = 0;

@@ -211,4 +211,44 @@ TEST_CASE("S16: members stagger their checks of whether a snapshot is due") {
   CHECK(replica.deadline() <= due_time.mono + options.snapshot_interval);
 }
 
+TEST_CASE("H7: during a long revocation, only the keep-alives of the revoked lease wait") {
+  Options options;
+  options.apply_slice_work = 64;
+  TestServer server(bootstrap({"n0"}, voter_at("h:1")), options);
+  server.elect();
+  const Timestamps now = after_start(std::chrono::seconds(2));
+  const auto submit = [&](std::uint64_t id, kv::Request request) {
+    return server.step(now, client_request(id, std::move(request))).responses;
+  };
+  const auto txn_of = [](std::vector<kv::Operation> operations) {
+    return kv::TxnRequest{{.comparisons = {}, .then_ops = std::move(operations), .else_ops = {}}};
+  };
+  const Duration ttl = std::chrono::seconds(60);
+  submit(1, txn_of({kv::GrantLeaseOp{{7}, ttl}}));
+  submit(2, txn_of({kv::GrantLeaseOp{{8}, ttl}}));
+  for (std::uint64_t i = 0; i < 20; ++i) {
+    REQUIRE(submit(10 + i, txn_of({kv::PutOp{"k" + std::to_string(i), "v", {7}}})).size() == 1);
+  }
+  const kv::StatusResponse before = status_of(server);
+
+  CHECK(submit(3, txn_of({kv::RevokeLeaseOp{.id = {7}}})).empty());
+  CHECK(submit(4, kv::KeepAliveRequest{{LeaseId{7}}}).empty());
+  CHECK(submit(5, kv::KeepAliveRequest{{LeaseId{8}}}).size() == 1);
+  CHECK(status_of(server).keys == 20);
+  CHECK(status_of(server).state_hash == before.state_hash);
+  CHECK(status_of(server).caught_up);
+
+  std::vector<ClientResponse> responses;
+  for (int ticks = 0; ticks < 20 && responses.empty(); ++ticks) {
+    CHECK(server.replica().deadline() <= now.mono);
+    responses = server.step(now, Tick{}).responses;
+  }
+  REQUIRE(responses.size() == 2);
+  const auto& [lease, renewed_ttl] =
+      std::get<kv::KeepAliveResponse>(responses[1].body).renewals.at(0);
+  CHECK(lease == LeaseId{7});
+  CHECK(renewed_ttl == Duration{});
+  CHECK(status_of(server).keys == 0);
+}
+
 }  // namespace graftd::replica
