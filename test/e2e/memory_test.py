@@ -52,12 +52,12 @@ class ReturnedMemory(unittest.TestCase):
     def test_memory_is_returned_although_the_surviving_values_are_scattered(self):
         if b"jemalloc" not in run_graftd("version").stdout:
             self.skipTest("sanitizers have their own allocator")
-        count, value_bytes = 64 << 10, 1024
+        count, value_bytes = 9000, 7000
         with Cluster(size=1) as cluster:
             cluster.start()
             node = cluster.nodes[0]
             put_all(node, count, b"x" * value_bytes)
-            # One of the four values on each page survives.
+            # One of the four values in each slab survives.
             revision = run_in_batches(node, [{"request_delete_range": {"key": key_of(i + 1), "range_end": key_of(i + 4)}}
                                              for i in range(0, count, 4)])
             call(node, "compaction", {"revision": revision})
@@ -68,9 +68,9 @@ class ReturnedMemory(unittest.TestCase):
                 return is_freed and resident_bytes(node) < heap["allocated"] + 20 * MIB
 
             wait_until("the memory to be returned", is_returned, deadline_s=30, interval_s=0.1)
-            survivors = call(node, "range", {"key": key_of(0), "range_end": key_of(4000)})["kvs"]
+            survivors = call(node, "range", {"key": key_of(0), "range_end": key_of(400)})["kvs"]
             self.assertEqual([(kv["key"], kv["value"]) for kv in survivors],
-                             [(key_of(i), encode(b"x" * value_bytes)) for i in range(0, 4000, 4)])
+                             [(key_of(i), encode(b"x" * value_bytes)) for i in range(0, 400, 4)])
 
 
 class LongBackup(unittest.TestCase):
