@@ -66,7 +66,11 @@ class Process::Impl {
     node_.emplace(
         options_, reject_requests_during(open), loop_, client_server_, requests_, liveness_);
     loop_.run();
-    return node_->result();
+    RunResult result = node_->result();
+    if (result.rejoin_endpoints.empty()) {
+      node_->abandon_store();
+    }
+    return result;
   }
 
  private:

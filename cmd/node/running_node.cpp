@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
+#include <list>
 #include <utility>
 
 namespace graftd::node {
@@ -83,7 +84,8 @@ const Configuration& current_members(const replica::Replica& replica,
 // has two ranges, each with two ends.
 peers::Limits make_peer_limits(const replica::Options& options) {
   peers::Limits limits;
-  limits.message_bytes_max = std::max<std::size_t>(limits.message_bytes_max, 5 * options.request_bytes_max);
+  limits.message_bytes_max =
+      std::max<std::size_t>(limits.message_bytes_max, 5 * options.request_bytes_max);
   limits.queue_bytes_max = std::max(limits.queue_bytes_max, 2 * limits.message_bytes_max);
   return limits;
 }
@@ -109,7 +111,11 @@ RunningNode::RunningNode(const Options& options,
             event::append_json_line(event, cluster_id, out);
           },
           [this](const event::TraceGap& gap) { asio::post(loop_, [this, gap] { emit(gap); }); }),
-      peers_(loop, identity_, make_peer_limits(options_.replica), peer_callbacks(), options_.certificates),
+      peers_(loop,
+             identity_,
+             make_peer_limits(options_.replica),
+             peer_callbacks(),
+             options_.certificates),
       replica_(identity_, options_.replica, std::move(opened.recovered), timestamps_now()),
       operator_log_(identity_.node, make_log_thresholds(options_), logging::log_at),
       stats_({options_, replica_, peers_, client_server, requests, events_, pauses_}),
@@ -340,6 +346,12 @@ void RunningNode::on_tick() {
       on_tick();
     }
   });
+}
+
+void RunningNode::abandon_store() {
+  // The list is never destroyed, and stays reachable so that LeakSanitizer does not report it.
+  static auto* const abandoned = new std::list<kv::StateMachine>();
+  abandoned->push_back(replica_.release_store());
 }
 
 void RunningNode::on_signal() {

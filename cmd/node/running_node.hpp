@@ -92,6 +92,10 @@ class RunningNode {
   // Returns why the node stopped. Call it after the loop has returned.
   RunResult result() const;
 
+  // Leaves the store's memory to the operating system, because freeing millions of keys one by one
+  // would delay the exit by seconds. Call it after the loop has stopped, if the process will exit.
+  void abandon_store();
+
  private:
   void start(OpenedStore& opened);
   LogWriterThread::Callbacks log_writer_callbacks();

@@ -63,6 +63,8 @@ class Replica::Impl {
 
   bool relocate(std::uint64_t part) { return state_.store().relocate(part); }
 
+  kv::StateMachine release_store() { return std::move(state_.store()); }
+
   LeaderContact leader_contact() const { return leader_.contact(); }
 
   kv::MembersResponse members(Instant now) const { return membership_.member_list(now); }
@@ -752,6 +754,8 @@ const kv::VersionedValue* Replica::find(std::string_view key) const {
 }
 
 bool Replica::relocate(std::uint64_t part) { return impl_->relocate(part); }
+
+kv::StateMachine Replica::release_store() { return impl_->release_store(); }
 
 std::optional<Position> Replica::position_at(Index index) const {
   return impl_->raft().log().position_at(index);

@@ -113,6 +113,8 @@ class Replica {
   // Moves one part of the store to new allocations; see kv::StateMachine::relocate(). Like a step,
   // it invalidates the results of find().
   bool relocate(std::uint64_t part);
+  // Moves the key-value store out of the replica, which may only be destroyed afterward.
+  kv::StateMachine release_store();
   // Returns the term and cumulative hash of the log at `index`. Returns nullopt if `index` is after
   // the last entry or before the last compacted one.
   std::optional<Position> position_at(Index index) const;

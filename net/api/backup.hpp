@@ -95,7 +95,7 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   Revision min_revision_;  // From the linearizable read in start(); 0 if that read failed.
   kv::BackupHeader header_;
   replica::RevisionPin pin_;
-  int retries_ = 0;  // Of the current chunk.
+  int retries_ = 0;  // How often the current chunk was rejected.
   kv::BackupWriter writer_;
   std::optional<BackupThrottle> throttle_;
   Revision last_seen_revision_;         // The store's revision at the previous chunk.
