@@ -1,5 +1,6 @@
 #include "cmd/node/request_scheduler.hpp"
 
+#include "core/kv/read_view.hpp"
 #include "core/replica/request_traits.hpp"
 
 #include <algorithm>
@@ -16,6 +17,14 @@ constexpr std::size_t small_lane = 0;
 constexpr std::size_t medium_lane = 1;
 constexpr std::size_t large_lane = 2;
 constexpr std::size_t local_read_lane = 3;
+constexpr std::size_t scan_lane = 4;
+constexpr std::size_t local_scan_lane = 5;
+constexpr std::size_t next_page_lane = 6;
+
+// A user with fewer scans in progress may start another one in a full lane, until the lane holds
+// `scan_overload_factor` times its limit. A user's slow scans thus do not keep out other users.
+constexpr std::uint64_t scans_reserved_per_user = 2;
+constexpr std::uint64_t scan_overload_factor = 4;
 
 constexpr std::uint64_t small_request_bytes_max = 4 << 10;
 constexpr std::uint64_t medium_request_bytes_max = 128 << 10;
@@ -23,6 +32,10 @@ constexpr std::uint64_t medium_request_bytes_max = 128 << 10;
 // While a request waits, its handler and its AuthContext hold further copies and their own state.
 constexpr std::size_t waiting_copies = 4;
 constexpr std::size_t waiting_overhead_bytes = 2 << 10;
+
+bool is_range_read(const kv::Request& request) {
+  return std::holds_alternative<kv::RangeRequest>(request) || replica::is_read_only_txn(request);
+}
 
 bool is_scheduled(const kv::Request& request) {
   if (const auto* members = std::get_if<kv::MembersRequest>(&request)) {
@@ -68,11 +81,12 @@ RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
   const std::uint64_t requests =
       std::max(options.pending_requests_max, defaults.pending_requests_max);
   const std::uint64_t bytes = std::max(options.pending_bytes_max, defaults.pending_bytes_max);
-  // By default 2, 3 and 5 MiB. The large lane holds two range reads of the maximum size.
+  // By default 2, 3 and 5 MiB. A lane for scans holds 20 pages, or two unpaged results.
   lanes_[small_lane] = {.requests_max = requests / 8, .bytes_max = bytes / 64 * 2};
   lanes_[medium_lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 3};
-  lanes_[large_lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 5};
-  lanes_[local_read_lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 5};
+  for (std::size_t lane = large_lane; lane < lanes_.size(); ++lane) {
+    lanes_[lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 5};
+  }
 }
 
 template <class Key, class Child, class Visitor>
@@ -99,7 +113,8 @@ bool RequestScheduler::visit_in_turn(Turns<Key, Child>& turns, const Visitor& vi
   return false;
 }
 
-// A read that has begun continues, since its earlier pages are released only when it ends.
+// A read that has begun continues, since it holds one page at a time and releases it only by
+// making progress.
 bool RequestScheduler::waits_for_memory(const Call& call, Size size) {
   return size.response > std::max(small_request_bytes_max, size.request) &&
          call.origin.purpose == auth::RequestPurpose::ordinary &&
@@ -107,10 +122,22 @@ bool RequestScheduler::waits_for_memory(const Call& call, Size size) {
 }
 
 RequestScheduler::Size RequestScheduler::measure(const kv::Request& request) const {
-  return {kv::approximate_bytes(request), callbacks_.estimate_response_bytes(request)};
+  Size size{kv::approximate_bytes(request), callbacks_.estimate_response_bytes(request)};
+  if (size.response > kv::page_budget.bytes) {
+    size.is_scan = size.response >= kv::StateMachine::range_bytes_max && is_range_read(request);
+    size.response = replica::is_paged(request) ? kv::page_budget.bytes : size.response;
+  }
+  return size;
 }
 
-RequestScheduler::Lane* RequestScheduler::lane_for(const kv::Request& request, Size size) {
+RequestScheduler::Lane* RequestScheduler::lane_for(const Call& call, Size size) {
+  const kv::Request& request = call.request;
+  if (call.origin.purpose == auth::RequestPurpose::next_page) {
+    return &lanes_[next_page_lane];
+  }
+  if (size.is_scan) {
+    return &lanes_[replica::is_local_read(request) ? local_scan_lane : scan_lane];
+  }
   const bool is_small = size.total() <= small_request_bytes_max;
   if (replica::is_local_read(request)) {
     return is_small ? nullptr : &lanes_[local_read_lane];
@@ -118,6 +145,11 @@ RequestScheduler::Lane* RequestScheduler::lane_for(const kv::Request& request, S
   return &lanes_[is_small                                   ? small_lane
                  : size.total() <= medium_request_bytes_max ? medium_lane
                                                             : large_lane];
+}
+
+bool RequestScheduler::has_reserved_room(Lane& lane, const Call& call, Size size) {
+  return size.is_scan && lane.bytes < scan_overload_factor * lane.bytes_max &&
+         lane.scans_by_user[call.origin.account->user()] < scans_reserved_per_user;
 }
 
 void RequestScheduler::submit(Call&& call) {
@@ -130,8 +162,9 @@ void RequestScheduler::submit(Call&& call) {
 
 // If a lane has room, its waiting requests all wait for memory, so a new one may overtake them.
 void RequestScheduler::schedule(Call&& call, Size size) {
-  Lane* lane = lane_for(call.request, size);
-  if (lane == nullptr || (lane->has_room() && !waits_for_memory(call, size))) {
+  Lane* lane = lane_for(call, size);
+  if (lane == nullptr || ((lane->has_room() || has_reserved_room(*lane, call, size)) &&
+                          !waits_for_memory(call, size))) {
     return start(lane, std::move(call), size);
   }
   enqueue(*lane, std::move(call), size);
@@ -140,9 +173,7 @@ void RequestScheduler::schedule(Call&& call, Size size) {
 void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
   net::ClientAccount& account = *call.origin.account;
   Queue& queue =
-      call.origin.purpose == auth::RequestPurpose::next_page
-          ? lane.next_pages
-          : lane.waiting.children[account.user()].children[account.address()].children[&account];
+      lane.waiting.children[account.user()].children[account.address()].children[&account];
   net::Charge charge =
       account.charge(net::Resource::memory, waiting_copies * size.request + waiting_overhead_bytes);
   queue.push_back({std::move(call), size, std::move(charge)});
@@ -150,7 +181,7 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
 }
 
 // A response that is not small keeps its place in the lane until the client's thread has encoded
-// it. By then it is charged to the connection, and the read's next page has been submitted.
+// it. By then it is charged to the connection.
 void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   if (lane == nullptr && call.responses == nullptr) {
     return callbacks_.submit(
@@ -159,6 +190,10 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   if (lane != nullptr) {
     ++lane->requests;
     lane->bytes += size.total();
+    if (size.is_scan) {
+      size.user_scans = &lane->scans_by_user[call.origin.account->user()];
+      ++*size.user_scans;
+    }
   }
   auto on_response = [this, lane, size, responses = call.responses, done = std::move(call.done)](
                          const replica::ClientResponse& response) mutable {
@@ -182,6 +217,9 @@ void RequestScheduler::release(Lane* lane, Size size) {
   const bool had_room = lane->has_room();
   --lane->requests;
   lane->bytes -= size.total();
+  if (size.user_scans != nullptr) {
+    --*size.user_scans;
+  }
   if (!had_room) {
     start_waiting(*lane);
   }
@@ -201,8 +239,7 @@ void RequestScheduler::start_waiting(Lane& lane) {
     return true;
   };
   const Instant now = callbacks_.now();
-  while (lane.has_room() &&
-         (take_first(lane.next_pages) || visit_in_turn(lane.waiting, take_first))) {
+  while (lane.has_room() && visit_in_turn(lane.waiting, take_first)) {
     Call call = std::move(next.front().call);
     next.clear();
     if (is_abandoned(call, now)) {
@@ -210,7 +247,7 @@ void RequestScheduler::start_waiting(Lane& lane) {
       continue;
     }
     const Size size = measure(call.request);  // The keys may have grown in the meantime.
-    Lane* current_lane = lane_for(call.request, size);
+    Lane* current_lane = lane_for(call, size);
     current_lane == &lane ? start(&lane, std::move(call), size) : schedule(std::move(call), size);
   }
   lane.is_starting = false;
@@ -228,10 +265,9 @@ void RequestScheduler::poll() {
     return false;
   };
   for (Lane& lane : lanes_) {
-    take_abandoned(lane.next_pages);
     visit_in_turn(lane.waiting, take_abandoned);
     start_waiting(lane);
-    if (!lane.waiting.empty() || !lane.next_pages.empty()) {
+    if (!lane.waiting.empty()) {
       schedule_poll();
     }
   }

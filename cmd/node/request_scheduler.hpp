@@ -25,6 +25,9 @@ namespace graftd::node {
 // an HTTP thread, and what a follower forwards: the lanes of five members together stay below the
 // leader's admission limits. A small request never waits for a large one.
 //
+// A read that is too long to estimate is a scan, which the replica executes in slices. Scans have
+// lanes of their own, and so have the further pages of reads, so that neither delays a write.
+//
 // A request starts at once if its lane has room. Otherwise it waits and is charged to its
 // connection. Users take turns, then the addresses of a user, then the connections of an address. A
 // read that is not small also waits while its connection holds too much memory. A request fails
@@ -71,6 +74,8 @@ class RequestScheduler {
   struct Size {
     std::uint64_t request = 0;
     std::uint64_t response = 0;
+    bool is_scan = false;
+    std::uint64_t* user_scans = nullptr;  // While a scan is in progress, its Lane::scans_by_user.
 
     std::uint64_t total() const { return request + response; }
   };
@@ -98,9 +103,8 @@ class RequestScheduler {
     std::uint64_t bytes_max = 0;
     std::uint64_t requests = 0;
     std::uint64_t bytes = 0;
-    bool is_starting = false;  // start_waiting() is running.
-    // Served first, so that only a few reads of many pages accumulate results at a time.
-    Queue next_pages{};
+    bool is_starting = false;                              // start_waiting() is running.
+    std::map<std::string, std::uint64_t> scans_by_user{};  // In progress.
     // By user, address and connection.
     Turns<std::string, Turns<std::string, Turns<const net::ClientAccount*, Queue>>> waiting{};
 
@@ -115,9 +119,12 @@ class RequestScheduler {
   // Returns true if the request must wait until its connection holds less memory.
   static bool waits_for_memory(const Call& call, Size size);
 
+  // Returns true if the request is a scan that may start although `lane` is full.
+  static bool has_reserved_room(Lane& lane, const Call& call, Size size);
+
   Size measure(const kv::Request& request) const;
   // Returns null if the request is passed on directly.
-  Lane* lane_for(const kv::Request& request, Size size);
+  Lane* lane_for(const Call& call, Size size);
   void schedule(Call&& call, Size size);
   void enqueue(Lane& lane, Call&& call, Size size);
   // `lane` may be null.
@@ -130,7 +137,7 @@ class RequestScheduler {
 
   http::Mailbox& mailbox_;
   const Callbacks callbacks_;
-  std::array<Lane, 4> lanes_;
+  std::array<Lane, 7> lanes_;
   net::LazyTimer poll_timer_;
   bool is_poll_scheduled_ = false;
 };

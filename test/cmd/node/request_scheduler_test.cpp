@@ -16,7 +16,7 @@ namespace graftd::node {
 namespace {
 
 // A scheduler whose replica responds on demand. Reading a key that starts with "large" is estimated
-// at 4 MiB.
+// at 4 MiB, and one that starts with "large scan" is read as a range.
 class SchedulerFixture {
  public:
   using Account = std::shared_ptr<net::ClientAccount>;
@@ -31,7 +31,9 @@ class SchedulerFixture {
             const std::string& key,
             auth::RequestPurpose purpose = auth::RequestPurpose::ordinary,
             http::Mailbox* responses = nullptr) {
-    scheduler_.submit({kv::GetRequest{key},
+    scheduler_.submit({key.starts_with("large scan")
+                           ? kv::Request(kv::RangeRequest{.range = kv::prefix_range(key)})
+                           : kv::GetRequest{key},
                        now + std::chrono::seconds(5),
                        {.op_id = {}, .account = account, .purpose = purpose},
                        [this, key](const replica::ClientResponse& response) {
@@ -57,17 +59,22 @@ class SchedulerFixture {
   std::deque<auth::ResponseCallback> in_progress;
 
  private:
+  static std::string key_of(const kv::Request& request) {
+    const auto* range = std::get_if<kv::RangeRequest>(&request);
+    return range != nullptr ? range->range.from : std::get<kv::GetRequest>(request).key;
+  }
+
   RequestScheduler::Callbacks callbacks() {
     return {.now = [this] { return now; },
             .estimate_response_bytes = [](const kv::Request& request) -> std::uint64_t {
-              return std::get<kv::GetRequest>(request).key.starts_with("large") ? 4 << 20 : 0;
+              return key_of(request).starts_with("large") ? 4 << 20 : 0;
             },
             .submit =
                 [this](kv::Request&& request,
                        Instant,
                        auth::RequestOrigin&&,
                        auth::ResponseCallback&& done) {
-                  started.push_back(std::get<kv::GetRequest>(request).key);
+                  started.push_back(key_of(request));
                   in_progress.push_back(std::move(done));
                 }};
   }
@@ -109,14 +116,24 @@ TEST_CASE_FIXTURE(SchedulerFixture, "users take turns, however many connections 
   CHECK(started.back() == "bob");
 }
 
-TEST_CASE_FIXTURE(SchedulerFixture, "the next page of a read goes before new reads") {
+TEST_CASE_FIXTURE(SchedulerFixture, "the next page of a read does not wait for new reads") {
   const Account ann = connect("ann");
   for (int i = 0; i < 5; ++i) {
     read(ann, "large");
   }
   read(ann, "large page", auth::RequestPurpose::next_page);
-  respond_to_oldest();
   CHECK(started.back() == "large page");
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "a user's scans delay neither other requests nor other users") {
+  const Account ann = connect("ann");
+  for (int i = 0; i < 5; ++i) {
+    read(ann, "large scan");
+  }
+  read(ann, "large");
+  read(connect("bob"), "large scan of bob");
+  CHECK(started ==
+        std::vector<std::string>{"large scan", "large scan", "large", "large scan of bob"});
 }
 
 TEST_CASE_FIXTURE(SchedulerFixture, "a large response keeps its place until its thread is done") {
