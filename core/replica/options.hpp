@@ -49,10 +49,11 @@ struct Options : raft::Options {
   // A long read yields after this much work (see kv::WorkBudget), which must be at least 1. The
   // next slice is due after the pause, which only the simulator lengthens.
   std::uint64_t read_slice_work = 10'000;
-  Duration read_slice_pause{1};
+  Duration read_slice_pause{};
 
   // A request that exceeds one of these limits is rejected with `bad_request`.
-  // Here, request_bytes_max applies to each key with its value. The APIs apply it to whole requests.
+  // Here, request_bytes_max applies to each key with its value. The APIs apply it to whole
+  // requests.
   std::uint64_t request_bytes_max = 3 << 19;
   std::uint64_t txn_ops_max = 1000;  // Pairs of a put; comparisons and operations of a transaction.
   // The comparisons and operations of all transactions that are nested in one transaction.

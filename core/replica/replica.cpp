@@ -667,7 +667,7 @@ Revision Replica::Impl::oldest_pinned_revision(Instant now) {
       std::min({snapshot_sender_.oldest_pinned(now),
                 watches_.oldest_needed_by_feeds(has_room),
                 txn_results_.oldest_pinned(),
-                responder_.pins().oldest_pinned(state_.store().history(), now)});
+                responder_.pins().oldest_pinned(state_.store().history(), has_room, now)});
   const Revision backups = responder_.pins().oldest_backup_revision(state_.store().history());
   return has_room ? std::min({required, backups, watches_.oldest_pinned(now)}) : required;
 }

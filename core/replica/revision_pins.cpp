@@ -15,20 +15,18 @@ RevisionPin RevisionPins::pin(Revision revision) {
 }
 
 // Only the oldest pin matters, so a later one that has ended is removed when it becomes the oldest.
-Revision RevisionPins::oldest_pinned(const kv::History& history, Instant now) {
+Revision RevisionPins::oldest_pinned(const kv::History& history, bool has_room, Instant now) {
   for (; !pins_.empty(); pins_.erase(pins_.begin())) {
     const auto& [revision, oldest] = *pins_.begin();
-    if (revision < history.compacted() && (!oldest.limits || compacted_ != history.compacted())) {
+    if (revision < history.compacted() &&
+        (!oldest.expires_at || compacted_ != history.compacted())) {
       compacted_ = history.compacted();
-      const Limits limits{now + grace_period, history.bytes() + growth_bytes_max};
       for (auto it = pins_.begin(); it != pins_.end() && it->first < compacted_; ++it) {
-        it->second.limits = it->second.limits.value_or(limits);
+        it->second.expires_at = it->second.expires_at.value_or(now + grace_period);
       }
     }
-    const bool exceeds_limits =
-        oldest.limits &&
-        (now >= oldest.limits->expires_at || history.bytes() > oldest.limits->history_bytes_max);
-    if (!oldest.holders.expired() && !exceeds_limits) {
+    const bool has_expired = oldest.expires_at && (now >= *oldest.expires_at || !has_room);
+    if (!oldest.holders.expired() && !has_expired) {
       return revision;
     }
   }

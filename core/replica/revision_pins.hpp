@@ -4,7 +4,6 @@
 #include "core/replica/effects.hpp"
 
 #include <chrono>
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -16,19 +15,18 @@ namespace graftd::replica {
 // compacted meanwhile. Pins are local to the member and do not delay the compaction itself.
 //
 // A pin ends when its last copy is destroyed. So that a slow client cannot fill the memory, it also
-// ends when its revision has been compacted for `grace_period`, or when the history has grown by
-// `growth_bytes_max` since that compaction.
+// ends when its revision has been compacted for `grace_period`, or when the compacted history
+// no longer fits in memory.
 class RevisionPins {
  public:
   static constexpr Duration grace_period = std::chrono::minutes(2);
-  static constexpr std::uint64_t growth_bytes_max = 256 << 20;
 
   // Returns a pin for `revision`. It cannot bring back history that is already freed.
   RevisionPin pin(Revision revision);
 
   // Removes pins that have ended, and returns the oldest pinned revision. Returns a revision that
-  // no store reaches if there is none.
-  Revision oldest_pinned(const kv::History& history, Instant now);
+  // no store reaches if there is none. `has_room` is AutoCompactor::has_room_for_pins().
+  Revision oldest_pinned(const kv::History& history, bool has_room, Instant now);
 
   // Returns a pin for a backup at the current `revision`. A backup may take any time, so the limits
   // above do not apply. The caller of oldest_backup_revision() bounds the memory instead.
@@ -38,19 +36,14 @@ class RevisionPins {
   Revision oldest_backup_revision(const kv::History& history);
 
  private:
-  struct Limits {
-    Instant expires_at;
-    std::uint64_t history_bytes_max = 0;
-  };
-
   struct Pinned {
     std::weak_ptr<const Revision> holders{};
-    std::optional<Limits> limits{};  // Set once the revision is compacted.
+    std::optional<Instant> expires_at{};  // Set once the revision is compacted.
   };
 
   std::map<Revision, Pinned> pins_;
   std::vector<std::weak_ptr<const Revision>> backups_;
-  Revision compacted_;  // The compacted revision when limits were last set.
+  Revision compacted_;  // The compacted revision when expiry times were last set.
 };
 
 }  // namespace graftd::replica
