@@ -103,7 +103,8 @@ void Clients::on_response(PendingOperation pending, const std::optional<kv::Resp
   const bool is_conflict = error != nullptr && error->code == kv::ErrorCode::conflict;
   // These errors result from applying the entry, so a retry would not change the outcome.
   const bool has_no_effect = error != nullptr && (error->code == kv::ErrorCode::key_not_found ||
-                                                  error->code == kv::ErrorCode::future_revision || error->code == kv::ErrorCode::quota_exceeded);
+                                                  error->code == kv::ErrorCode::future_revision ||
+                                                  error->code == kv::ErrorCode::quota_exceeded);
   if (pending.acknowledged) {
     if (response) {
       history_.record_duplicate(pending.operation, *response);
@@ -194,7 +195,7 @@ void Clients::record_return(std::size_t operation, const std::optional<kv::Respo
 // ("k...") identify each write by its unique value.
 kv::Request Clients::random_mvcc_request(std::size_t client) {
   if (rng_.chance(400'000)) {
-    return random_range_request();
+    return rng_.chance(300'000) ? kv::Request(random_read_only_txn()) : random_range_request();
   }
   return kv::TxnRequest{random_txn(new_value(client))};
 }
@@ -209,6 +210,24 @@ kv::RangeRequest Clients::random_range_request() {
     request.consistency = kv::ReadConsistency::local;
   }
   request.mode = static_cast<kv::RangeMode>(rng_.below(3));
+  return request;
+}
+
+kv::TxnRequest Clients::random_read_only_txn() {
+  const auto random_read = [&] {
+    const kv::RangeRequest read = random_range_request();
+    return kv::RangeOp{read.range, read.limit, read.revision, read.mode};
+  };
+  const auto random_level = [&] {
+    return kv::Txn{.comparisons = random_txn("").comparisons,
+                   .then_ops = {random_read()},
+                   .else_ops = {random_read()}};
+  };
+  kv::TxnRequest request{random_level()};
+  request.txn.then_ops.emplace_back(kv::NestedTxn{{random_level()}});
+  if (rng_.chance(100'000)) {
+    request.consistency = kv::ReadConsistency::local;
+  }
   return request;
 }
 
@@ -346,7 +365,8 @@ void Clients::record_response(const std::optional<kv::Response>& response) {
           [&](const kv::Error& error) {
             const bool is_compacted = error.code == kv::ErrorCode::compacted;
             coverage_.add(is_compacted ? Counter::compacted_errors : Counter::error_responses);
-            coverage_.add(Counter::quota_errors, error.code == kv::ErrorCode::quota_exceeded ? 1 : 0);
+            coverage_.add(Counter::quota_errors,
+                          error.code == kv::ErrorCode::quota_exceeded ? 1 : 0);
           },
           [&](const kv::UnknownOutcome&) { coverage_.add(Counter::unknown_outcomes); },
           [](const auto&) {},

@@ -133,6 +133,7 @@ class Clients {
   kv::Request random_request(std::size_t client);
   kv::Request random_mvcc_request(std::size_t client);
   kv::RangeRequest random_range_request();
+  kv::TxnRequest random_read_only_txn();
   kv::Txn random_txn(const std::string& value);
   // Watchers (watchers.cpp).
   kv::KeyRange random_watch_range();

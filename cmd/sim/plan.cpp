@@ -122,8 +122,9 @@ void randomize_history(Plan& plan) {
   if (rng.chance(400'000)) {
     // Roughly what the clients store. A smaller quota rejects writes, and a larger one only forces
     // compactions.
-    const std::uint64_t live_bytes = (plan.clients.keys + 1) * (200 + plan.clients.value_bytes_max / 2) +
-                                     plan.clients.lease_holders * 700;
+    const std::uint64_t live_bytes =
+        (plan.clients.keys + 1) * (200 + plan.clients.value_bytes_max / 2) +
+        plan.clients.lease_holders * 700;
     const bool is_tight = rng.chance(500'000);
     plan.quota_bytes = live_bytes * (is_tight ? rng.between(50, 150) : rng.skewed(400, 4000)) / 100;
     plan.expects_progress = plan.expects_progress && !is_tight;
@@ -138,6 +139,16 @@ void randomize_apply_slices(Plan& plan) {
   if (rng.chance(plan.clients.mvcc_ppm > 0 ? 700'000 : 150'000)) {
     plan.options.apply_slice_work = rng.skewed(8, 200);
     plan.options.apply_slice_pause = rng.skewed_duration(Duration(20), milliseconds(1));
+  }
+}
+
+// Range reads and read-only transactions then take several steps, between which writes and
+// compactions are applied.
+void randomize_read_slices(Plan& plan) {
+  Rng rng(plan.seed * 0x94d049bb133111ebU + 31);
+  if (rng.chance(700'000)) {
+    plan.options.read_slice_work = rng.skewed(1, 100);
+    plan.options.read_slice_pause = rng.skewed_duration(Duration(20), milliseconds(2));
   }
 }
 
@@ -205,6 +216,7 @@ Plan random_plan(std::uint64_t seed, Duration duration) {
   randomize_sessions(plan);
   randomize_history(plan);
   randomize_apply_slices(plan);
+  randomize_read_slices(plan);
   randomize_full_disks(plan);
   randomize_disk_corruption(plan);
   randomize_disk_rollbacks(plan);

@@ -246,6 +246,13 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
     kv::TxnRequest request;
     request.txn.then_ops.emplace_back(kv::DeleteRangeOp{kv::prefix_range(args.at(1))});
     cluster_.submit(id, std::move(request), request_timeout);
+  } else if (command == "local_list") {
+    cluster_.submit(id,
+                    kv::RangeRequest{.range = kv::prefix_range(args.at(1)),
+                                     .consistency = kv::ReadConsistency::local},
+                    request_timeout);
+  } else if (command == "compact") {
+    cluster_.submit(id, kv::CompactRequest{}, request_timeout);
   } else if (command == "local_get") {
     cluster_.submit(id, kv::GetRequest{args.at(1), kv::ReadConsistency::local}, request_timeout);
   } else if (command == "join") {
@@ -256,9 +263,11 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
                                  : mode == "other_address"  ? StorageId{}
                                                             : cluster_.disk_of({name}).storage_id();
     const bool stay_learner = mode == "learner";
-    cluster_.submit(id,
-                    kv::JoinRequest{{name}, host + ":1", host + ":2", storage_id, stay_learner, false, quota_bytes_},
-                    request_timeout);
+    cluster_.submit(
+        id,
+        kv::JoinRequest{
+            {name}, host + ":1", host + ":2", storage_id, stay_learner, false, quota_bytes_},
+        request_timeout);
   } else if (command == "promote") {
     cluster_.submit_and_confirm(id, kv::PromoteRequest{{args.at(1)}}, request_timeout);
   } else if (command == "remove") {
@@ -323,6 +332,7 @@ void Interpreter::set_option(const std::string& name, std::uint64_t value) {
       {"apply_slice_work", &replica::Options::apply_slice_work},
       {"inflight_messages_max", &replica::Options::inflight_messages_max},
       {"promote_lag_max", &replica::Options::promote_lag_max},
+      {"read_slice_work", &replica::Options::read_slice_work},
       {"sessions_max", &replica::Options::sessions_max},
       {"snapshot_bytes_max", &replica::Options::snapshot_bytes_max},
       {"snapshot_chunk_bytes_max", &replica::Options::snapshot_chunk_bytes_max},

@@ -43,7 +43,7 @@
 //                         rollback of its disk, and also resets its clock.
 //   option NAME NUMBER    Sets a field of replica::Options for servers that start afterwards:
 //                         append_bytes_max, append_entries_max, apply_slice_work,
-//                         inflight_messages_max, promote_lag_max, sessions_max,
+//                         inflight_messages_max, promote_lag_max, read_slice_work, sessions_max,
 //                         snapshot_bytes_max, snapshot_chunk_bytes_max, trailing_logs,
 //                         uncommitted_bytes_max, remove_unreachable_after_ms or session_ttl_ms.
 //                         quota_bytes sets the quota of the members in later `cluster`, `members`
@@ -86,6 +86,8 @@
 //   delete S KEY [as CLIENT:N]
 //   get S KEY             A linearizable read.
 //   local_get S KEY       A read of the state that S has applied.
+//   local_list S TEXT     A local read of all keys that start with TEXT.
+//   compact S             Compacts the MVCC history up to the current revision.
 //   delete_prefix S TEXT  A transaction that deletes all keys that start with TEXT.
 //   join S T [MODE]       Requests that the existing server T be added. MODE is `learner` (T is
 //                         not promoted automatically), `wrong_storage_id` or `other_address` (the

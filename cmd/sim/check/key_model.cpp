@@ -235,6 +235,13 @@ kv::RangeResult KeyModel::range(const kv::RangeOp& op) const {
   return range_over(*keys_at(op.revision), op);
 }
 
+kv::TxnResult KeyModel::read(const kv::Txn& txn, Revision revision) const {
+  Keys keys = *keys_at(revision);
+  LeaseTtls leases;
+  TxnContext ctx{.before = keys, .keys = keys, .leases = leases, .revision = revision, .index = {}};
+  return apply(txn, ctx);
+}
+
 std::vector<kv::WatchEvent> KeyModel::watch_events(const kv::WatchRequest& watch,
                                                    Revision from,
                                                    Revision next) const {
@@ -272,7 +279,9 @@ std::optional<Revision> reported_revision(const CompletedOperation& operation) {
     return applied->revision == Revision{} ? std::nullopt : std::optional(applied->revision);
   }
   if (const auto* txn = std::get_if<kv::TxnResponse>(operation.response)) {
-    return txn->revision;
+    const bool is_local =
+        std::get<kv::TxnRequest>(*operation.request).consistency == kv::ReadConsistency::local;
+    return is_local ? std::nullopt : std::optional(txn->revision);
   }
   const auto* range = std::get_if<kv::RangeResponse>(operation.response);
   const auto* request = std::get_if<kv::RangeRequest>(operation.request);
@@ -290,7 +299,13 @@ void check_response(const std::vector<Entry>& log,
                     const KeyModel& model,
                     const std::vector<KeyModel::ApplyResult>& results,
                     const CompletedOperation& operation) {
-  if (const auto* txn = std::get_if<kv::TxnResponse>(operation.response)) {
+  const auto* txn = std::get_if<kv::TxnResponse>(operation.response);
+  if (txn != nullptr && kv::is_read_only(std::get<kv::TxnRequest>(*operation.request).txn)) {
+    require(
+        model.read(std::get<kv::TxnRequest>(*operation.request).txn, txn->revision) == txn->result,
+        "a read-only transaction sees the keys as they were at its revision (H3)",
+        [&] { return describe_revision(txn->revision); });
+  } else if (txn != nullptr) {
     const auto detail = [&] { return fmt::format("index {}", txn->index.value); };
     require(txn->index.value >= 1 && txn->index.value <= log.size(),
             "an acknowledged transaction is in the log (D1)",

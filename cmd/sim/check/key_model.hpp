@@ -40,6 +40,10 @@ class KeyModel {
   // here, not the current revision.
   kv::RangeResult range(const kv::RangeOp& op) const;
 
+  // Returns the expected result of the read-only transaction `txn` at `revision`, provided that it
+  // names no compacted or future revision.
+  kv::TxnResult read(const kv::Txn& txn, Revision revision) const;
+
   // Returns the events that `watch` must receive for the revisions from `from` up to but excluding
   // `next`, in order.
   std::vector<kv::WatchEvent> watch_events(const kv::WatchRequest& watch,

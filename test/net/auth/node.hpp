@@ -89,8 +89,16 @@ class AuthNode {
                          const auth::ResponseCallback& done) {
     requests.push_back(request);
     pending_.emplace(++last_request_id_, done);
-    const replica::Effects effects = server_.step(
-        start(), replica::ClientRequest{{last_request_id_}, request, deadline, "", guard});
+    deliver(server_.step(start(),
+                         replica::ClientRequest{{last_request_id_}, request, deadline, "", guard}));
+    // Long reads and transactions continue with each tick.
+    constexpr int ticks_max = 1000;
+    for (int tick = 0; tick < ticks_max && server_.replica().deadline() <= start().mono; ++tick) {
+      deliver(server_.step(start(), replica::Tick{}));
+    }
+  }
+
+  void deliver(const replica::Effects& effects) {
     for (const replica::ClientResponse& response : effects.responses) {
       if (auto entry = pending_.extract(response.id.value)) {
         entry.mapped()(response);

@@ -1,0 +1,125 @@
+"""Tests ranges that exceed the client budget, and transactions that only read."""
+
+import base64
+import json
+import socket
+import struct
+import unittest
+
+from harness import Cluster, wait_until
+
+DATA, HEADERS, SETTINGS, WINDOW_UPDATE = 0, 1, 4, 8
+END_STREAM, END_HEADERS = 1, 4
+
+
+def b64(data):
+    return base64.b64encode(data).decode()
+
+
+ALL = {"key": b64(b"k/"), "range_end": b64(b"k0")}
+ALL_IN_PROTOBUF = b"\x0a\x02k/\x12\x02k0"
+
+
+def call(node, method, **request):
+    response = node.request("POST", "/v3/" + method, json.dumps(request), timeout=30)
+    assert response.status == 200, response.body
+    return response.json()
+
+
+def load(node, count, value):
+    for first in range(0, count, 100):
+        call(node, "kv/txn", success=[{"request_put": {"key": b64(b"k/%05d" % key), "value": b64(value)}}
+                                      for key in range(first, first + 100)])
+
+
+def frame(kind, flags, stream, payload):
+    return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
+
+
+def grpc_messages(node, method, request, after_first_data=lambda: None):
+    """Makes one gRPC call with large flow control windows, and returns the messages of the response."""
+    fields = ((":method", "POST"), (":path", "/etcdserverpb.KV/" + method), ("content-type", "application/grpc"))
+    block = b"".join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode()
+                     for name, value in fields)
+    data, flags = bytearray(), 0
+    with socket.create_connection(("127.0.0.1", node.http_port), timeout=30) as connection:
+        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+                           + frame(SETTINGS, 0, 0, struct.pack(">HI", 4, 1 << 30))
+                           + frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
+                           + frame(HEADERS, END_HEADERS, 1, block)
+                           + frame(DATA, END_STREAM, 1, struct.pack(">BI", 0, len(request)) + request))
+        with connection.makefile("rb") as reader:
+            stream = 0
+            while stream == 0 or not flags & END_STREAM:
+                size_and_kind, flags, stream = struct.unpack(">IBI", reader.read(9))
+                payload = reader.read(size_and_kind >> 8)
+                if size_and_kind & 255 == DATA:
+                    if not data:
+                        after_first_data()
+                    data += payload
+    messages, position = [], 0
+    while position < len(data):
+        size, = struct.unpack_from(">I", data, position + 1)
+        messages.append(data[position + 5:position + 5 + size])
+        position += 5 + size
+    assert position == len(data), "the last message is incomplete"
+    return messages
+
+
+class LargeReads(unittest.TestCase):
+    def test_a_range_may_be_larger_than_the_client_budget(self):
+        value = b"x" * 9000
+        with Cluster(1, flags=["-client-memory", "64MiB"]) as cluster:
+            node = cluster.start().wait_leader()
+            load(node, 8000, value)
+            self.assertEqual(len(call(node, "kv/range", **ALL, limit=10000)["kvs"]), 8000)
+            self.assertEqual(len(call(node, "kv/range", **ALL, keys_only=True)["kvs"]), 8000)
+            last = call(node, "kv/range", **ALL, sort_order="DESCEND", limit=1)
+            self.assertEqual(([kv["key"] for kv in last["kvs"]], last["more"]), ([b64(b"k/07999")], True))
+            chunks = grpc_messages(node, "RangeStream", ALL_IN_PROTOBUF)
+            self.assertEqual(sum(chunk.count(value) for chunk in chunks), 8000)
+            self.assertLess(max(map(len, chunks)), 1 << 20)
+
+            def delete_and_compact():
+                call(node, "kv/compaction", revision=call(node, "kv/deleterange", **ALL)["header"]["revision"])
+
+            message, = grpc_messages(node, "Range", ALL_IN_PROTOBUF, delete_and_compact)
+            self.assertEqual(message.count(value), 8000)
+
+    def test_a_transaction_that_only_reads_needs_neither_the_log_nor_a_quorum_if_serializable(self):
+        with Cluster(3) as cluster:
+            leader = cluster.start().wait_leader()
+            load(leader, 100, b"v")
+            cluster.wait_caught_up()
+            before = int(call(leader, "maintenance/status")["raftIndex"])
+            for node in cluster.nodes * 5:
+                nested = call(node, "kv/txn", success=[{"request_txn": {"success": [{"request_range": ALL}]}}])
+                self.assertEqual(nested["responses"][0]["response_txn"]["responses"][0]["response_range"]["count"], "100")
+                native = node.request("POST", "/v1/txn", '{"then":[{"get_prefix":"k/"}]}').json()
+                self.assertEqual(len(native["results"][0]["keys"]), 100)
+            self.assertEqual(int(call(leader, "maintenance/status")["raftIndex"]), before)
+            survivor = next(node for node in cluster.nodes if node is not leader)
+            for node in cluster.nodes:
+                if node is not survivor:
+                    node.kill()
+            wait_until("the loss of the leader", lambda: "leader" not in call(survivor, "maintenance/status"))
+            stale = call(survivor, "kv/txn", success=[{"request_range": {**ALL, "serializable": True}}])
+            self.assertEqual(stale["responses"][0]["response_range"]["count"], "100")
+            refused = survivor.request("POST", "/v1/txn?timeout=100ms", '{"then":[{"get_prefix":"k/"}]}')
+            self.assertEqual(refused.status, 503)
+
+    def test_many_counts_at_a_past_revision_cause_no_election(self):
+        with Cluster(3) as cluster:
+            leader = cluster.start().wait_leader()
+            for first in range(0, 100_000, 1000):
+                pairs = {f"k/{key:06}": "v" for key in range(first, first + 1000)}
+                self.assertEqual(leader.request("POST", "/key", json.dumps(pairs)).status, 200)
+            revision = call(leader, "kv/range", key=b64(b"k"))["header"]["revision"]
+            call(leader, "kv/deleterange", key=b64(b"k/000000"), range_end=b64(b"k/000100"))
+            term = leader.status()["term"]
+            count = {"request_range": {**ALL, "revision": revision, "count_only": True}}
+            result = call(leader, "kv/txn", success=[{"request_txn": {"success": [count] * 120}}] * 8)
+            counts = [response["response_range"]["count"]
+                      for nested in result["responses"] for response in nested["response_txn"]["responses"]]
+            self.assertEqual(counts, ["100000"] * 960)
+            self.assertEqual([node.status()["term"] for node in cluster.nodes], [term] * 3)
