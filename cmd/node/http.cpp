@@ -176,6 +176,7 @@ http::ServerOptions make_http_options(const Options& options) {
     return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max(request_bytes_max)
                                        : api::body_limit_for(path);
   };
+  http.body_limit_flag = "-request-bytes-max";
   http.is_priority = [](const std::string& path) {
     return api::is_chaos_path(path) || path == "/health" || api::is_priority_path(path);
   };

@@ -206,9 +206,10 @@ Rejection check_body(HeaderParser& parser, const ServerOptions& options) {
   if (parser.header.body_bytes > limit) {
     return json_error(413,
                       "too_large",
-                      fmt::format("the body has {}, the limit is {}",
+                      fmt::format("the body has {}, the limit is {}{}",
                                   format_byte_count(parser.header.body_bytes),
-                                  format_byte_count(limit)));
+                                  format_byte_count(limit),
+                                  body_limit_advice(request, options)));
   }
   return std::nullopt;
 }
@@ -316,6 +317,12 @@ HeaderScanner::Status HeaderScanner::scan(std::string_view bytes) {
       return Status::complete;
     }
   }
+}
+
+std::string body_limit_advice(const Request& request, const ServerOptions& options) {
+  const bool is_fixed =
+      options.body_limit_flag.empty() || (options.is_priority && options.is_priority(request.path));
+  return is_fixed ? "" : "; raise " + options.body_limit_flag;
 }
 
 std::variant<RequestHeader, Response> parse_request_header(std::string_view bytes,

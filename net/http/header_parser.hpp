@@ -62,6 +62,10 @@ class HeaderScanner {
 std::variant<RequestHeader, Response> parse_request_header(std::string_view bytes,
                                                            const ServerOptions& options);
 
+// Returns the end of the error message for a request whose body is too large: the flag that raises
+// the limit, or an empty string if there is none.
+std::string body_limit_advice(const Request& request, const ServerOptions& options);
+
 // The connection properties that determine a response's Connection and Transfer-Encoding headers.
 struct ResponseFraming {
   bool close = false;   // The server closes the connection after this response.

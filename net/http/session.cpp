@@ -36,8 +36,9 @@ Responder to_responder(const std::shared_ptr<Exchange>& exchange) {
   return [exchange](Response response) { exchange->respond(std::move(response)); };
 }
 
-Response body_too_large(std::size_t limit) {
-  return json_error(413, "too_large", fmt::format("the body exceeds the limit of {} bytes", limit));
+Response body_too_large(std::size_t limit, std::string_view advice = {}) {
+  return json_error(
+      413, "too_large", fmt::format("the body exceeds the limit of {} bytes{}", limit, advice));
 }
 
 constexpr std::size_t read_bytes_min = 4096;
@@ -449,7 +450,9 @@ void Session::decode_chunks() {
     case ChunkedDecoder::Status::malformed:
       return reject(bad_request("the body has invalid chunked encoding"));
     case ChunkedDecoder::Status::too_large:
-      return reject(body_too_large(header_.body_bytes_max));
+      return reject(body_too_large(
+          header_.body_bytes_max,
+          is_anonymous() ? "" : body_limit_advice(header_.request, state_->options)));
   }
 }
 
