@@ -6,7 +6,7 @@
 #include <string>
 
 // Divides Options::memory_limit among the store, the Raft log and the clients.
-// docs/operations/sizing.md describes the result.
+// docs/operations/quota.md describes the result.
 
 namespace graftd::node {
 

@@ -58,6 +58,21 @@ groups:
           summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space'
           runbook: docs/operations/monitoring.md#graftddiskfillsup
 
+      - alert: GraftdQuotaFillsUp
+        expr: graftd_quota_used_bytes / (graftd_quota_bytes > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The store on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota'
+          runbook: docs/operations/monitoring.md#graftdquotafillsup
+
+      - alert: GraftdQuotaExceeded
+        expr: graftd_quota_alarm == 1
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has the NOSPACE alarm and rejects new data'
+          runbook: docs/operations/monitoring.md#graftdquotaexceeded
+
       - alert: GraftdRequestsFail
         expr: >-
           sum by (instance, code) (rate(graftd_failed_requests_total{code!~"bad_request|not_found|conflict"}[5m]))

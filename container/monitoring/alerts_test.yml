@@ -43,6 +43,37 @@ tests:
               summary: 'p99 fsync latency on slow is 190ms'
               runbook: docs/operations/monitoring.md#graftddiskslow
 
+  - name: the quota warns above 80 percent, and its alarm is critical
+    interval: 1m
+    input_series:
+      - series: graftd_quota_bytes{instance="full"}
+        values: '1000x10'
+      - series: graftd_quota_used_bytes{instance="full"}
+        values: '950x10'
+      - series: graftd_quota_alarm{instance="full"}
+        values: '1x10'
+      - series: graftd_quota_bytes{instance="fine"}
+        values: '1000x10'
+      - series: graftd_quota_used_bytes{instance="fine"}
+        values: '790x10'
+      - series: graftd_quota_alarm{instance="fine"}
+        values: '0x10'
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: GraftdQuotaFillsUp
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: full}
+            exp_annotations:
+              summary: 'The store on full uses 95% of its quota'
+              runbook: docs/operations/monitoring.md#graftdquotafillsup
+      - eval_time: 8m
+        alertname: GraftdQuotaExceeded
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: full}
+            exp_annotations:
+              summary: 'full has the NOSPACE alarm and rejects new data'
+              runbook: docs/operations/monitoring.md#graftdquotaexceeded
+
   - name: a queue is told with its name, whatever it counts
     interval: 15s
     input_series:

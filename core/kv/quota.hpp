@@ -77,7 +77,7 @@ const NodeId* find_limiting_member(const Configuration& configuration);
 class Quota {
  public:
   // The fixed amounts that are charged in addition to the bytes of keys and values. They are
-  // documented in docs/operations/sizing.md, and all members must use the same values.
+  // documented in docs/operations/quota.md, and all members must use the same values.
   static constexpr std::uint64_t bytes_per_key = 160;
   static constexpr std::uint64_t bytes_per_change = 160;
   static constexpr std::uint64_t bytes_per_lease = 384;
