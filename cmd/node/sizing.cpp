@@ -1,5 +1,7 @@
 #include "cmd/node/sizing.hpp"
 
+#include "core/replica/write_throttle.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -9,6 +11,14 @@ namespace graftd::node {
 namespace {
 
 constexpr std::uint64_t one_mib = 1 << 20;
+
+// Returns the size that the Raft log can reach, under sustained writes or while it is kept for a
+// follower that receives a snapshot.
+std::uint64_t log_bytes_bound(const replica::Options& limits) {
+  return std::max(replica::SnapshotPacer::backlog_bytes_max(limits) + limits.trailing_bytes_max +
+                      limits.uncommitted_bytes_max,
+                  limits.follower_log_bytes_max());
+}
 
 // Returns the quota that fits in the usable memory without `reserved` bytes, if each byte of the
 // quota needs `percent` / 100 bytes of memory.
@@ -24,7 +34,7 @@ std::uint64_t largest_fitting_quota(const Options& options) {
   const replica::Options& replica = options.replica;
   return quota_within(
       options,
-      options.client_memory_bytes + 2 * replica.log_bytes_max + replica.pending_bytes_max,
+      options.client_memory_bytes + 2 * log_bytes_bound(replica) + replica.pending_bytes_max,
       163);
 }
 
@@ -37,19 +47,19 @@ void scale_defaults_to_memory(Options& options) {
   };
   replica::Options& replica = options.replica;
   scale(options.client_memory_bytes, 8, 32);
-  scale(replica.log_bytes_max, 8, 24);
   scale(replica.pending_bytes_max, 16, 8);
-  scale(replica.uncommitted_bytes_max, 16, 8);
+  scale(replica.unsaved_bytes_max, 16, 8);
+  scale(replica.uncommitted_bytes_max, 64, 4);
   scale(replica.inflight_bytes_max, 64, 4);
-  scale(replica.trailing_bytes_max, 64, 4);
-  scale(replica.snapshot_bytes_max, 64, 4);
+  scale(replica.trailing_bytes_max, 128, 2);
+  scale(replica.snapshot_bytes_max, 256, 1);
 }
 
 // A follower that receives a snapshot holds its old store and the new one, each at 1.3 times its
 // size. The upper bound keeps several nodes on one large machine from exhausting it with history.
 std::uint64_t default_quota_bytes(const Options& options) {
   const std::uint64_t with_two_stores =
-      quota_within(options, options.client_memory_bytes + options.replica.log_bytes_max, 260);
+      quota_within(options, options.client_memory_bytes + log_bytes_bound(options.replica), 260);
   return std::clamp(
       std::min(with_two_stores, largest_fitting_quota(options)), 4 * one_mib, 4096 * one_mib);
 }
@@ -61,7 +71,7 @@ std::string quota_warning(const Options& options) {
   }
   return fmt::format(
       "the quota is {}, but {} ({}) has room for only {} of data; the node may run out of memory: "
-      "give it more, or lower -quota-bytes, -client-memory or -log-bytes-max",
+      "give it more, or lower -quota-bytes or -client-memory",
       format_bytes(options.quota_bytes),
       options.memory_limit.source,
       format_bytes(options.memory_limit.bytes),

@@ -31,7 +31,7 @@ class AutoCompactor {
   // Returns the newest revision to which the retention settings allow a compaction, or 0.
   Revision expired_revision() const;
 
-  // Returns true if slow watches may keep compacted history in memory. Together with the usage, it
+  // Returns true if slow clients may keep compacted history in memory. Together with the usage, it
   // may exceed the quota by a quarter, or by 16 MiB if that is more.
   bool has_room_for_pins() const;
 

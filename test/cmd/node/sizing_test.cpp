@@ -61,10 +61,8 @@ TEST_CASE("the default quota leaves room for a second store, the log and the cli
   for (const std::uint64_t mebibytes : {200U, 330U, 1000U, 4000U, 64'000U}) {
     const Options options = options_for_memory(mebibytes << 20);
     CHECK(options.quota_bytes * 26 / 10 + options.client_memory_bytes +
-              options.replica.log_bytes_max <=
+              options.replica.follower_log_bytes_max() <=
           mebibytes << 20);
-    CHECK(options.replica.log_bytes_max >
-          options.replica.trailing_bytes_max + 2 * options.replica.snapshot_bytes_max);
     CHECK(quota_warning(options).empty());
   }
 }
@@ -73,7 +71,7 @@ TEST_CASE("a large machine keeps the usual defaults and allows a quota of 8 GiB"
   Options options = options_for_memory(std::uint64_t{17} << 30);
   CHECK(options.quota_bytes == std::uint64_t{4} << 30);
   CHECK(options.client_memory_bytes == Options().client_memory_bytes);
-  CHECK(options.replica.log_bytes_max == Options().replica.log_bytes_max);
+  CHECK(options.replica.unsaved_bytes_max == Options().replica.unsaved_bytes_max);
   options.quota_bytes *= 2;
   CHECK(quota_warning(options).empty());
   options.quota_bytes *= 2;
