@@ -1,7 +1,8 @@
 #include "net/base64.hpp"
 
-#include <cstddef>
 #include <openssl/evp.h>
+
+#include <cstddef>
 #include <utility>
 
 namespace graftd::net {
@@ -34,7 +35,7 @@ std::optional<std::string> decode_base64(std::string_view text) {
     return std::nullopt;
   }
   const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  bytes.resize(bytes.size() - padding);
+  bytes.erase(bytes.size() - padding);
   return encode_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }
 
