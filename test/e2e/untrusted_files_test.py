@@ -88,7 +88,7 @@ class UntrustedFiles(unittest.TestCase):
         text = run_graftd("vizor", "explain", path).stdout
         self.assert_escaped(text)
         self.assertNotIn(b"\nforged", text)
-        self.assert_escaped(run_graftd("vizor", "explain", "-json", path).stdout)
+        self.assert_escaped(run_graftd("vizor", "explain", "-o", "json", path).stdout)
 
     def test_error_messages_escape_control_characters(self):
         for command in (("restore", "-id", "node0", HOSTILE), ("cert", "show"), ("vizor", "check")):

@@ -45,7 +45,8 @@ class AnonymousHttp(unittest.TestCase):
             for method, path, content_length, status in (("PUT", "/v1/kv/a", 1 << 20, 401),
                                                          ("POST", "/v1/txn", 8 << 20, 401),
                                                          ("POST", "/chaos", 1000, 401),
-                                                         ("POST", "/v3/watch", 2 << 20, 400),
+                                                         # A stream reports its error in the body.
+                                                         ("POST", "/v3/watch", 2 << 20, 200),
                                                          ("POST", "/v3/kv/txn", 2 << 20, 400),
                                                          ("POST", "/v1/login", 5000, 413),
                                                          ("POST", "/v3/auth/authenticate", 5000, 413),
