@@ -155,6 +155,7 @@ class Node:
         self.http_port = Ports.allocate()
         self.raft_port = Ports.allocate()
         self.directory = os.path.join(cluster.directory, self.id)
+        self.environment = {}  # Additional variables. Tests run in parallel, so they must not change os.environ.
         self.process = None
         self.program = graftd()
         self.starts = 0
@@ -173,7 +174,8 @@ class Node:
         with open(self.log_path("err"), "ab") as err, open(self.log_path("out"), "ab") as out:
             self.process = subprocess.Popen(
                 self.command(*self.cluster.flags, *extra), stdin=subprocess.DEVNULL,
-                stdout=stdout or out, stderr=stderr or err, env=clean_environment(),
+                stdout=stdout or out, stderr=stderr or err,
+                env={**clean_environment(), **self.environment},
                 restore_signals=restore_signals)
         return self
 

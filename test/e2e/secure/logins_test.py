@@ -12,7 +12,6 @@ import ssl
 import subprocess
 import threading
 import unittest
-import unittest.mock
 
 from harness import Cluster, http_connection, request, run_graftd, serial, wait_until
 from secure.users_test import PASSWORD, enable_auth, run_checked, status_of
@@ -123,9 +122,9 @@ class Logins(unittest.TestCase):
                 return next(one["expires_at"] for one in tokens if one["from_login"])
 
             set_clock(0)
-            with unittest.mock.patch.dict(os.environ, LD_PRELOAD=FAKETIME[0], FAKETIME_TIMESTAMP_FILE=str(clock),
-                                          FAKETIME_NO_CACHE="1", FAKETIME_DONT_FAKE_MONOTONIC="1"):
-                node = start_with_password(cluster)
+            cluster.nodes[0].environment = {"LD_PRELOAD": FAKETIME[0], "FAKETIME_TIMESTAMP_FILE": str(clock),
+                                            "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+            node = start_with_password(cluster)
             token = send(node, "POST", "/v1/login", credentials()).json()["token"]
             first_expiry = expiry()
             set_clock(11)
