@@ -27,7 +27,7 @@ for group in "$@"; do
     e2e)
       required+=(python3 curl iproute2 nftables procps openssl nodejs)
       optional+=(zsh fish mandoc sslscan tcpdump etcd-server etcd-client prometheus golang-go
-        golang-github-hashicorp-raft-dev)
+        golang-github-hashicorp-raft-dev libfaketime)
       ;;
     ui) required+=(nodejs npm chromium) ;;
     clang) required+=(clang libclang-rt-14-dev clang-tidy-14) ;;
