@@ -127,7 +127,7 @@ TEST_CASE("a newer format is rejected without being reported as corruption") {
   CHECK(open_error_at(scratch / "data") ==
         (scratch / "data/raft.db") +
             " has format 3, but this version of graftd supports "
-            "format 2 only; use the graftd version that wrote it");
+            "format 3 only; use the graftd version that wrote it");
   CHECK(read_files(scratch / "data") == before);
 }
 
