@@ -11,7 +11,7 @@ from harness import Cluster, run_graftd, wait_until
 from peer_frames import frame
 
 MAGIC = b"graftd peer "
-WIRE_VERSION = b"\7"
+WIRE_VERSION = b"\x08"
 FORWARD_REQUEST = b"\6"
 
 
