@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(ReadServiceFixture, "the size of a response is estimated witho
   CHECK(estimate(kv::RangeRequest{.range = all}) == maximum);
   CHECK(estimate(kv::RangeRequest{.range = all, .mode = kv::RangeMode::count}) == 0);
   CHECK(estimate(kv::RangeRequest{
-            .range = all, .revision = before_delete, .mode = kv::RangeMode::count}) == 0);
+            .range = all, .revision = before_delete, .mode = kv::RangeMode::count}) == maximum);
   kv::TxnRequest txn;
   txn.txn.comparisons.push_back({.range = all, .value = {}});
   CHECK(estimate(txn) == maximum);
