@@ -35,7 +35,7 @@ struct SlicedStore {
   }
 
   TxnResult read_results(const StateMachine::ApplyResult& applied, std::uint64_t work) const {
-    DeferredReads reads(*applied.txn_result, applied.deferred_reads, 1 << 30);
+    DeferredReads reads(*applied.txn_result, applied.deferred_reads, {.bytes = 1 << 30});
     for (;;) {
       WorkBudget budget(work);
       if (std::optional<TxnResult> result = reads.run(state, budget)) {
