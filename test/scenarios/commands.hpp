@@ -58,6 +58,10 @@
 //   wait S MS             Advances the clock and runs each timer that becomes due on the way.
 //   clock S MS            Sets the wall clock MS ahead of the monotonic clock.
 //
+// The election timeout is a pseudorandom time between 500 and 1,000 ms. To make it expire exactly
+// once, use `sleep S 1000` and then `tick S`. During a `wait` it may expire several times, and a
+// `tick` alone may reach another timer first.
+//
 // ---- Network ----
 //
 // A LINK such as n0>n1 selects the messages in flight from n0 to n1; either side may be *. COUNT
