@@ -74,8 +74,11 @@ check_core_determinism() {
     'core/ must not read a clock; pass the time as an argument' "${files[@]}"
   code_rule 'random_device|mt19937|\brand\(' \
     'core/ must get random numbers from core/random.hpp' "${files[@]}"
-  code_rule '#include <(thread|mutex|shared_mutex|condition_variable|atomic|future)>|std::(thread|jthread|mutex|atomic)' \
-    'core/ must not use threads, locks or atomics' "${files[@]}"
+  code_rule '#include <(thread|mutex|shared_mutex|condition_variable|future)>|std::(thread|jthread|mutex)' \
+    'core/ must not use threads or locks' "${files[@]}"
+  # SharedBytes has an atomic reference count, like std::shared_ptr.
+  mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$' | grep -vx core/shared_bytes.hpp)
+  code_rule '#include <atomic>|std::atomic' 'core/ must not use atomics' "${files[@]}"
   mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$' | grep -vE '^core/ensure\.cpp$')
   code_rule '#include <(iostream|fstream|cstdio|filesystem)>|std::c(out|err)' \
     'core/ must not perform I/O' "${files[@]}"
