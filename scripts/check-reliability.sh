@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks docs/internals/reliability.md against the tests:
 #   * Every failure case has a test whose name contains its ID, or states why it cannot apply.
-#   * Every mutant has a row in the table of detection rates.
+#   * Every mutant has a row in the table of detection rates, with a rate or "not measured".
 #   * The numbers of scenarios, mutants and seeds in the documents are current.
 # Usage: scripts/check-reliability.sh [--rewrite] [DIRECTORY]
 #   --rewrite   update the lists of tests and the numbers in the documents
@@ -97,7 +97,7 @@ for (@numbers) {
   }
 }
 
-my %rates = map { $_ => 1 } $documents{$doc} =~ /^\| `(\w+)` \| \d+ \| \d* \|$/mg;
+my %rates = map { $_ => 1 } $documents{$doc} =~ /^\| `(\w+)` \| (?:\d+|not measured) \| \d* \|$/mg;
 for my $mutant (@mutants) {
   push(@findings, "$doc:1: $mutant has no row in the table of rates; test/mutants/run.sh measures it")
     if !delete $rates{$mutant};

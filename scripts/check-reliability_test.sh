@@ -61,6 +61,9 @@ rm "$tree/test/mutants/elections.mutants"
 expect 'the rate of a deleted mutant' 1 'V1_b is no longer a mutant'
 printf '== V1_c\n' >>"$tree/test/mutants/elections.mutants"
 expect 'a mutant without a rate' 1 'V1_c has no row in the table of rates'
+printf '| `V1_b` | not measured |  |\n' >>"$tree/docs/internals/reliability.md"
+sed -i '/^| `V1_b` | 30 /d' "$tree/docs/internals/reliability.md"
+expect 'a mutant whose rate is not measured' 0 '0 finding(s)'
 touch "$tree/test/scenarios/log/C2_b.scenario"
 expect 'an outdated scenario count' 1 'reliability.md:1: the number is 2, not 1; rerun with'
 sed -i 's/set(seeds 9000)/set(seeds 8000)/' "$tree/test/sim/CMakeLists.txt"
