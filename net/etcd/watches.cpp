@@ -151,7 +151,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   // Returns the reason for rejecting the request, or an empty string.
   static std::string rejection_reason(const pb::WatchCreateRequest& request,
-                               const kv::KeyRange& range) {
+                                      const kv::KeyRange& range) {
     if (request.start_revision() < 0) {
       return to_grpc_status(kv::Error{kv::ErrorCode::compacted, ""}).message;
     }
@@ -336,7 +336,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       pb::WatchResponse& response = queue_response(id, state, Revision{});
       response.set_canceled(true);
       response.set_compact_revision(static_cast<std::int64_t>(state.revisions.compacted.value));
-    } else if (error.code == kv::ErrorCode::busy) {
+    } else if (error.code == kv::ErrorCode::busy || error.code == kv::ErrorCode::bad_request) {
       queue_cancel(id, state, "graftd: " + error.message);
     } else if (error.code == kv::ErrorCode::forbidden) {
       queue_cancel(id, state, to_grpc_status(error).message);
