@@ -159,6 +159,7 @@ Replica::Impl::Impl(raft::Identity identity,
       leader_(options_, raft_, now.mono) {}
 
 void Replica::Impl::step(StepContext& ctx, Input& input) {
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the base of StepContext sets `events`.
   const std::size_t earlier_events = ctx.events.size();
   recorder_.begin_step();
   responder_.begin_step(ctx.out);

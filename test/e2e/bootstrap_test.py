@@ -10,7 +10,7 @@ import unittest
 
 from harness import Cluster, run_graftd, wait_until
 from identity_test import http_addresses
-from peer_frames import frame
+from peer_frames import WIRE_VERSION, frame
 
 
 def encode_varint(value):
@@ -31,7 +31,7 @@ def hello_frame(cluster, recipient, address_book=(), sender="joker", storage_id=
     `address_book` contains tuples of (node ID, incarnation, peer address, HTTP address). `storage_id` is
     hexadecimal.
     """
-    payload = b"graftd peer " + bytes([7]) + encode_string(cluster) + encode_string(sender)
+    payload = b"graftd peer " + WIRE_VERSION + encode_string(cluster) + encode_string(sender)
     payload += int(storage_id, 16).to_bytes(8, "little")
     payload += encode_varint(time.time_ns() // 1000) + encode_string(recipient)
     payload += encode_varint(0) + encode_varint(0) + encode_varint(len(address_book))

@@ -76,17 +76,19 @@ class EtcdCompatibility(unittest.TestCase):
                                    found.append)
         self.assertEqual(differences, 0, "\n".join(found[:5]))
 
-    def test_a_write_with_an_oversized_response_is_applied_and_reported_through_a_follower(self):
+    def test_a_write_through_a_follower_returns_all_the_data_that_it_read(self):
         leader = self.cluster.wait_leader()
         follower = next(node for node in self.cluster.nodes if node is not leader)
         for number in range(6):
             self.assertEqual(leader.request("PUT", f"/v1/kv/k{number}", bytes(900_000)).status, 200)
         one, every = {"key": encoded("k0")}, {"key": encoded("k"), "range_end": encoded("l")}
         put = {"request_put": {"key": encoded("z"), "value": encoded("done")}}
-        for path, body in (("txn", {"success": [{"request_range": one}] * 100 + [put]}),
-                           ("deleterange", {**every, "prev_kv": True})):
-            response = follower.request("POST", "/v3/kv/" + path, json.dumps(body))
-            self.assertIn("was applied, but the data it read is larger", response.json()["message"])
+        value = encoded("\0" * 900_000)
+        txn = follower.request("POST", "/v3/kv/txn", json.dumps({"success": [{"request_range": one}] * 10 + [put]}))
+        ranges = [response["response_range"] for response in txn.json()["responses"][:-1]]
+        self.assertEqual([found["kvs"][0]["value"] == value for found in ranges], [True] * 10)
+        deleted = follower.request("POST", "/v3/kv/deleterange", json.dumps({**every, "prev_kv": True}))
+        self.assertEqual([old["value"] == value for old in deleted.json()["prev_kvs"]], [True] * 6)
         self.assertEqual(follower.get("z").json(), {"z": "done"})
         self.assertEqual(follower.request("GET", "/v1/kv/k5").status, 404)
 
@@ -167,6 +169,10 @@ class EtcdCompatibility(unittest.TestCase):
         self.assertEqual(json.loads(inspected.stdout)["keys"], 1)
 
     def test_migrate_copies_the_keys_of_a_running_etcd_and_follows_changes(self):
+        for node in self.cluster.nodes:  # A lower limit than etcd's, so that "huge" cannot be copied.
+            node.kill()
+            node.start("-request-bytes-max", "1MiB")
+        self.cluster.wait_leader()
         etcd = Etcd()
         self.addCleanup(etcd.stop)
         etcd_address = f"127.0.0.1:{etcd.port}"

@@ -2,6 +2,8 @@
 
 import ctypes
 
+WIRE_VERSION = bytes([8])  # raft::wire_version
+
 _xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
 _xxh3.argtypes = (ctypes.c_char_p, ctypes.c_size_t)
 _xxh3.restype = ctypes.c_uint64

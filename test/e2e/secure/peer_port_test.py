@@ -8,10 +8,9 @@ import time
 import unittest
 
 from harness import Cluster, run_graftd, wait_until
-from peer_frames import frame
+from peer_frames import WIRE_VERSION, frame
 
 MAGIC = b"graftd peer "
-WIRE_VERSION = b"\x08"
 FORWARD_REQUEST = b"\6"
 
 
