@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <cstring>
 
 namespace graftd {
 
@@ -121,6 +122,35 @@ void append_utf8(std::string& out, const Character& character, std::string_view 
   out += character.valid ? bytes : "\xef\xbf\xbd";
 }
 
+// The form of one character inside a JSON string. It is copied whole, which is faster than copying
+// `size` bytes.
+struct JsonCharacter {
+  std::array<char, 7> text{};
+  std::uint8_t size = 0;
+};
+
+// Returns the \u escape of `code`, which must be below U+10000.
+constexpr JsonCharacter unicode_escape(std::uint32_t code) {
+  const auto digit = [code](unsigned shift) { return upper_digits[(code >> shift) & 0xfU]; };
+  return {{'\\', 'u', digit(12), digit(8), digit(4), digit(0)}, 6};
+}
+
+constexpr std::array<JsonCharacter, 0x80> ascii_in_json = [] {
+  std::array<JsonCharacter, 0x80> table{};
+  for (std::uint32_t code = 0; code < table.size(); ++code) {
+    const auto c = static_cast<char>(code);
+    table[code] = needs_no_escape(c) ? JsonCharacter{{c}, 1} : unicode_escape(code);
+  }
+  table['"'] = {{'\\', '"'}, 2};
+  table['\\'] = {{'\\', '\\'}, 2};
+  table['\n'] = {{'\\', 'n'}, 2};
+  table['\r'] = {{'\\', 'r'}, 2};
+  table['\t'] = {{'\\', 't'}, 2};
+  return table;
+}();
+
+constexpr JsonCharacter replacement_character = {{'\xef', '\xbf', '\xbd'}, 3};
+
 }  // namespace
 
 void append_number(std::string& out, std::int64_t value) { append_digits(out, value); }
@@ -154,19 +184,37 @@ std::string escape_controls(std::string_view text) {
   return out;
 }
 
+// Clients choose the text, so a character that is escaped must cost about as little as any other.
 bool append_json_string(std::string& out, std::string_view text) {
+  std::array<char, 1024> buffer;
+  std::size_t used = 0;
+  const auto write = [&](const JsonCharacter& character) {
+    std::memcpy(&buffer[used], &character, sizeof(character));
+    used += character.size;
+  };
   bool lossless = true;
   out += '"';
-  append_runs(out, text, needs_no_escape, [&](const Character& character, std::string_view bytes) {
-    if (character.code == '\r') {
-      out += "\\r";
-    } else if (character.code < 0x80 || is_control(character.code)) {
-      append_escaped(out, character.code, upper_digits);
+  while (!text.empty()) {
+    if (const auto byte = static_cast<unsigned char>(text.front()); byte < ascii_in_json.size()) {
+      write(ascii_in_json[byte]);
+      text.remove_prefix(1);
     } else {
-      append_utf8(out, character, bytes);
-      lossless = lossless && character.valid;
+      const Character character = first_character(text);
+      if (!character.valid) {
+        write(replacement_character);
+        lossless = false;
+      } else if (is_control(character.code)) {
+        write(unicode_escape(character.code));
+      } else {
+        used += text.copy(&buffer[used], character.size);
+      }
+      text.remove_prefix(character.size);
     }
-  });
+    if (text.empty() || used + sizeof(JsonCharacter) > buffer.size()) {
+      out.append(buffer.data(), used);
+      used = 0;
+    }
+  }
   out += '"';
   return lossless;
 }

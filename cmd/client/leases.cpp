@@ -3,6 +3,7 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/ascii.hpp"
+#include "core/json_writer.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -46,7 +47,7 @@ std::string format_lease(const boost::json::value& body) {
   const boost::json::value* keys = body.as_object().if_contains("keys");
   for (const boost::json::value& entry :
        keys == nullptr ? boost::json::array() : keys->as_array()) {
-    text += cli::field_text(entry, "key") + "\n";
+    text += escape_controls(bytes_field(entry.as_object(), "key")) + "\n";
   }
   return text;
 }

@@ -126,6 +126,28 @@ http::Response chaos_disabled_response() {
       "fault injection is disabled on this node; start it with -chaos to enable it");
 }
 
+// Renders `result`, unless the connection is being closed. A value that is streamed counts toward
+// `account` until it has been sent, because the store may release it in the meantime.
+http::Response render_for_connection(net::ClientAccount& account,
+                                     const api::RouteContext& route,
+                                     const replica::ClientResponse& result,
+                                     const api::NodeInfo& node) {
+  if (account.is_gone()) {
+    return api::render_failure(kv::UnknownOutcome{"the connection is being closed"});
+  }
+  http::Response response = api::render_response(route, result, node);
+  if (const auto* get = std::get_if<kv::GetResponse>(&result.body);
+      get != nullptr && response.next_chunk) {
+    response.next_chunk =
+        [next_chunk = std::move(response.next_chunk),
+         charge = std::make_shared<net::Charge>(account.charge(
+             net::Resource::memory, get->value.size()))](http::ChunkWriter write_chunk) {
+          next_chunk(std::move(write_chunk));
+        };
+  }
+  return response;
+}
+
 }  // namespace
 
 void InFlightRequests::add(RequestKind kind, Instant received_at, ResponseCallback done) {
@@ -318,10 +340,11 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     node_info_.watches = account->budget().stats().used.watches;
   }
   // This is the common path. The callback captures little, so that its allocation is cheap.
-  auth::ResponseCallback done = [this, route = std::move(call.route), respond = std::move(respond)](
-                                    const replica::ClientResponse& result) {
-    respond(api::render_response(route, result, node_info_));
-  };
+  auth::ResponseCallback done =
+      [this, account, route = std::move(call.route), respond = std::move(respond)](
+          const replica::ClientResponse& result) {
+        respond(render_for_connection(*account, route, result, node_info_));
+      };
   auth::RequestOrigin origin{std::move(call.op_id), received_at, std::move(account)};
   if (const auto* leases = std::get_if<kv::LeasesRequest>(&*call.request)) {
     return api::read_lease_pages(

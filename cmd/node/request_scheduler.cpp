@@ -181,7 +181,9 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
 }
 
 // A response that is not small keeps its place in the lane until the client's thread has encoded
-// it. By then it is charged to the connection.
+// it. By then it is charged to the connection. The place is released in a later iteration of the
+// event loop even if that is the client's thread. Otherwise each response would start the next
+// read, and all waiting reads would be encoded before Raft runs or an evicted connection is closed.
 void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   if (lane == nullptr && call.responses == nullptr) {
     return callbacks_.submit(
@@ -197,14 +199,17 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   }
   auto on_response = [this, lane, size, responses = call.responses, done = std::move(call.done)](
                          const replica::ClientResponse& response) mutable {
-    if (responses == nullptr || size.response <= small_request_bytes_max) {
+    if (size.response <= small_request_bytes_max) {
       deliver_response(responses, std::move(done), response);
       return release(lane, size);
     }
-    responses->post([this, lane, size, done = std::move(done), response] {
-      done(response);
-      mailbox_.post([this, lane, size] { release(lane, size); });
-    });
+    deliver_response(
+        responses,
+        [this, lane, size, done = std::move(done)](const replica::ClientResponse& delivered) {
+          done(delivered);
+          mailbox_.post([this, lane, size] { release(lane, size); });
+        },
+        response);
   };
   callbacks_.submit(
       std::move(call.request), call.deadline, std::move(call.origin), std::move(on_response));

@@ -1,8 +1,8 @@
 #include "net/api/leases.hpp"
 
-#include "core/json_writer.hpp"
 #include "net/api/body_parser.hpp"
 #include "net/api/idempotency_key.hpp"
+#include "net/api/key_value_json.hpp"
 #include "net/base64.hpp"
 
 #include <boost/json/array.hpp>
@@ -52,9 +52,8 @@ json::object lease_json(const kv::LeaseStatus& lease, json::value keys) {
 json::array attached_keys_json(const kv::LeaseStatus& lease) {
   json::array keys;
   for (const std::string& key : lease.keys) {
-    keys.push_back(to_valid_utf8(key) == key
-                       ? json::object{{"key", key}}
-                       : json::object{{"key_base64", net::encode_base64(key)}});
+    keys.push_back(is_text(key) ? json::object{{"key", key}}
+                                : json::object{{"key_base64", net::encode_base64(key)}});
   }
   return keys;
 }

@@ -2,6 +2,7 @@
 
 #include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
+#include "net/api/key_value_json.hpp"
 #include "net/api/leases.hpp"
 #include "net/api/openapi.hpp"
 #include "net/api/transaction.hpp"
@@ -321,6 +322,51 @@ http::Response render_unknown(const kv::UnknownOutcome& unknown,
 // The number of headers in a key response, including those that render_response() adds.
 constexpr std::size_t typical_header_count = 6;
 
+// Returns a function that sends `opening`, the escaped `value` and the end of the object in chunks.
+auto stream_key_object(std::string opening, const SharedBytes& value) {
+  return [opening = std::move(opening), value, sent = std::size_t{0}](
+             const http::ChunkWriter& write_chunk) mutable {
+    std::string bytes = std::exchange(opening, {});
+    std::string_view rest = value.view().substr(sent);
+    append_escaped_slice(bytes, rest);
+    sent = value.size() - rest.size();
+    bytes += rest.empty() ? "\"}" : "";
+    write_chunk({.bytes = std::move(bytes), .last = rest.empty()});
+  };
+}
+
+// Renders {"KEY":"VALUE"} as the original Go demo does, without a trailing newline. This format has
+// no base64 form, so a value that expands too much is streamed.
+http::Response render_key_object(const std::string& key, const SharedBytes& value) {
+  constexpr std::size_t unstreamed_bytes_min = 4 << 10;
+  http::Response response = http::json_response(200, "");
+  std::string body = "{";
+  body.reserve(key.size() + value.size() + sizeof(R"({"":""})"));
+  bool lossless = append_json_string(body, key);
+  body += ":\"";
+  const std::size_t opening_size = body.size();
+  const std::size_t size_max = opening_size + unstreamed_bytes_min + escaped_bytes_max(value);
+  bool is_streamed = false;
+  // Even a streamed value is examined to its end, because a header reports whether it is UTF-8.
+  for (std::string_view rest = value; !rest.empty();) {
+    lossless = append_escaped_slice(body, rest) && lossless;
+    is_streamed = is_streamed || body.size() > size_max;
+    if (is_streamed) {
+      body.resize(opening_size);
+    }
+  }
+  if (is_streamed) {
+    response.body.clear();
+    response.next_chunk = stream_key_object(body.substr(0, opening_size), value);
+  } else {
+    response.body = std::move(body) + "\"}";
+  }
+  if (!lossless) {
+    response.headers.emplace_back("X-Graftd-Lossy", "true");
+  }
+  return response;
+}
+
 http::Response render_get(const RouteContext& route, const kv::GetResponse& get) {
   if (route.kind == RouteKind::get_raw) {
     http::Response response;
@@ -331,19 +377,7 @@ http::Response render_get(const RouteContext& route, const kv::GetResponse& get)
     response.body = get.value.view();
     return response;
   }
-  std::string body = "{";
-  // The terminator's byte leaves space for the newline.
-  body.reserve(route.key.size() + get.value.size() + sizeof(R"({"":""})"));
-  bool lossless = append_json_string(body, route.key);
-  body += ':';
-  lossless = append_json_string(body, get.value) && lossless;
-  body += '}';
-  http::Response response = http::json_response(200, std::move(body));
-  response.body.pop_back();  // The original Go demo sends no trailing newline here.
-  if (!lossless) {
-    response.headers.emplace_back("X-Graftd-Lossy", "true");
-  }
-  return response;
+  return render_key_object(route.key, get.value);
 }
 
 http::Response render_applied(const RouteContext& route, const kv::AppliedResponse& applied) {
@@ -422,6 +456,9 @@ http::Response render_response(const RouteContext& route,
       },
       result.body);
   response.route = route.id;
+  if (route.is_anonymous) {
+    return response;
+  }
   response.headers.reserve(response.headers.size() + 3);
   response.headers.emplace_back("X-Graftd-Index", std::to_string(response_index(result).value));
   response.headers.emplace_back("X-Graftd-Term", std::to_string(result.term.value));

@@ -88,8 +88,10 @@ class TxnFieldReader {
   std::optional<std::string> extract_key(const std::string& name) {
     std::optional<std::string> key = extract_bytes(name);
     if (key && key->size() > limits_.request_bytes_max) {
-      throw TxnParseError(fmt::format(
-          "the key size in bytes is {}, the limit is {}; raise -request-bytes-max", key->size(), limits_.request_bytes_max));
+      throw TxnParseError(
+          fmt::format("the key size in bytes is {}, the limit is {}; raise -request-bytes-max",
+                      key->size(),
+                      limits_.request_bytes_max));
     }
     return key;
   }
@@ -251,10 +253,10 @@ http::Response render_prev_kv(const kv::TxnResponse& txn) {
     const auto* range = std::get_if<kv::RangeResult>(&result);
     if (range != nullptr && !range->kvs.empty()) {
       append_key_value(body, range->kvs.front(), false);
-      return http::json_response(200, body + "}");
+      return http::json_response(200, std::move(body) + "}");
     }
   }
-  return http::json_response(200, body + "null}");
+  return http::json_response(200, std::move(body) + "null}");
 }
 
 // Renders the 412 response with the key's current revision, which the else branch has read.
@@ -344,7 +346,7 @@ http::Response render_txn(const RouteContext& route, const kv::TxnResponse& txn)
       body += "{}";
     }
   });
-  return with_revision(http::json_response(200, body + "]}"), txn.revision);
+  return with_revision(http::json_response(200, std::move(body) + "]}"), txn.revision);
 }
 
 http::Response render_range(const RouteContext& route, kv::RangeResponse result) {
@@ -363,7 +365,7 @@ http::Response render_range(const RouteContext& route, kv::RangeResponse result)
   }
   std::string body = "{\"revision\":" + std::to_string(result.revision.value) + ",";
   append_range_result(body, result.result, route.format.keys_only);
-  return with_revision(http::json_response(200, body + "}"), result.revision);
+  return with_revision(http::json_response(200, std::move(body) + "}"), result.revision);
 }
 
 }  // namespace graftd::api

@@ -94,11 +94,14 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a small request does not wait for large one
   read(ann, "small");
   CHECK(started == std::vector<std::string>{"large", "large", "small"});
   CHECK(memory_used() > 0);
-  while (!in_progress.empty()) {
+  while (started.size() < 101) {
     REQUIRE(in_progress.size() <= 3);
-    respond_to_oldest();
+    if (in_progress.empty()) {
+      REQUIRE(loop.run_one() == 1);
+    } else {
+      respond_to_oldest();
+    }
   }
-  CHECK(started.size() == 101);
   CHECK(memory_used() == 0);
 }
 
@@ -147,6 +150,17 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a large response keeps its place until its 
   loop.run_one();
   CHECK(started.size() == 2);
   worker_loop.poll();
+  loop.run();
+  CHECK(started.size() == 3);
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "the event loop runs between a large response and the next") {
+  const Account ann = connect("ann");
+  for (int i = 0; i < 3; ++i) {
+    read(ann, "large");
+  }
+  respond_to_oldest();
+  CHECK(started.size() == 2);
   loop.run();
   CHECK(started.size() == 3);
 }

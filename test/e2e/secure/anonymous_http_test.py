@@ -37,6 +37,11 @@ def status_after_header(node, method, path, content_length):
         return int(connection.recv(4096).split()[1])
 
 
+def graftd_headers(response):
+    """Returns the names of the X-Graftd-* headers in lowercase, without that prefix."""
+    return {name.lower().removeprefix("x-graftd-") for name in response.headers if name.lower().startswith("x-graftd-")}
+
+
 class AnonymousHttp(unittest.TestCase):
     def test_a_request_without_credentials_is_rejected_before_its_body(self):
         with Cluster(1, secure=True) as cluster:
@@ -55,6 +60,25 @@ class AnonymousHttp(unittest.TestCase):
                                                          ("POST", "/v1/login", 1000, 100)):
                 with self.subTest(path=path, content_length=content_length):
                     self.assertEqual(status_after_header(node, method, path, content_length), status)
+
+    def test_responses_without_credentials_reveal_no_raft_state(self):
+        with Cluster(1, secure=True) as cluster:
+            node = cluster.start().nodes[0]
+            token = enable_auth(cluster)
+            anonymous = cluster.tls("anybody")
+            gets = ("/readyz", "/livez", "/health", "/version", "/v1/status", "/v1/kv/a", "/v1/watch", "/no-such-route")
+            posts = (("/v1/login", {"user": "admin", "password": "wrong password"}),
+                     ("/v3/auth/authenticate", {"name": "admin", "password": "wrong password"}),
+                     ("/v3/cluster/member/list", {}), ("/v3/maintenance/status", {}), ("/v3/kv/range", {"key": "YQ=="}))
+            calls = [("GET", path, None) for path in gets] + [("POST", path, json.dumps(body)) for path, body in posts]
+            for headers in ({}, {"Authorization": f"Bearer {token}x"}):
+                for method, path, body in calls:
+                    with self.subTest(path=path, has_wrong_token=bool(headers)):
+                        response = request(node.http_port, method, path, body, 8, headers, anonymous)
+                        self.assertEqual(graftd_headers(response), {"served-by"})
+                        self.assertNotRegex(response.body, b"leader|term|revision|cluster_id|peerURLs")
+            ready = request(node.http_port, "GET", "/readyz", None, 8, {"Authorization": "Bearer " + token}, anonymous)
+            self.assertEqual(graftd_headers(ready), {"served-by", "index", "term", "leader"})
 
     def test_a_token_admits_a_large_body_on_a_new_connection(self):
         with Cluster(1, secure=True) as cluster:
