@@ -44,7 +44,8 @@ REQUESTS = {"POST /key": ("", '{"app/k":"1"}'), "GET /v1/kv": ("?prefix=app/", "
 # or JSON. MESSAGES maps a method to its kind of key access and its request.
 KEY = {(1, "key"): b"app/k"}
 LEADER = {(1, "leader"): {(2, "key"): b"app/none", (3, "rev"): 1}}
-MESSAGES = {"Range": ("read", KEY), "Put": ("write", KEY), "DeleteRange": ("write", KEY),
+MESSAGES = {"Range": ("read", KEY), "RangeStream": ("read", KEY),
+            "Put": ("write", KEY), "DeleteRange": ("write", KEY),
             "Txn": ("write", {(2, "success"): [{(2, "request_put"): KEY}]}),
             "Watch": ("read", {(1, "create_request"): KEY}),
             "LeaseGrant": ("write", {(1, "TTL"): 99}), "LeaseRevoke": ("write", {(1, "ID"): 1}),
