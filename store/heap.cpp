@@ -18,8 +18,8 @@
     "narenas:1,oversize_threshold:0,lg_extent_max_active_fit:32,"
     "dirty_decay_ms:1000,muzzy_decay_ms:0";
 
-// jemalloc's option cache_oblivious, which pads every allocation above 14 KiB with a page. Values of
-// just over 16 KiB would then take 1.5 times their size. Version 5.3.0 rejects the option in
+// jemalloc's option cache_oblivious, which pads every allocation above 14 KiB with a page. Values
+// of just over 16 KiB would then take 1.5 times their size. Version 5.3.0 rejects the option in
 // malloc_conf, so it is set directly. The address is null if the library has no such variable.
 // NOLINTNEXTLINE(*-avoid-non-const-global-variables): jemalloc defines it.
 extern "C" [[gnu::weak]] bool je_opt_cache_oblivious;

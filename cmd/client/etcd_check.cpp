@@ -34,7 +34,7 @@ modelcheck::Report run_until_interrupted(const Context& context) {
                                       .duration = context.options.bench.duration,
                                       .timeout = context.options.timeout,
                                       .compact = context.options.compact,
- .quota_bytes = context.options.quota_bytes,
+                                      .quota_bytes = context.options.quota_bytes,
                                       .seed = cli::random_number()},
                                      [&] {
                                        loop.poll();

@@ -40,11 +40,11 @@ struct Options {
   std::vector<HostPort> etcd_endpoints;     // migrate -from: client addresses of the source etcd.
   bool overwrite = false;                   // migrate: replace the contents of a non-empty store.
   bool compact = false;                     // check etcd: the workload may compact the store.
-  std::uint64_t quota_bytes = 0;  // check etcd: the store's quota, or 0 not to fill the store.
-  std::string roles;                        // token new -role: comma-separated role names.
-  std::string vizor_url;                    // The vizor to report operations to, or empty.
-  bench::Options bench;                     // The flags of bench; check uses only the duration.
-  std::vector<std::string> arguments;       // Subcommand names (not aliases), then operands.
+  std::uint64_t quota_bytes = 0;       // check etcd: the store's quota, or 0 not to fill the store.
+  std::string roles;                   // token new -role: comma-separated role names.
+  std::string vizor_url;               // The vizor to report operations to, or empty.
+  bench::Options bench;                // The flags of bench; check uses only the duration.
+  std::vector<std::string> arguments;  // Subcommand names (not aliases), then operands.
   cli::CredentialFlags credentials{};
 };
 

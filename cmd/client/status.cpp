@@ -88,7 +88,9 @@ std::string format_quota(const EndpointStatus& node) {
   const auto mebibytes = [&](const char* name) {
     const boost::json::value* bytes =
         node.status.is_object() ? node.status.as_object().if_contains(name) : nullptr;
-    return bytes != nullptr && bytes->is_int64() ? static_cast<double>(bytes->as_int64()) / (1 << 20) : 0;
+    return bytes != nullptr && bytes->is_int64()
+               ? static_cast<double>(bytes->as_int64()) / (1 << 20)
+               : 0;
   };
   const double quota = mebibytes("quota_bytes");
   return quota > 0 ? fmt::format("{:.1f}/{:.7g}MiB", mebibytes("used_bytes"), quota) : "-";
@@ -96,8 +98,17 @@ std::string format_quota(const EndpointStatus& node) {
 
 std::string format_status_table(const cli::Streams& streams,
                                 const std::vector<EndpointStatus>& nodes) {
-  std::vector<cli::Row> rows = {
-      {"ENDPOINT", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "LAST", "KEYS", "USED/QUOTA", "PROBLEM"}};
+  std::vector<cli::Row> rows = {{"ENDPOINT",
+                                 "ID",
+                                 "ROLE",
+                                 "TERM",
+                                 "LEADER",
+                                 "COMMIT",
+                                 "APPLIED",
+                                 "LAST",
+                                 "KEYS",
+                                 "USED/QUOTA",
+                                 "PROBLEM"}};
   std::vector<std::optional<cli::Color>> colors = {cli::Color::gray};
   for (const EndpointStatus& node : nodes) {
     cli::Row row = {node.endpoint};

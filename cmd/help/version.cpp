@@ -46,20 +46,24 @@ std::string decode_version(int number, int major_unit, int minor_unit) {
 // The first four libraries report their version at run time. For the others it is the version of
 // the headers.
 std::vector<Library> linked_libraries() {
-  std::vector<Library> libraries = {{"OpenSSL", OpenSSL_version(OPENSSL_VERSION_STRING), linkage_of(&OpenSSL_version)},
-          {"nghttp2", nghttp2_version(0)->version_str, linkage_of(&nghttp2_version)},
-          {"SQLite", sqlite3_libversion(), linkage_of(&sqlite3_libversion)},
-          {"zlib", zlibVersion(), linkage_of(&zlibVersion)},
-          {"protobuf",
-           decode_version(GOOGLE_PROTOBUF_VERSION, 1'000'000, 1'000),
-           linkage_of(&google::protobuf::ShutdownProtobufLibrary)},
-          {"Boost", decode_version(BOOST_VERSION, 100'000, 100)},
-          {"CLI11", CLI11_VERSION},
-          {"fmt", decode_version(FMT_VERSION, 10'000, 100)},
-          {"spdlog", decode_version(SPDLOG_VERSION, 10'000, 100)},
-          {"xxHash", decode_version(XXH_VERSION_NUMBER, 10'000, 100)}};
+  std::vector<Library> libraries = {
+      {"OpenSSL", OpenSSL_version(OPENSSL_VERSION_STRING), linkage_of(&OpenSSL_version)},
+      {"nghttp2", nghttp2_version(0)->version_str, linkage_of(&nghttp2_version)},
+      {"SQLite", sqlite3_libversion(), linkage_of(&sqlite3_libversion)},
+      {"zlib", zlibVersion(), linkage_of(&zlibVersion)},
+      {"protobuf",
+       decode_version(GOOGLE_PROTOBUF_VERSION, 1'000'000, 1'000),
+       linkage_of(&google::protobuf::ShutdownProtobufLibrary)},
+      {"Boost", decode_version(BOOST_VERSION, 100'000, 100)},
+      {"CLI11", CLI11_VERSION},
+      {"fmt", decode_version(FMT_VERSION, 10'000, 100)},
+      {"spdlog", decode_version(SPDLOG_VERSION, 10'000, 100)},
+      {"xxHash", decode_version(XXH_VERSION_NUMBER, 10'000, 100)}};
 #ifndef GRAFTD_SANITIZED
-  libraries.push_back({"jemalloc", fmt::format("{}.{}.{}", JEMALLOC_VERSION_MAJOR, JEMALLOC_VERSION_MINOR, JEMALLOC_VERSION_BUGFIX)});
+  libraries.push_back(
+      {"jemalloc",
+       fmt::format(
+           "{}.{}.{}", JEMALLOC_VERSION_MAJOR, JEMALLOC_VERSION_MINOR, JEMALLOC_VERSION_BUGFIX)});
 #endif
   return libraries;
 }

@@ -85,7 +85,8 @@ bool Target::has_capacity(std::size_t count) const {
 }
 
 void Target::add(const std::string& key, json::object operation, std::size_t bytes) {
-  if (!has_capacity(1) || is_buffered(key) || buffered_bytes_ + bytes > std::min(batch_bytes_max, request_bytes_max_ / 2)) {
+  if (!has_capacity(1) || is_buffered(key) ||
+      buffered_bytes_ + bytes > std::min(batch_bytes_max, request_bytes_max_ / 2)) {
     flush();
   }
   operations_.emplace_back(std::move(operation));

@@ -97,9 +97,9 @@ struct FullPeriod {
 // All calls and watch streams that the clients of one run recorded. It is the input of
 // check_history().
 struct History {
-  std::string prefix;      // The prefix of all checked keys. Only this run writes under it.
-  Rev base_revision = 0;   // No key had the prefix at or before this revision.
-  Rev final_revision = 0;  // The revision of the run's last write; 0 if that write failed.
+  std::string prefix;             // The prefix of all checked keys. Only this run writes under it.
+  Rev base_revision = 0;          // No key had the prefix at or before this revision.
+  Rev final_revision = 0;         // The revision of the run's last write; 0 if that write failed.
   std::uint64_t quota_bytes = 0;  // The store's quota; 0 if the run did not test it.
   std::vector<FullPeriod> full_periods;
   std::map<std::uint64_t, std::uint64_t> leaders;  // The leader's member ID in some of the terms.

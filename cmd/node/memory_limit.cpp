@@ -116,7 +116,8 @@ MemoryLimit find_memory_limit(std::size_t http_threads) {
   const std::uint64_t machine = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) *
                                 static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   // Resource limits also count memory that is mapped but not used.
-const std::uint64_t unused = (fixed_thread_count + http_threads) * store::thread_stack_bytes + store::region_bytes_max;
+  const std::uint64_t unused =
+      (fixed_thread_count + http_threads) * store::thread_stack_bytes + store::region_bytes_max;
   add("the machine's memory", machine, machine / 4);
   add("the cgroup's memory limit", read_cgroup_memory_limit(), 0);
   add("RLIMIT_DATA", read_resource_limit(RLIMIT_DATA), unused);

@@ -71,7 +71,8 @@ http::Response StatsCollector::metrics() const {
                .dropped_messages = dropped_messages_,
                .http = sources_.client_server.stats(),
                .budget = sources_.client_server.budget(),
-               .longest_pause = std::chrono::duration_cast<Duration>(sources_.pauses.longest_recent_pause()),
+               .longest_pause =
+                   std::chrono::duration_cast<Duration>(sources_.pauses.longest_recent_pause()),
                .requests = sources_.requests.stats(),
                .log_write_latencies = write_latencies_,
                .events = sources_.events.stats(),

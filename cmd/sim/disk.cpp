@@ -141,8 +141,7 @@ kv::Snapshot Disk::load_snapshot() const {
             "every stored session and lease record can be loaded",
             detail);
   }
-  require(snapshot.state_machine.finish_loading(
-              snapshot_.revisions, std::move(leases)),
+  require(snapshot.state_machine.finish_loading(snapshot_.revisions, std::move(leases)),
           "the stored MVCC history has no gap",
           detail);
   const Digest digest = kv::compute_state_hash(snapshot.state_machine, snapshot.sessions);

@@ -141,8 +141,8 @@ class Disk {
   // records that have been hashed so far.
   struct Content {
     std::map<std::string, kv::VersionedValue, std::less<>> values;  // The current keys.
-    std::map<std::string, kv::VersionedValue, std::less<>> base;  // The keys before `changes`.
-    std::deque<kv::KeyVersion> changes;  // The MVCC history.
+    std::map<std::string, kv::VersionedValue, std::less<>> base;    // The keys before `changes`.
+    std::deque<kv::KeyVersion> changes;                             // The MVCC history.
     std::unordered_map<std::string, StoredRecord> records;
     std::uint64_t digest = 0;
 

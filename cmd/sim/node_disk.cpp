@@ -103,8 +103,7 @@ void Node::recover_corrupted_disk(const ClusterId& cluster) {
             "a recovered snapshot matches the state hash in its metadata",
             [&] { return id_.text; });
     if (index.value > 0) {
-      observer_.on_snapshot_written(
-          *this, kv::SnapshotDelta{.metadata = snapshot.metadata});
+      observer_.on_snapshot_written(*this, kv::SnapshotDelta{.metadata = snapshot.metadata});
     }
     recovered->snapshot = Disk(disk_).recover().snapshot;
   }

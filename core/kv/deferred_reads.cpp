@@ -21,9 +21,7 @@ void flatten_results(Result& txn_result, std::vector<Pointer>& out) {
 
 }  // namespace
 
-DeferredReads::DeferredReads(TxnResult result,
-                             std::vector<DeferredRead> reads,
-                             ResultBudget budget)
+DeferredReads::DeferredReads(TxnResult result, std::vector<DeferredRead> reads, ResultBudget budget)
     : result_(std::move(result)), reads_(std::move(reads)), result_budget_(budget) {}
 
 bool DeferredReads::is_valid(const TxnResult& result, const std::vector<DeferredRead>& reads) {

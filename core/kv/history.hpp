@@ -73,6 +73,7 @@ class History {
   // transfer still needs; the default means that none is needed. Returns true if all changes older
   // than compacted() are now freed.
   bool discard_compacted(Revision keep_from = {json_safe_limit});
+
   // Returns true if discard_compacted() has stopped at discard_batch_max and can free more.
   bool has_discard_backlog() const {
     return !changes_.empty() && changes_.front().revision < retained_;

@@ -92,7 +92,9 @@ class Quota {
 
   // Returns the history bytes of a change. `old_value_bytes` is the size of the value that it
   // replaced. A delete leaves a tombstone, which holds a second copy of the key.
-  static std::uint64_t change_cost(std::size_t key_bytes, std::size_t old_value_bytes, bool is_delete) {
+  static std::uint64_t change_cost(std::size_t key_bytes,
+                                   std::size_t old_value_bytes,
+                                   bool is_delete) {
     return bytes_per_change + key_bytes + old_value_bytes +
            (is_delete ? bytes_per_tombstone + key_bytes : 0);
   }

@@ -10,7 +10,8 @@
 namespace graftd::kv {
 
 RangeResult StateMachine::range(const RangeOp& op) const {
-  RangeRead read(op.range, {op.limit, {op.revision == Revision{} ? revision_ : op.revision}, op.mode});
+  RangeRead read(op.range,
+                 {op.limit, {op.revision == Revision{} ? revision_ : op.revision}, op.mode});
   WorkBudget unlimited;
   ResultBudget budget;
   read.advance(*this, unlimited, budget);

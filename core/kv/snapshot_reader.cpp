@@ -12,15 +12,14 @@ namespace {
 KeyVersion version_written_by(const StateMachine& store, std::size_t index) {
   const KeyChange& change = store.history().changes()[index];
   const VersionedValue* value = store.history().value_after(index, store.find(change.key));
-  return {.key = change.key,
-          .versioned = value != nullptr
-                           ? *value
-                           : VersionedValue{.value = {}, .mod_revision = change.revision},
-          .deleted = change.deleted,
-          .order = change.order,
-          .replaced_bytes = change.old_value
-                                ? stored_bytes(change.key.size(), change.old_value->value.size())
-                                : 0};
+  return {
+      .key = change.key,
+      .versioned =
+          value != nullptr ? *value : VersionedValue{.value = {}, .mod_revision = change.revision},
+      .deleted = change.deleted,
+      .order = change.order,
+      .replaced_bytes =
+          change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0};
 }
 
 }  // namespace
@@ -43,7 +42,8 @@ std::uint64_t SnapshotReader::read(StateMachine& store,
   if (has_unread_history() || !has_unread_keys_) {
     return bytes;
   }
-  for (auto& [key, versioned] : store.read_view(follower_, bytes_max - std::min(bytes, bytes_max))) {
+  for (auto& [key, versioned] :
+       store.read_view(follower_, bytes_max - std::min(bytes, bytes_max))) {
     bytes += approximate_bytes(key, versioned);
     kvs.push_back({key, std::move(*versioned)});
   }

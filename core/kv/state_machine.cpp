@@ -49,10 +49,10 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
     TxnExecution execution(
         index, *std::move(command), guard_of(payload).value_or(AuthGuard{}), true);
     ApplyResult result = execution.run(*this, unlimited).value();
-    result.txn_result = DeferredReads(*std::move(result.txn_result),
-                                      std::exchange(result.deferred_reads, {}),
-ResultBudget{})
-                            .run(*this, unlimited);
+    result.txn_result =
+        DeferredReads(
+            *std::move(result.txn_result), std::exchange(result.deferred_reads, {}), ResultBudget{})
+            .run(*this, unlimited);
     return result;
   }
   if (const auto* compaction = std::get_if<CompactHistory>(&*command)) {
@@ -109,7 +109,9 @@ bool StateMachine::is_stale(const AuthGuard& guard) const {
 void StateMachine::record_change(KeyChange change, const VersionedValue* written) {
   unsaved_.push_back(
       {.key = change.key,
-       .versioned = written != nullptr ? *written : VersionedValue{.value = {}, .mod_revision = change.revision},
+       .versioned = written != nullptr
+                        ? *written
+                        : VersionedValue{.value = {}, .mod_revision = change.revision},
        .deleted = change.deleted,
        .order = change.order,
        .replaced_bytes =
@@ -147,7 +149,8 @@ void StateMachine::put(Revision revision,
   KeyChange change{.key = std::string(key), .revision = revision};
   change.order = order;
   KeyMetadata metadata{.create_revision = revision, .version = 1, .lease = lease};
-  quota_.add_change(revision, Quota::change_cost(key.size(), inserted ? 0 : stored.value.size(), false));
+  quota_.add_change(revision,
+                    Quota::change_cost(key.size(), inserted ? 0 : stored.value.size(), false));
   quota_.add_key(Quota::key_cost(key.size(), value.size(), lease));
   if (!inserted) {
     digest_ -= digest_of_key(key, stored).value;
@@ -240,7 +243,9 @@ bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {
   }
   for (const KeyChange& change : history_.changes()) {
     quota_.add_change(change.revision,
-                      Quota::change_cost(change.key.size(), change.old_value ? change.old_value->value.size() : 0, change.deleted));
+                      Quota::change_cost(change.key.size(),
+                                         change.old_value ? change.old_value->value.size() : 0,
+                                         change.deleted));
   }
   quota_.on_compacted(revisions.compacted);
   quota_.update_status(leases_.all().size());

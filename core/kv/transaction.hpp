@@ -183,7 +183,9 @@ struct ReadPoint {
   bool operator==(const ReadPoint&) const = default;
 
   // Returns the oldest revision with changes that the read may have to undo.
-  Revision first_undone() const { return operations == all_operations ? revision.next() : revision; }
+  Revision first_undone() const {
+    return operations == all_operations ? revision.next() : revision;
+  }
 };
 
 // The result of a range read.

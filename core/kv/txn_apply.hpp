@@ -58,7 +58,9 @@ class TxnExecution {
   // Functions that take a budget and return a bool return true once their work is complete.
   bool select_operations(const StateMachine& store, WorkBudget& budget);
   // Returns nullopt if the budget was spent first.
-  std::optional<bool> evaluate(const KeyMap& keys, const Comparison& comparison, WorkBudget& budget);
+  std::optional<bool> evaluate(const KeyMap& keys,
+                               const Comparison& comparison,
+                               WorkBudget& budget);
   // Grants the transaction's lease, defers its large reads, and sorts the other steps by key.
   void prepare_writes(StateMachine& store);
   bool write(StateMachine& store, WorkBudget& budget);
@@ -96,7 +98,7 @@ class TxnExecution {
   std::string key_;                // The key that is being written.
   // The steps that have started and may cover key_ or a later key, by position.
   std::vector<const Step*> active_;
-  std::size_t next_active_ = 0;     // The next one to apply to key_.
+  std::size_t next_active_ = 0;       // The next one to apply to key_.
   bool has_single_key_step_ = false;  // A put, an update or a read started at key_.
   std::uint64_t bytes_read_ = 0;
   std::vector<DeferredRead> deferred_reads_;

@@ -127,7 +127,8 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
   }
   if (const auto* put = std::get_if<kv::PutRequest>(&request)) {
     if (put->pairs.size() > options_.txn_ops_max) {
-      return limit_error("the number of pairs", put->pairs.size(), options_.txn_ops_max, "raise -txn-ops-max");
+      return limit_error(
+          "the number of pairs", put->pairs.size(), options_.txn_ops_max, "raise -txn-ops-max");
     }
     for (const kv::PutOp& op : put->pairs) {
       if (std::optional<kv::Error> error = check_size(op.key, op.value.size())) {
@@ -141,16 +142,23 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
   return std::nullopt;
 }
 
-std::optional<kv::Error> AdmissionControl::check_size(std::string_view key, std::size_t value_bytes) const {
+std::optional<kv::Error> AdmissionControl::check_size(std::string_view key,
+                                                      std::size_t value_bytes) const {
   const std::size_t bytes = key.size() + value_bytes;
   if (bytes <= options_.request_bytes_max) {
     return std::nullopt;
   }
   if (key != kv::auth_state_key) {
-    return limit_error("the size of the key and the value in bytes", bytes, options_.request_bytes_max, "raise -request-bytes-max");
+    return limit_error("the size of the key and the value in bytes",
+                       bytes,
+                       options_.request_bytes_max,
+                       "raise -request-bytes-max");
   }
   if (bytes > request_bytes_ceiling) {
-    return limit_error("the size of all users, roles and tokens in bytes", bytes, request_bytes_ceiling, "delete some of them");
+    return limit_error("the size of all users, roles and tokens in bytes",
+                       bytes,
+                       request_bytes_ceiling,
+                       "delete some of them");
   }
   return std::nullopt;
 }
@@ -158,10 +166,16 @@ std::optional<kv::Error> AdmissionControl::check_size(std::string_view key, std:
 std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {
   const std::size_t own = txn.comparisons.size() + txn.then_ops.size() + txn.else_ops.size();
   if (own > options_.txn_ops_max) {
-    return limit_error("the number of comparisons and operations", own, options_.txn_ops_max, "raise -txn-ops-max");
+    return limit_error("the number of comparisons and operations",
+                       own,
+                       options_.txn_ops_max,
+                       "raise -txn-ops-max");
   }
   if (const std::size_t all = kv::count_operations(txn); all - own > options_.nested_ops_max) {
-    return limit_error("the number of comparisons and operations in nested transactions", all - own, options_.nested_ops_max, "raise -nested-ops-max");
+    return limit_error("the number of comparisons and operations in nested transactions",
+                       all - own,
+                       options_.nested_ops_max,
+                       "raise -nested-ops-max");
   }
   for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
     if (std::optional<kv::Error> error = check_operations(*operations)) {

@@ -137,13 +137,14 @@ AppliedState::Result AppliedState::finish(Index index,
     return {command_error(result.error, store_.revisions())};
   }
   if (result.txn_result) {
-    return {kv::TxnResponse{index, result.revision, std::move(*result.txn_result), std::move(result.deferred_reads)},
+    return {kv::TxnResponse{index,
+                            result.revision,
+                            std::move(*result.txn_result),
+                            std::move(result.deferred_reads)},
             result.granted_lease,
             result.revoked_lease};
   }
-  return {kv::AppliedResponse{index, result.revision},
-          result.granted_lease,
-          result.revoked_lease};
+  return {kv::AppliedResponse{index, result.revision}, result.granted_lease, result.revoked_lease};
 }
 
 kv::Response AppliedState::replay(const kv::Txn& txn,
@@ -161,7 +162,10 @@ kv::Response AppliedState::replay(const kv::Txn& txn,
                          std::to_string(cached.revision.value) +
                          "; the results of its reads and deletes are no longer available"};
   }
-  return kv::TxnResponse{duplicate.index, cached.revision, *std::move(replayed->txn_result), std::move(replayed->deferred_reads)};
+  return kv::TxnResponse{duplicate.index,
+                         cached.revision,
+                         *std::move(replayed->txn_result),
+                         std::move(replayed->deferred_reads)};
 }
 
 kv::StateMachine AppliedState::restore(Index index,

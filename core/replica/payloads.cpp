@@ -107,7 +107,8 @@ std::optional<MessagePayload> decode_payload(const raft::MessageBody& body) {
   if (const auto* install = std::get_if<raft::InstallSnapshotRequest>(&body)) {
     return decode_exactly(install->data, [install](ByteReader& in) {
       ChunkPayload chunk = read_chunk(in);
-      if (install->done != chunk.metadata.has_value() || install->items != chunk.kvs.size() + chunk.changes.size()) {
+      if (install->done != chunk.metadata.has_value() ||
+          install->items != chunk.kvs.size() + chunk.changes.size()) {
         in.fail();
       }
       return chunk;

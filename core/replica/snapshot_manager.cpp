@@ -200,7 +200,8 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
   IncomingSnapshot& snapshot = *incoming_;
   bool valid = true;
   for (const kv::StateRecord& record : chunk.records) {
-    valid = kv::load_record({snapshot.sessions, snapshot.leases}, record.name, record.bytes) && valid;
+    valid =
+        kv::load_record({snapshot.sessions, snapshot.leases}, record.name, record.bytes) && valid;
   }
   for (const kv::KeyValue& kv : chunk.kvs) {
     snapshot.store.load(kv.key, kv.versioned);
@@ -211,8 +212,7 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
   if (!valid || !chunk.metadata) {
     return valid;
   }
-  return snapshot.store.finish_loading(
-             chunk.metadata->revisions, std::move(snapshot.leases)) &&
+  return snapshot.store.finish_loading(chunk.metadata->revisions, std::move(snapshot.leases)) &&
          kv::compute_state_hash(snapshot.store, snapshot.sessions) == chunk.metadata->state_hash;
 }
 
@@ -235,7 +235,7 @@ void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
                                    .records = std::move(chunk.records),
                                    .kvs = std::move(chunk.kvs),
                                    .metadata = std::move(chunk.metadata),
-.changes = std::move(chunk.changes)};
+                                   .changes = std::move(chunk.changes)};
   if (in_flight_) {
     incoming_->queued_chunk = std::move(snapshot_chunk);
   } else {

@@ -23,10 +23,11 @@ void TxnResultReader::advance(StepContext& ctx, std::uint64_t work, bool is_tick
     }
     kv::WorkBudget budget(work / pending_ids.size() + 1);
     if (!state.reads.is_available(store_)) {
-      responder_.respond(ctx,
-                         pending_id,
-                         kv::UnknownOutcome{"the transaction was applied, but this server installed "
-                                            "a snapshot that lacks the results of its reads"});
+      responder_.respond(
+          ctx,
+          pending_id,
+          kv::UnknownOutcome{"the transaction was applied, but this server installed "
+                             "a snapshot that lacks the results of its reads"});
     } else if (std::optional<kv::TxnResult> result = state.reads.run(store_, budget)) {
       responder_.respond(
           ctx, pending_id, kv::TxnResponse{state.index, state.revision, *std::move(result)});

@@ -63,10 +63,11 @@ class PairsHandler {
     }
     if (pairs.size() == limits_.pairs_max) {
       return reject(
-          http::json_error(413,
-                           "too_large",
-                           fmt::format("more than {} pairs in one request (-txn-ops-max); nothing was written",
-                                       limits_.pairs_max)),
+          http::json_error(
+              413,
+              "too_large",
+              fmt::format("more than {} pairs in one request (-txn-ops-max); nothing was written",
+                          limits_.pairs_max)),
           ec);
     }
     pairs.push_back({std::exchange(key_, {}), {}});
@@ -178,8 +179,11 @@ std::optional<std::string> extract_field(std::vector<kv::PutOp>& pairs, std::str
 }  // namespace
 
 http::Response pair_too_large_error(const Limits& limits) {
-  return http::json_error(413, "too_large",
-      fmt::format("a key and its value are together longer than {} bytes (-request-bytes-max); nothing was written", limits.request_bytes_max));
+  return http::json_error(413,
+                          "too_large",
+                          fmt::format("a key and its value are together longer than {} bytes "
+                                      "(-request-bytes-max); nothing was written",
+                                      limits.request_bytes_max));
 }
 
 std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,

@@ -229,10 +229,7 @@ void handle_auth_call(Call call,
                                [respond_with_route](const kv::Response& failure) {
                                  respond_with_route(render_failure(failure));
                                }};
-  call.auth_handler({op,
-                     std::move(call.route.key),
-                     std::move(call.body),
-                     respond_with_route});
+  call.auth_handler({op, std::move(call.route.key), std::move(call.body), respond_with_route});
 }
 
 void handle_login(const AuthCall& call) {

@@ -88,8 +88,7 @@ ParseResult parse_watch(const RouteRequest& input) {
   return watch;
 }
 
-http::Response render_watch_start(const RouteContext& route,
-                                  Revision current) {
+http::Response render_watch_start(const RouteContext& route, Revision current) {
   http::Response response;
   response.route = route.id;
   response.headers.emplace_back("Content-Type",

@@ -64,12 +64,14 @@ WatchSet::~WatchSet() {
 
 std::optional<kv::Error> WatchSet::check_size(std::size_t bytes) const {
   const std::size_t limit = account_->budget().options().limits.memory / large_watch_share;
-  if (bytes <= small_watch_bytes_max || large_watch_bytes_ == 0 || large_watch_bytes_ + bytes <= limit) {
+  if (bytes <= small_watch_bytes_max || large_watch_bytes_ == 0 ||
+      large_watch_bytes_ + bytes <= limit) {
     return std::nullopt;
   }
-  return kv::Error{
-      kv::ErrorCode::bad_request,
-      fmt::format("the long keys of this stream's watches exceed {} bytes; use another stream, or raise -client-memory", limit)};
+  return kv::Error{kv::ErrorCode::bad_request,
+                   fmt::format("the long keys of this stream's watches exceed {} bytes; use "
+                               "another stream, or raise -client-memory",
+                               limit)};
 }
 
 std::optional<kv::Error> WatchSet::add(std::int64_t id,

@@ -189,7 +189,8 @@ class FieldSetter {
 
 ConversionError add_request(JsonRequests& requests,
                             const ProtoMessage& prototype,
-                            const json::object& object, const Options& options) {
+                            const json::object& object,
+                            const Options& options) {
   std::unique_ptr<ProtoMessage> request(prototype.New());
   if (ConversionError error = FieldSetter::set_all(*request, object)) {
     return error;
@@ -286,11 +287,11 @@ std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view bo
                                                              const Options& options) {
   constexpr std::size_t values_per_streamed_request = 4;
   const ProtoMessage& prototype = method.request_prototype();
-  const std::size_t values_max = method.is_streaming
-                                     ? json_requests_max * values_per_streamed_request
-                                     : request_fields_max;
+  const std::size_t values_max =
+      method.is_streaming ? json_requests_max * values_per_streamed_request : request_fields_max;
   if (net::has_more_json_values_than(body, values_max) &&
-      (!may_have_nested_txn(body, prototype) || net::has_more_json_values_than(body, nested_txn_fields_max(options)))) {
+      (!may_have_nested_txn(body, prototype) ||
+       net::has_more_json_values_than(body, nested_txn_fields_max(options)))) {
     return too_many_fields_error(prototype);
   }
   std::string_view remaining =
@@ -324,7 +325,8 @@ std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view bo
     if (ec) {
       return invalid_json_error("invalid JSON: " + ec.message());
     }
-    if (ConversionError error = add_request(requests, prototype, parser.release().get_object(), options)) {
+    if (ConversionError error =
+            add_request(requests, prototype, parser.release().get_object(), options)) {
       return *std::move(error);
     }
   }

@@ -53,8 +53,11 @@ void withdraw_key(ServiceContext& context, const std::string& key, Revision revi
                              .value = {},
                              .number = revision.value});
   txn.then_ops.emplace_back(kv::DeleteRangeOp{.range = kv::single_key_range(key)});
-  context.submit(kv::TxnRequest{std::move(txn)}, ServiceContext::request_timeout,
-                 [](const replica::ClientResponse& /*response*/) {}, auth::RequestPurpose::cleanup);
+  context.submit(
+      kv::TxnRequest{std::move(txn)},
+      ServiceContext::request_timeout,
+      [](const replica::ClientResponse& /*response*/) {},
+      auth::RequestPurpose::cleanup);
 }
 
 bool is_compacted(const kv::Response& body) {

@@ -25,7 +25,8 @@ class FieldScanner {
       fields_max_ = nested_txn_fields_max(options_);
     }
     for (std::size_t direct_fields = 1; in.remaining() > 0; ++direct_fields) {
-      if (++fields_ > fields_max_ || direct_fields > request_fields_max || depth > message_depth_max) {
+      if (++fields_ > fields_max_ || direct_fields > request_fields_max ||
+          depth > message_depth_max) {
         return Result::too_many_fields;
       }
       const std::uint64_t tag = in.varint();
@@ -99,13 +100,15 @@ bool is_read(const google::protobuf::Message& request) {
   return type == pb::RangeRequest::descriptor() || type == pb::WatchRequest::descriptor();
 }
 
-// protobuf's default limit on the nesting depth is lower than etcd's, but parsing with it is faster.
+// protobuf's default limit on the nesting depth is lower than etcd's, but parsing with it is
+// faster.
 bool parse_message(std::string_view bytes, google::protobuf::Message& request) {
   const auto size = static_cast<int>(bytes.size());
   if (request.ParseFromArray(bytes.data(), size)) {
     return true;
   }
-  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()), size);
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
+                                            size);
   in.SetRecursionLimit(message_depth_max);
   return request.ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
 }

@@ -32,7 +32,7 @@ struct Options {
   // A larger write, in protobuf's binary format, is rejected with "request is too large".
   std::size_t request_bytes_max = 3 << 19;
   std::size_t nested_ops_max = 100'000;  // As in replica::Options.
-  std::string scheme = "http://";  // The prefix of the URLs in member lists.
+  std::string scheme = "http://";        // The prefix of the URLs in member lists.
   // The timer for progress notifications and throttled watches. By default it never fires.
   api::CallAtFunction call_at = [](Instant /*time*/, const std::function<void()>& /*task*/) {};
 
@@ -84,7 +84,10 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
 
   // Authorizes `request` and submits it to the replica with a deadline of `timeout` from now.
   // `done` receives the result or the error, on this context's thread.
-  void submit(kv::Request request, Duration timeout, ResponseCallback done, auth::RequestPurpose purpose = auth::RequestPurpose::ordinary);
+  void submit(kv::Request request,
+              Duration timeout,
+              ResponseCallback done,
+              auth::RequestPurpose purpose = auth::RequestPurpose::ordinary);
 
   // Returns the feed that serves all watches on this context's thread.
   const std::shared_ptr<api::WatchFeed>& watch_feed() const { return watch_feed_; }

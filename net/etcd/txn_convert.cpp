@@ -99,8 +99,7 @@ ValidationError add_operations(std::vector<kv::Operation>& out,
 
 }  // namespace
 
-ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const pb::PutRequest& request) {
+ValidationError add_operation(std::vector<kv::Operation>& out, const pb::PutRequest& request) {
   if (request.key().empty()) {
     return missing_key_error();
   }
@@ -144,10 +143,9 @@ ValidationError add_operation(std::vector<kv::Operation>& out,
 // Each level of nesting uses up at least one operation, which bounds the depth.
 static_assert(txn_ops_max <= kv::txn_depth_max);
 
-ValidationError convert_txn(kv::Txn& out,
-                            const pb::TxnRequest& request,
-                            int ops_max) {
-  const int count = std::max({request.compare_size(), request.success_size(), request.failure_size()});
+ValidationError convert_txn(kv::Txn& out, const pb::TxnRequest& request, int ops_max) {
+  const int count =
+      std::max({request.compare_size(), request.success_size(), request.failure_size()});
   if (count > ops_max) {
     return etcd_error(grpc::StatusCode::invalid_argument, "too many operations in txn request");
   }

@@ -93,7 +93,7 @@ struct Server::State : std::enable_shared_from_this<State> {
   std::uint64_t request_reads = 0;         // Counts the reads of new requests, for sampling.
   std::chrono::nanoseconds queue_delay{};  // The latest sample of the wait in the kernel.
   std::size_t connections = 0;             // Of this server only; `budget` has the total.
-  std::size_t handling_sessions = 0;  // The sessions that wait for the handler's response.
+  std::size_t handling_sessions = 0;       // The sessions that wait for the handler's response.
   bool stopping = false;                   // stop() was called.
   bool closed = false;                     // close() was called.
   std::function<void()> on_drained;        // The callback passed to stop().

@@ -53,8 +53,8 @@ class HandshakeService : public asio::execution_context::service {
   }
 
   // Queues a step of a handshake with a client at `address`. A handshake that `has_started` holds
-  // much more memory than a waiting one, so it does not queue behind all of those. Drops `task` if the loop is shutting
-  // down.
+  // much more memory than a waiting one, so it does not queue behind all of those. Drops `task` if
+  // the loop is shutting down.
   void submit_client(const std::string& address, bool has_started, net::Worker::Task task) {
     if (!worker_) {
       return;

@@ -65,8 +65,8 @@ struct BlockUsage {
   // Accounts for the blocks of `later`, which follow these.
   void add(const BlockUsage& later);
 
-  std::uint64_t next_number = 0;  // The number of the next block to write.
-  std::uint64_t bytes = 0;        // The sum of kv::stored_bytes() over all versions.
+  std::uint64_t next_number = 0;               // The number of the next block to write.
+  std::uint64_t bytes = 0;                     // The sum of kv::stored_bytes() over all versions.
   std::deque<FutureGarbage> future_garbage{};  // Oldest first.
 };
 

@@ -70,7 +70,10 @@ struct StateStore::Impl {
   Impl(DataDirectory& directory_, std::unique_ptr<VerifiedState> verified_)
       : directory(directory_),
         verified(std::move(verified_)),
-        collector(std::in_place, verified->statements, verified->row.generation, std::move(verified->usage)) {
+        collector(std::in_place,
+                  verified->statements,
+                  verified->row.generation,
+                  std::move(verified->usage)) {
     // If SQLite spilled a page to the WAL and then changed it again, it would rewrite the checksums
     // of all later frames, and so write them twice.
     verified->database.execute("PRAGMA cache_spill=OFF");
@@ -126,7 +129,7 @@ struct StateStore::Impl {
   DataDirectory& directory;
   std::unique_ptr<VerifiedState> verified;
   std::optional<GarbageCollector> collector;  // For the current generation; always set.
-  std::uint64_t bytes_since_collected = 0;  // Saved since `collector` last had nothing to do.
+  std::uint64_t bytes_since_collected = 0;    // Saved since `collector` last had nothing to do.
   IncomingSnapshot incoming;
   BlockUsage incoming_usage;
   bool has_stale_generations = true;
@@ -182,8 +185,9 @@ bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
 }
 
 bool StateStore::Impl::collect_garbage(std::uint64_t garbage_bytes_min) {
-  const bool has_more = delete_stale_generations() ||
-                        collector->step(verified->row.metadata.revisions.compacted, garbage_bytes_min);
+  const bool has_more =
+      delete_stale_generations() ||
+      collector->step(verified->row.metadata.revisions.compacted, garbage_bytes_min);
   if (!has_more) {
     bytes_since_collected = 0;
   }
@@ -221,7 +225,8 @@ void StateStore::Impl::on_committed(const kv::SnapshotWrite& write, WriteResult 
     return;
   }
   if (result.row->generation != verified->row.generation) {
-    collector.emplace(verified->statements, result.row->generation, std::exchange(incoming_usage, {}));
+    collector.emplace(
+        verified->statements, result.row->generation, std::exchange(incoming_usage, {}));
     has_stale_generations = true;
   }
   verified->row = std::move(*result.row);
@@ -346,7 +351,10 @@ bool StateStore::Impl::delete_stale_generations() {
   Transaction transaction(verified->database);
   bool deleted = false;
   PreparedStatements& statements = verified->statements;
-  for (Statement* statement : {&statements.delete_older_records, &statements.delete_newer_records, &statements.delete_older_blocks, &statements.delete_newer_blocks}) {
+  for (Statement* statement : {&statements.delete_older_records,
+                               &statements.delete_newer_records,
+                               &statements.delete_older_blocks,
+                               &statements.delete_newer_blocks}) {
     statement->bind(current).run();
     deleted = deleted || verified->database.changes() > 0;
   }
@@ -404,7 +412,8 @@ std::uint64_t StateStore::write(const kv::SnapshotWrite& write) {
 std::optional<std::uint64_t> StateStore::try_write(const kv::SnapshotWrite& write) {
   try {
     return impl_->commit(write);
-  } catch (const std::runtime_error& error) {  // SqliteError, or CorruptionError from a garbage collection.
+  } catch (const std::runtime_error&
+               error) {  // SqliteError, or CorruptionError from a garbage collection.
     abort_on_failed_write(impl_->directory.path_of("state.db"), error);
   }
 }

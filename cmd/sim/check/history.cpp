@@ -2,8 +2,8 @@
 
 #include "cmd/sim/violation.hpp"
 #include "core/kv/sessions.hpp"
-#include "core/overloaded.hpp"
 #include "core/kv/state_machine.hpp"
+#include "core/overloaded.hpp"
 
 #include <fmt/core.h>
 
@@ -86,13 +86,16 @@ std::vector<KeyModel::ApplyResult> ClientHistory::replay(const std::vector<Entry
   for (std::size_t i = 0; i < log.size(); ++i) {
     LoggedCommand& logged = commands[i];
     const std::uint64_t live_before = reference.quota().status().live_bytes;
-    logged.is_over_quota = logged.is_applied && reference.apply(log[i].index, log[i].payload).error ==
-                                                    kv::TxnError::quota_exceeded;
-    results.push_back(model.apply(log[i], logged.command, logged.is_applied && !logged.is_over_quota));
+    logged.is_over_quota =
+        logged.is_applied &&
+        reference.apply(log[i].index, log[i].payload).error == kv::TxnError::quota_exceeded;
+    results.push_back(
+        model.apply(log[i], logged.command, logged.is_applied && !logged.is_over_quota));
     if (const kv::QuotaStatus& quota = reference.quota().status(); quota.limit_bytes != 0) {
       model.compact(reference.quota().last_forced());
       const auto detail = [&] { return fmt::format("entry {}", log[i].index.value); };
-      require(quota.live_bytes == model.live_bytes(), "the quota counts all keys and leases", detail);
+      require(
+          quota.live_bytes == model.live_bytes(), "the quota counts all keys and leases", detail);
       require(quota.live_bytes <= std::max(quota.limit_bytes, live_before),
               "no write takes the live data beyond the quota",
               detail);
@@ -244,7 +247,9 @@ void ClientHistory::check_response_against_log(const std::vector<LoggedCommand>&
     require(log[index.value - 1].is_first,
             "a write in a session is applied at most once (K1, K4)",
             detail);
-    require(!log[index.value - 1].is_over_quota, "a write that the quota rejects is not acknowledged", detail);
+    require(!log[index.value - 1].is_over_quota,
+            "a write that the quota rejects is not acknowledged",
+            detail);
     return log[index.value - 1].command;
   };
   const auto detail = [](Index index) {

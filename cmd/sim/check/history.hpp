@@ -59,7 +59,7 @@ class ClientHistory {
     // kv::Sessions.
     bool is_first = true;
     bool is_over_quota = false;  // The quota rejected the command.
-    bool is_applied = true;  // False if kv::Sessions rejected or deduplicated the write.
+    bool is_applied = true;      // False if kv::Sessions rejected or deduplicated the write.
   };
 
   // A written key and value. The views point into the decoded log or into a request.
@@ -71,7 +71,8 @@ class ClientHistory {
   };
 
   static std::vector<LoggedCommand> decode_log(const std::vector<Entry>& log);
-  // Applies the log to `model`, sets `is_over_quota` in `commands`, and returns each entry's result.
+  // Applies the log to `model`, sets `is_over_quota` in `commands`, and returns each entry's
+  // result.
   static std::vector<KeyModel::ApplyResult> replay(const std::vector<Entry>& log,
                                                    std::vector<LoggedCommand>& commands,
                                                    KeyModel& model);

@@ -329,11 +329,10 @@ TEST_CASE("NOSPACE is accepted only for a put, near the quota and without an eff
 TEST_CASE("a read-only transaction at a follower must not be stale unless it is serializable") {
   Example example;
   example.history.leaders[3] = 1;
-  KvCall& read =
-      example.call("request_txn { success { request_range { key:'k/a' } } }",
-                   "response_txn { succeeded:true responses { response_range { count:1 kvs {" + a2 +
-                       "} } } }",
-                   2);
+  KvCall& read = example.call(
+      "request_txn { success { request_range { key:'k/a' } } }",
+      "response_txn { succeeded:true responses { response_range { count:1 kvs {" + a2 + "} } } }",
+      2);
   read.term = 3;
   read.member_id = 2;
   CHECK(example.violated_rules() == "stale-revision");

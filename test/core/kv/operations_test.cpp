@@ -71,8 +71,10 @@ TEST_CASE("the reads of a transaction share one size limit, which does not affec
   CHECK(std::get<RangeResult>(result.results.at(0)).kvs.size() == 1);
   const TxnResult& nested_result = std::get<NestedTxnResult>(result.results.at(1)).result.at(0);
   CHECK(std::get<RangeResult>(nested_result.results.at(0)).kvs.size() == 1);
-  CHECK(std::get<RangeResult>(result.results.at(2)) ==
-        RangeResult{.kvs = {}, .more = true, .count = 1, .rest_at = ReadPoint{store.current_revision(), 2}});
+  CHECK(
+      std::get<RangeResult>(result.results.at(2)) ==
+      RangeResult{
+          .kvs = {}, .more = true, .count = 1, .rest_at = ReadPoint{store.current_revision(), 2}});
   CHECK(std::get<RangeResult>(result.results.at(3)) ==
         RangeResult{});  // The range is empty, so `more` is false.
   CHECK(store.value_of("c") == "1");

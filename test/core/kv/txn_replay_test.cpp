@@ -50,8 +50,7 @@ class ReplayStore {
       return std::nullopt;
     }
     WorkBudget unlimited;
-    return DeferredReads(*replayed->txn_result, replayed->deferred_reads, {})
-        .run(state, unlimited);
+    return DeferredReads(*replayed->txn_result, replayed->deferred_reads, {}).run(state, unlimited);
   }
 
   StateMachine state;

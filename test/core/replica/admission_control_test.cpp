@@ -16,8 +16,9 @@ TEST_CASE("overload rejects new requests but not the continuation of a watch") {
             .code == kv::ErrorCode::busy);
   CHECK(admission.check(kv::GetRequest{"k"}, {.bytes = options.pending_bytes_max}).value().code ==
         kv::ErrorCode::busy);
-  CHECK(admission.check(kv::WatchRequest{}, {.requests = options.pending_requests_max}).value().code ==
-        kv::ErrorCode::busy);
+  CHECK(admission.check(kv::WatchRequest{}, {.requests = options.pending_requests_max})
+            .value()
+            .code == kv::ErrorCode::busy);
   CHECK_FALSE(admission.check(kv::WatchRequest{.range = {}, .is_continuation = true},
                               {options.pending_requests_max, options.pending_bytes_max}));
 }

@@ -69,7 +69,8 @@ TEST_CASE_FIXTURE(WatchHubFixture,
   CHECK(batch(hub.watch(2, request, now, false).value()).events.size() == 2);
 }
 
-TEST_CASE_FIXTURE(WatchHubFixture, "the history that a feed has yet to read is kept until it ends") {
+TEST_CASE_FIXTURE(WatchHubFixture,
+                  "the history that a feed has yet to read is kept until it ends") {
   request.feed_id = 7;
   put("a");
   REQUIRE(hub.watch(1, request, now, false));

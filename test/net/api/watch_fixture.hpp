@@ -48,11 +48,10 @@ class WatchNode : public AuthNode {
   std::shared_ptr<net::ClientBudget> budget = std::make_shared<net::ClientBudget>();
   const std::shared_ptr<api::WatchFeed> feed = std::make_shared<api::WatchFeed>(
       authorizer,
-      api::WatchFeedOptions{.leader_contact = [this] { return leader_contact; },
-                            .call_at =
-                                [this](Instant /*time*/, std::function<void()> task) {
-                                  timers_.push_back(std::move(task));
-                                }});
+      api::WatchFeedOptions{
+          .leader_contact = [this] { return leader_contact; },
+          .call_at = [this](Instant /*time*/,
+                            std::function<void()> task) { timers_.push_back(std::move(task)); }});
 
  private:
   std::vector<std::function<void()>> timers_;

@@ -134,8 +134,8 @@ TEST_CASE("the key size limit applies to every key and range end") {
           "400 etcdserver: request is too large");
   }
   // As in etcd, a read may be larger than a write.
-  CHECK(node.call("/kv/range", R"({"range_end":"AA==","key":)" + key_of_size(1900 << 10) + "}").status ==
-        200);
+  CHECK(node.call("/kv/range", R"({"range_end":"AA==","key":)" + key_of_size(1900 << 10) + "}")
+            .status == 200);
 }
 
 TEST_CASE("a transaction returns more than 4 MiB, even when nested") {

@@ -59,15 +59,16 @@ class EtcdNode : public AuthNode {
   // that case the chunk that arrives next is discarded.
   std::string next_chunk(const http::Response& response) {
     const auto bytes = std::make_shared<std::string>();
-    response.next_chunk([bytes](const http::Chunk& chunk) { *bytes = chunk.bytes + chunk.parts.join(); });
+    response.next_chunk(
+        [bytes](const http::Chunk& chunk) { *bytes = chunk.bytes + chunk.parts.join(); });
     run_pending();
     return *bytes;
   }
 
  private:
   std::shared_ptr<net::ClientBudget> budget_ = std::make_shared<net::ClientBudget>();
-  std::shared_ptr<etcd::ServiceContext> context_ = std::make_shared<etcd::ServiceContext>(
-      authorizer, etcd::Options{.node_id = {"n0"}});
+  std::shared_ptr<etcd::ServiceContext> context_ =
+      std::make_shared<etcd::ServiceContext>(authorizer, etcd::Options{.node_id = {"n0"}});
   // One entry per deferred response. Destroying an entry simulates a disconnect of its client.
   std::vector<std::function<void(const http::Responder&)>> clients_;
 };

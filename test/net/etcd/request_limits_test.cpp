@@ -87,7 +87,8 @@ TEST_CASE("transactions may be nested as deeply and widely as in etcd") {
     CHECK(binary_error<pb::TxnRequest>(deep) == "");
   }
   const std::string reads = repeat_text(wire_field(2, wire_field(1, wire_field(1, "a"))), 64);
-  CHECK(binary_error<pb::TxnRequest>(repeat_text(nested(repeat_text(nested(reads), 32)), 32)) == "");
+  CHECK(binary_error<pb::TxnRequest>(repeat_text(nested(repeat_text(nested(reads), 32)), 32)) ==
+        "");
 }
 
 TEST_CASE("large unknown fields are accepted and dropped") {

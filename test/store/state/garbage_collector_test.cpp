@@ -77,7 +77,8 @@ TEST_CASE_FIXTURE(SavedState, "S5: a tombstone is kept while the put that it del
   CHECK(stored_value_bytes() == 1001);
 }
 
-TEST_CASE_FIXTURE(SavedState, "D10: the recovered state is the same at every step of a collection") {
+TEST_CASE_FIXTURE(SavedState,
+                  "D10: the recovered state is the same at every step of a collection") {
   Random random(1);
   for (int round = 0; round < 300; ++round) {
     for (std::uint64_t writes = 1 + random.below(8); writes > 0; --writes) {
@@ -115,8 +116,9 @@ TEST_CASE_FIXTURE(SavedState, "D10: the blocks of an interrupted save are ignore
     database.checkpoint_and_truncate_wal();
   };
   const std::string old_row = store::Database(scratch / "data/state.db")
-                                  .query_text("SELECT 'head = ' || quote(head) || ', checksum = ' "
-                                              "|| checksum FROM snapshot");
+                                  .query_text(
+                                      "SELECT 'head = ' || quote(head) || ', checksum = ' "
+                                      "|| checksum FROM snapshot");
   node.open_state().write(interrupted.drain_delta());
   execute("UPDATE snapshot SET " + old_row);
   CHECK(stored_value_bytes() == 5'000'001);
