@@ -43,12 +43,18 @@ class CoalescingFile : public FileShim {
   std::int64_t offset_ = 0;
 };
 
+// The database file is written page by page. Linux caches a large write in one large folio, and
+// from then on counts the whole folio as dirty and as written whenever one of its pages changes.
+// The scattered pages of a checkpoint would count up to 16 times.
+std::unique_ptr<FileShim> make_shim(sqlite3_file& real, bool is_wal) {
+  if (is_wal) {
+    return std::make_unique<CoalescingFile>(real);
+  }
+  return std::make_unique<FileShim>(real);
+}
+
 }  // namespace
 
-const char* coalescing_vfs() {
-  return register_shim_vfs("gathered", [](sqlite3_file& real) -> std::unique_ptr<FileShim> {
-    return std::make_unique<CoalescingFile>(real);
-  });
-}
+const char* coalescing_vfs() { return register_shim_vfs("gathered", make_shim); }
 
 }  // namespace graftd::store

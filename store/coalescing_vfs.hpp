@@ -3,7 +3,7 @@
 namespace graftd::store {
 
 // Returns the name of a SQLite VFS that wraps the default one and combines contiguous writes to a
-// file into one system call of up to 64 KiB. Pass the name to the Database constructor. The first
+// WAL into one system call of up to 64 KiB. Pass the name to the Database constructor. The first
 // call registers the VFS.
 //
 // SQLite writes each WAL page and each frame header with a separate call. Buffering them is safe,

@@ -100,7 +100,7 @@ int open_file(
   const ShimVfs& vfs = *reinterpret_cast<ShimVfs*>(base);
   auto state = std::make_unique<ShimState>();
   state->real_file_storage.resize((static_cast<std::size_t>(vfs.real->szOsFile) + unit - 1) / unit);
-  state->shim = vfs.factory(*state->real());
+  state->shim = vfs.factory(*state->real(), (flags & SQLITE_OPEN_WAL) != 0);
   auto* file = new (out_file) ShimmedFile{};
   const int code = vfs.real->xOpen(vfs.real, name, state->real(), flags, out_flags);
   // If pMethods is set, the file must be closed even if xOpen has failed.

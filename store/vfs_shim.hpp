@@ -34,8 +34,9 @@ class FileShim {
   sqlite3_file& real_;
 };
 
-// Creates the FileShim for a file that SQLite is about to open. `real` is the underlying file.
-using FileShimFactory = std::unique_ptr<FileShim> (*)(sqlite3_file& real);
+// Creates the FileShim for a file that SQLite is about to open. `real` is the underlying file, and
+// `is_wal` is true if the file is a database's write-ahead log.
+using FileShimFactory = std::unique_ptr<FileShim> (*)(sqlite3_file& real, bool is_wal);
 
 // Registers a SQLite VFS that opens files through the current default VFS and wraps each in a shim
 // from `factory`. Returns the VFS's name, which stays valid until the process exits. `kind`

@@ -25,6 +25,10 @@ constexpr int wal_pages_max = 1024;
 // The free pages (16 MiB) that are kept for future entries. Beyond this, each compaction returns a
 // few pages to the file system.
 constexpr std::int64_t free_pages_max = 4096;
+// A compaction that frees many pages shows that the log is growing quickly and will soon reuse
+// them, so it keeps this many more for each. Shrinking the file moves pages that are in use, which
+// writes each of them two more times.
+constexpr std::int64_t kept_pages_per_freed_page = 8;
 
 }  // namespace
 
@@ -166,10 +170,12 @@ void LogStore::Impl::reset(Position to) {
 void LogStore::Impl::compact(Position to) {
   ensure(to.index > base.index && to.index <= row.end.index,
          "the compaction target is an entry of the log");
+  const std::int64_t free_pages_before = log->database.query_integer("PRAGMA freelist_count");
   log->statements.compact_to.bind(to.index.value).run();
   write_base_row(log->statements, to);
   base = to;
-  if (log->database.query_integer("PRAGMA freelist_count") > free_pages_max) {
+  const std::int64_t free_pages = log->database.query_integer("PRAGMA freelist_count");
+  if (free_pages > free_pages_max + kept_pages_per_freed_page * (free_pages - free_pages_before)) {
     log->database.execute("PRAGMA incremental_vacuum(64)");
   }
 }

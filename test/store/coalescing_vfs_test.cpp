@@ -30,6 +30,21 @@ TEST_CASE("the coalescing VFS writes the pages of a commit in one call") {
   CHECK(Database(scratch / "db").query_integer("SELECT length(x) FROM t") == 20000);
 }
 
+TEST_CASE("the coalescing VFS writes each page of a checkpoint separately") {
+  const ScratchDirectory scratch;
+  write_file_bytes(scratch / "db", "");
+  const ChildResult child = run_in_child([&] {
+    install_failing_disk(DiskFault::failed_write, 1'000'000'000, 0);
+    Database database(scratch / "db", Database::OpenMode::existing, coalescing_vfs());
+    database.execute("CREATE TABLE t(x); INSERT INTO t VALUES (zeroblob(20 * 4096))");
+    const std::uint64_t before = disk_call_count();
+    database.checkpoint();
+    REQUIRE(disk_call_count() >= before + 20);
+  });
+  CHECK(child.stderr_text == "");
+  CHECK(child.exit_code == 0);
+}
+
 TEST_CASE(
     "a transaction that overflows the page cache reads its own writes from the coalescing VFS") {
   const ScratchDirectory scratch;

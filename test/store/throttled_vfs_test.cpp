@@ -72,6 +72,22 @@ TEST_CASE("the throttled VFS syncs a large write in steps and a small one once")
         "10,10," + std::to_string(large_write_bytes));
 }
 
+TEST_CASE("the throttled VFS writes a WAL with one call per step") {
+  const ScratchDirectory scratch;
+  const std::string path = create_with_table(scratch / "db");
+  const ChildResult child = run_in_child([&] {
+    install_failing_disk(DiskFault::failed_write, never_fail, 0);
+    ThrottledDatabase throttled(path);
+    throttled.database.execute("PRAGMA cache_spill=OFF");
+    const std::uint64_t before = disk_call_count();
+    throttled.insert(large_write_bytes);
+    REQUIRE(disk_call_count() - before <= large_write_bytes / sync_step_bytes + 4);
+  });
+  CHECK(child.stderr_text == "");
+  CHECK(child.exit_code == 0);
+  CHECK(Database(path).query_integer("SELECT length(x) FROM t") == large_write_bytes);
+}
+
 TEST_CASE("the sync steps of a very large write grow, so that a lagging writer can catch up") {
   constexpr int huge_write_bytes = 32 << 20;
   const ScratchDirectory scratch;

@@ -265,6 +265,24 @@ TEST_CASE("the WAL stays even smaller with checkpoints between writes") {
   CHECK(reopen(scratch / "data").entries == entries);
 }
 
+TEST_CASE("a large compaction keeps its free pages for reuse, and a small one returns some") {
+  const ScratchDirectory scratch;
+  store::DataDirectory directory(scratch / "data");
+  LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+  std::vector<Entry> entries;
+  for (int i = 0; i < 32; ++i) {
+    write_mebibyte(log, entries);
+  }
+  const auto size_after_compaction = [&](std::size_t last_entry) {
+    log.write({.compact_to = position_of(entries[last_entry])});
+    log.maybe_checkpoint(1);
+    return directory.file_size("raft.db");
+  };
+  const auto full_size = size_after_compaction(0);
+  CHECK(size_after_compaction(28) == full_size);
+  CHECK(size_after_compaction(29) < full_size);
+}
+
 TEST_CASE("M17: another node's directory is rejected with an error that names both nodes") {
   const ScratchDirectory scratch;
   {
