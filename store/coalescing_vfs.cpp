@@ -46,7 +46,7 @@ class CoalescingFile : public FileShim {
 // The database file is written page by page. Linux caches a large write in one large folio, and
 // from then on counts the whole folio as dirty and as written whenever one of its pages changes.
 // The scattered pages of a checkpoint would count up to 16 times.
-std::unique_ptr<FileShim> make_shim(sqlite3_file& real, bool is_wal) {
+std::unique_ptr<FileShim> make_coalescing_shim(sqlite3_file& real, bool is_wal) {
   if (is_wal) {
     return std::make_unique<CoalescingFile>(real);
   }
@@ -55,6 +55,6 @@ std::unique_ptr<FileShim> make_shim(sqlite3_file& real, bool is_wal) {
 
 }  // namespace
 
-const char* coalescing_vfs() { return register_shim_vfs("gathered", make_shim); }
+const char* coalescing_vfs() { return register_shim_vfs("gathered", make_coalescing_shim); }
 
 }  // namespace graftd::store

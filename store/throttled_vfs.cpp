@@ -110,7 +110,7 @@ class ThrottledWal : public ThrottledFile {
   std::int64_t offset_ = 0;
 };
 
-std::unique_ptr<FileShim> make_shim(sqlite3_file& real, bool is_wal) {
+std::unique_ptr<FileShim> make_throttled_shim(sqlite3_file& real, bool is_wal) {
   if (is_wal) {
     return std::make_unique<ThrottledWal>(real);
   }
@@ -131,6 +131,6 @@ ScopedBulkWrite::ScopedBulkWrite() { is_bulk_write = true; }
 
 ScopedBulkWrite::~ScopedBulkWrite() { is_bulk_write = false; }
 
-const char* throttled_vfs() { return register_shim_vfs("paced", make_shim); }
+const char* throttled_vfs() { return register_shim_vfs("paced", make_throttled_shim); }
 
 }  // namespace graftd::store
