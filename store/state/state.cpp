@@ -30,6 +30,10 @@ constexpr std::int64_t free_pages_min = 2048;
 constexpr std::uint64_t transaction_bytes_max = 4 << 20;
 // A larger delta shows that snapshots are falling behind, so it is written at full speed.
 constexpr std::uint64_t throttled_bytes_max = 16 << 20;
+// So is a delta of several MiB that arrived at more than this many bytes per millisecond (8 MiB/s).
+// At that rate, an fsync for every 64 KiB would take a large share of the disk's capacity.
+constexpr std::uint64_t bulk_bytes_min = 2 << 20;
+constexpr std::uint64_t throttled_rate_max = 8 << 10;
 constexpr std::chrono::milliseconds delta_sleep_max{500};
 constexpr std::chrono::milliseconds maintenance_sleep_max{100};
 // Once this much has been saved while a garbage collection was unfinished, each delta performs one
@@ -135,6 +139,7 @@ struct StateStore::Impl {
   bool has_stale_generations = true;
   bool has_vacuumed = false;
   int checkpoint_threshold = wal_pages_max;
+  std::chrono::steady_clock::time_point last_commit_at{};  // When the previous commit() began.
 };
 
 // Returns nullopt, with the stored snapshot unchanged, if the disk is full.
@@ -144,7 +149,12 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
   const std::uint64_t version_bytes = delta_bytes(write);
   std::optional<ScopedThrottle> throttle;
   std::optional<ScopedBulkWrite> bulk_write;
-  if (std::holds_alternative<kv::SnapshotDelta>(write) && version_bytes <= throttled_bytes_max) {
+  const auto now = std::chrono::steady_clock::now();
+  const auto elapsed_ms = static_cast<std::uint64_t>((now - std::exchange(last_commit_at, now)) /
+                                                     std::chrono::milliseconds(1));
+  const bool is_bulk = version_bytes > throttled_bytes_max ||
+                       version_bytes > std::max(bulk_bytes_min, elapsed_ms * throttled_rate_max);
+  if (std::holds_alternative<kv::SnapshotDelta>(write) && !is_bulk) {
     throttle.emplace(delta_sleep_max);
   } else {
     bulk_write.emplace();
