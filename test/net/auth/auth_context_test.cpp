@@ -155,13 +155,13 @@ TEST_CASE_FIXTURE(
   AuthState state = sample_auth_state();
   state.roles["shop"].grants = {{kv::prefix_range("shop/"), true}};
   commit_elsewhere(state);
-  const auto read_txn = [](const char* key) {
-    return kv::TxnRequest{{.then_ops = {kv::RangeOp{kv::single_key_range(key)}}},
-                          kv::SessionKey{"mine", 1}};
+  const auto in_session = [](kv::Operation operation) {
+    return kv::TxnRequest{{.then_ops = {std::move(operation)}}, kv::SessionKey{"mine", 1}};
   };
-  CHECK(is_ok(submit(with_certificate("till"), read_txn("shop/a"))));
-  CHECK(is_ok(submit(with_certificate("ann"), read_txn("b"))));
-  CHECK(has_error(submit(with_certificate("ann"), read_txn("c")),
+  CHECK(is_ok(
+      submit(with_certificate("till"), in_session(kv::RangeOp{kv::single_key_range("shop/a")}))));
+  CHECK(is_ok(submit(with_certificate("ann"), in_session(kv::PutOp{"b", "1"}))));
+  CHECK(has_error(submit(with_certificate("ann"), in_session(kv::PutOp{"c", "1"})),
                   kv::ErrorCode::conflict));  // Only ann's first request opened the session.
 }
 

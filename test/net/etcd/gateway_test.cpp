@@ -3,6 +3,7 @@
 #include "core/kv/backup.hpp"
 #include "net/base64.hpp"
 #include "net/etcd/methods.hpp"
+#include "net/etcd/request_limits.hpp"
 #include "test/net/etcd/node.hpp"
 
 #include <boost/json/parse.hpp>
@@ -309,7 +310,8 @@ TEST_CASE("a method with one request and a stream of responses ignores further r
 TEST_CASE("a body is split into JSON objects, and the first invalid one is reported") {
   EtcdNode node;
   const std::string valid = R"( {"key":"YQ==","unknown":"}\"{"} )";
-  const std::string deep = R"({"a":)" + std::string(32, '[') + std::string(32, ']') + "}";
+  const std::size_t depth = 2 * std::size_t{message_depth_max};
+  const std::string deep = R"({"a":)" + std::string(depth, '[') + std::string(depth, ']') + "}";
   const std::vector<std::array<std::string, 3>> rows = {
       {"/kv/range", " \n", "400 etcdserver: key is not provided"},
       {"/kv/range", R"({"key":)", "400 invalid JSON: incomplete JSON"},

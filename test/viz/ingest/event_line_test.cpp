@@ -17,6 +17,8 @@ using namespace graftd::test;
 
 namespace {
 
+constexpr HashKey hash_key{1, 2};
+
 event::Event event_with(event::Body body) {
   return {.node = {"node0"},
           .incarnation = {2},
@@ -27,7 +29,8 @@ event::Event event_with(event::Body body) {
           .cause = 41,
           .file = "election.cpp",
           .line = 130,
-          .body = std::move(body)};
+          .body = std::move(body),
+          .hash_key = hash_key};
 }
 
 std::string encode_line(const event::Event& event) {
@@ -83,7 +86,8 @@ TEST_CASE("a line has the envelope fields of docs/reference/events.md") {
   CHECK(value.at("lvl") == "info");
   const auto d = value.at("d").as_object();
   CHECK(d.at("to") == "leader");
-  CHECK(d.at("tip") == "0000000000000abc");
+  CHECK(std::stoull(std::string(d.at("tip").as_string()), nullptr, 16) ==
+        export_log_hash(hash_key, {9}, {0xabc}).value);
   CHECK(d.at("votes") == boost::json::array{"node0", "node2"});
 }
 
