@@ -224,8 +224,10 @@ test("the timeline stays visible without a connection, even in a new tab", async
     assert.equal(await headline(page), "All is well. node1 is the leader.");
     vizor.unresponsive = false;
     vizor.timeline = killed;
+    assert.equal(await page.isVisible("#retry"), true);
     await vizor.start();
-    await page.click("#retry");
+    // An automatic retry may hide the button first, and click() would then wait for it forever.
+    await page.dispatchEvent("#retry", "click");
     await until("reconnect", async () =>
       (await headline(page)) === "node0 is down. node2 is the leader.");
     assert.equal(await page.isHidden("#banner"), true);
