@@ -43,6 +43,11 @@ constexpr bool is_released_by_eviction(Resource resource) {
   return resource != Resource::requests && resource != Resource::request_bytes;
 }
 
+// Returns true if client_budget_for_memory() scales the limit of `resource`.
+constexpr bool grows_with_memory(Resource resource) {
+  return is_released_by_eviction(resource) && resource != Resource::connections;
+}
+
 // Returns the amount up to which try_charge() serves every client.
 constexpr std::size_t uncontended_amount(Resource resource, std::size_t limit) {
   return resource == Resource::memory ? limit - limit / 8 : limit;
@@ -330,8 +335,7 @@ std::string ClientAccount::describe_refusal(Resource resource) const {
         limit);
   }
   const std::string& flag = budget_->options_.flag;
-  const bool is_adjustable =
-      !flag.empty() && is_released_by_eviction(resource) && resource != Resource::connections;
+  const bool is_adjustable = !flag.empty() && grows_with_memory(resource);
   return fmt::format(
       "clients have reached the limit of {}, and this client is among the largest "
       "consumers; try again later{}{}",
@@ -636,16 +640,19 @@ void ClientBudget::log_shortage(const ClientAccount& account,
     return;
   }
   next_log_at_[counter_of(scarce)] = now + std::chrono::minutes(1);
+  const bool is_adjustable =
+      account.trust_ != Trust::anonymous && !options_.flag.empty() && grows_with_memory(scarce);
   options_.logger(fmt::format(
       "{} have reached the limit of {}, so the largest consumer, {}, was {}; {} refusals and {} "
-      "disconnections so far",
+      "disconnections so far{}",
       account.trust_ == Trust::anonymous ? "clients without credentials" : "clients",
       describe_limit(scarce, limit(sum_of(account), scarce)),
       account.user_.empty() ? account.address_
                             : fmt::format("user {} at {}", account.user_, account.address_),
       consequence,
       refusals_[scarce],
-      evictions_[scarce]));
+      evictions_[scarce],
+      is_adjustable ? "; to allow more, raise " + options_.flag : ""));
 }
 
 // ---- The tree of accounts ----

@@ -4,6 +4,7 @@
 #include "core/replica/request_traits.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -32,6 +33,20 @@ constexpr std::uint64_t medium_request_bytes_max = 128 << 10;
 // While a request waits, its handler and its AuthContext hold further copies and their own state.
 constexpr std::size_t waiting_copies = 4;
 constexpr std::size_t waiting_overhead_bytes = 2 << 10;
+
+// The most that is reserved for one response: a large value and the piece of it that is being sent.
+constexpr std::uint64_t response_reservation_max = 2 << 20;
+
+// Charges a response of about `bytes` before it exists. Otherwise a connection could start a full
+// lane of reads while it holds little, and their responses together would get it evicted. The
+// charge is empty if the budget refuses it. Anonymous clients receive only errors.
+std::shared_ptr<net::Charge> reserve_response(net::ClientAccount& account, std::uint64_t bytes) {
+  return std::make_shared<net::Charge>(
+      account.trust() == net::Trust::anonymous
+          ? net::Charge()
+          : account.try_charge(net::Resource::memory,
+                               std::min(2 * bytes, response_reservation_max)));
+}
 
 bool is_range_read(const kv::Request& request) {
   return std::holds_alternative<kv::RangeRequest>(request) || replica::is_read_only_txn(request);
@@ -197,20 +212,34 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
       ++*size.user_scans;
     }
   }
-  auto on_response = [this, lane, size, responses = call.responses, done = std::move(call.done)](
-                         const replica::ClientResponse& response) mutable {
-    if (size.response <= small_request_bytes_max) {
-      deliver_response(responses, std::move(done), response);
-      return release(lane, size);
-    }
-    deliver_response(
-        responses,
-        [this, lane, size, done = std::move(done)](const replica::ClientResponse& delivered) {
-          done(delivered);
-          mailbox_.post([this, lane, size] { release(lane, size); });
-        },
-        response);
-  };
+  std::shared_ptr<net::Charge> reservation;
+  if (size.response > std::max(small_request_bytes_max, size.request) &&
+      call.origin.purpose == auth::RequestPurpose::ordinary) {
+    // measure() counts one page, but a page exceeds its budget if a single value does.
+    const bool is_capped = size.response == kv::page_budget.bytes && !size.is_scan;
+    reservation = reserve_response(
+        *call.origin.account,
+        is_capped ? callbacks_.estimate_response_bytes(call.request) : size.response);
+  }
+  auto on_response =
+      [this, lane, size, reservation, responses = call.responses, done = std::move(call.done)](
+          const replica::ClientResponse& response) mutable {
+        if (size.response <= small_request_bytes_max) {
+          deliver_response(responses, std::move(done), response);
+          return release(lane, size);
+        }
+        deliver_response(
+            responses,
+            [this, lane, size, reservation, done = std::move(done)](
+                const replica::ClientResponse& delivered) {
+              if (reservation != nullptr) {
+                reservation->reset();
+              }
+              done(delivered);
+              mailbox_.post([this, lane, size] { release(lane, size); });
+            },
+            response);
+      };
   callbacks_.submit(
       std::move(call.request), call.deadline, std::move(call.origin), std::move(on_response));
 }

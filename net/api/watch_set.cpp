@@ -69,7 +69,8 @@ std::optional<kv::Error> WatchSet::check_size(std::size_t bytes) const {
     return std::nullopt;
   }
   return kv::Error{kv::ErrorCode::bad_request,
-                   fmt::format("the long keys of this stream's watches exceed {} bytes; use "
+                   fmt::format("this stream's watches with long keys would need more than {} "
+                               "bytes of memory, counting several copies of each key; use "
                                "another stream, or raise -client-memory",
                                limit)};
 }

@@ -16,6 +16,11 @@ namespace {
 
 // An estimate of the memory of a handler and its authentication state, without what it buffers.
 constexpr std::size_t handler_bytes = 1024;
+// A started call is charged for up to this many copies of its request, and for this much state: the
+// connection charges two copies, and the node's scheduler the rest while the request waits there.
+constexpr std::size_t request_copies_max = 6;
+constexpr std::size_t call_overhead_bytes = 4 << 10;
+constexpr std::size_t small_message_bytes_max = 4 << 10;
 // The number of waiting calls that run, or of closed streams that are destroyed, in one turn on the
 // event loop.
 constexpr std::size_t streams_per_turn = 256;
@@ -112,12 +117,13 @@ void Connection::on_stream_close(std::int32_t id) {
   stop_waiting(stream);
   resumed_calls_.erase(id);
   active_calls_ -= stream.is_active ? 1U : 0U;
+  call_bytes_ -= stream.call_bytes;
   reserved_bytes_ -= std::exchange(stream.reserved_bytes, 0);
   usage_.input -= std::exchange(stream.usage.input, 0);
   usage_.unary_output -= std::exchange(stream.usage.unary_output, 0);
   stream_closed_at_ = now_;
   frame_allowance_ += is_anonymous() ? 0 : 2;  // Covers the client's RST_STREAM.
-  if (!queued_calls_.empty() || !unreserved_calls_.empty()) {
+  if (!queued_calls_.empty() || !queued_large_calls_.empty() || !unreserved_calls_.empty()) {
     schedule_flush();
   }
   destroy_later(std::move(node.mapped()));
@@ -279,8 +285,9 @@ bool Connection::try_reserve(Stream& stream, std::size_t bytes) {
     return true;
   }
   const bool is_next = unreserved_calls_.empty() || *unreserved_calls_.begin() >= stream.id;
-  const bool has_room = reserved_bytes_ == 0 ||
-                        (!is_throttled_ && reserved_bytes_ + bytes <= limits_.reserved_bytes_max);
+  const std::size_t bytes_max = std::min(limits_.reserved_bytes_max, budget_bytes() / 8);
+  const bool has_room =
+      reserved_bytes_ == 0 || (!is_throttled_ && reserved_bytes_ + bytes <= bytes_max);
   if (!is_next || !has_room || !account_->try_charge(net::Resource::memory, bytes)) {
     unreserved_calls_.insert(stream.id);
     if (is_next && (has_room || is_throttled_)) {
@@ -304,39 +311,59 @@ bool Connection::try_start_call(Stream& stream, std::size_t message_bytes) {
     finish_call(stream, {StatusCode::deadline_exceeded, "context deadline exceeded"});
     return false;
   }
-  const bool is_next = queued_calls_.empty() || *queued_calls_.begin() >= stream.id;
-  if (!is_next || active_calls_ >= limits_.active_calls_max ||
-      usage_.unary_output >= limits_.unsent_bytes_high_water) {
-    queued_calls_.insert(stream.id);
+  // Large requests get a smaller share, so that they leave room for small ones. The last call
+  // that starts may exceed the share, so a request of any size can run.
+  const bool is_large = message_bytes > small_message_bytes_max;
+  const std::size_t call_bytes = call_overhead_bytes + request_copies_max * message_bytes;
+  const bool has_room = call_bytes_ <= budget_bytes() / (is_large ? 8 : 2);
+  std::set<std::int32_t>& queue = is_large ? queued_large_calls_ : queued_calls_;
+  const bool is_next = queue.empty() || *queue.begin() >= stream.id;
+  if (!is_next || !has_room || active_calls_ >= limits_.active_calls_max ||
+      usage_.unary_output >= std::min(limits_.unsent_bytes_high_water, budget_bytes() / 8)) {
+    queue.insert(stream.id);
     return false;
   }
-  net::Charge request;
-  net::Charge request_bytes;
-  if (!is_throttled_ || active_calls_ == 0) {
-    request = account_->try_charge(net::Resource::requests);
-  }
-  if (request) {
-    request_bytes = account_->try_charge(net::Resource::request_bytes, message_bytes);
-  }
-  if (!request_bytes) {
-    queued_calls_.insert(stream.id);
+  if (!try_charge_request(*stream.charges, message_bytes)) {
+    queue.insert(stream.id);
     schedule_retry();
     return false;
   }
-  stream.charges->request = std::move(request);
-  stream.charges->request_bytes = std::move(request_bytes);
-  if (message_bytes > handler_bytes) {
-    // The replica has one copy of the request, and the authorizer keeps another for retries.
-    stream.charges->request_memory = account_->charge(net::Resource::memory, 2 * message_bytes);
-  }
-  queued_calls_.erase(stream.id);
+  queue.erase(stream.id);
   stream.is_active = true;
   ++active_calls_;
+  stream.call_bytes = call_bytes;
+  call_bytes_ += call_bytes;
+  return true;
+}
+
+// Returns false if the budget has no room for the request. A connection without active calls needs
+// no free memory, because only starting a call releases the buffer of its request.
+bool Connection::try_charge_request(CallCharges& charges, std::size_t message_bytes) {
+  if (active_calls_ > 0 &&
+      (account_->holds_too_much_memory() ||
+       (message_bytes > handler_bytes &&
+        !account_->try_charge(net::Resource::memory, request_copies_max * message_bytes)))) {
+    return false;
+  }
+  net::Charge request = account_->try_charge(net::Resource::requests);
+  if (!request) {
+    return false;
+  }
+  charges.request_bytes = account_->try_charge(net::Resource::request_bytes, message_bytes);
+  if (!charges.request_bytes) {
+    return false;
+  }
+  charges.request = std::move(request);
+  if (message_bytes > handler_bytes) {
+    // The replica has one copy of the request, and the authorizer keeps another for retries.
+    charges.request_memory = account_->charge(net::Resource::memory, 2 * message_bytes);
+  }
   return true;
 }
 
 void Connection::stop_waiting(const Stream& stream) {
   queued_calls_.erase(stream.id);
+  queued_large_calls_.erase(stream.id);
   unreserved_calls_.erase(stream.id);
 }
 
@@ -356,7 +383,8 @@ void Connection::run_waiting_calls() {
       break;
     }
   }
-  for (const std::set<std::int32_t>* waiting : {&queued_calls_, &unreserved_calls_}) {
+  for (const std::set<std::int32_t>* waiting :
+       {&queued_calls_, &queued_large_calls_, &unreserved_calls_}) {
     for (auto is_over = is_turn_over; !waiting->empty();) {
       const std::int32_t id = *waiting->begin();
       advance_input(*streams_.at(id));

@@ -64,6 +64,7 @@ struct Stream {
 
   InputBuffer input;
   std::size_t reserved_bytes = 0;  // The size of the large message that `input` has room for.
+  std::size_t call_bytes = 0;      // The most memory that the active call may need.
   OutputBuffer output;
   std::size_t sent_since_progress = 0;
   std::optional<Status> final_status;  // Set when the call has ended; sent after `output`.
@@ -152,6 +153,7 @@ class Connection : public http::UpgradedConnection,
   void request_input(Stream& stream);
   bool try_reserve(Stream& stream, std::size_t bytes);
   bool try_start_call(Stream& stream, std::size_t message_bytes);
+  bool try_charge_request(CallCharges& charges, std::size_t message_bytes);
   void stop_waiting(const Stream& stream);
   void run_waiting_calls();
   void update_usage(Stream& stream);
@@ -180,6 +182,9 @@ class Connection : public http::UpgradedConnection,
 
   bool is_anonymous() const { return account_->trust() == net::Trust::anonymous; }
 
+  // Returns the budget's memory limit for all authenticated connections, in bytes.
+  std::size_t budget_bytes() const { return account_->budget().options().limits.memory; }
+
   // Returns the stream `id`, or null if it is closed. The pointer stays valid until control returns
   // to the event loop.
   Stream* find(std::int32_t id) const {
@@ -206,12 +211,14 @@ class Connection : public http::UpgradedConnection,
 
   // Not hash tables, because the client chooses the IDs and could force collisions.
   std::map<std::int32_t, std::unique_ptr<Stream>> streams_;
-  std::set<std::int32_t> resumed_calls_;     // Accept messages again, and may have input.
-  std::set<std::int32_t> queued_calls_;      // Unary calls that wait to start.
-  std::set<std::int32_t> unreserved_calls_;  // Wait for memory for a large message.
+  std::set<std::int32_t> resumed_calls_;  // Accept messages again, and may have input.
+  std::set<std::int32_t> queued_calls_;   // Unary calls with small requests that wait to start.
+  std::set<std::int32_t> queued_large_calls_;            // The same for large requests.
+  std::set<std::int32_t> unreserved_calls_;              // Wait for memory for a large message.
   std::vector<std::unique_ptr<Stream>> closed_streams_;  // Waiting for destroy_closed_streams().
   std::size_t authenticating_calls_ = 0;
   std::size_t active_calls_ = 0;    // Unary calls that have started.
+  std::size_t call_bytes_ = 0;      // The sum of Stream::call_bytes.
   std::size_t reserved_bytes_ = 0;  // The sum of Stream::reserved_bytes.
   StreamUsage usage_;
 
