@@ -34,10 +34,14 @@ bool DeferredReads::is_valid(const TxnResult& result, const std::vector<Deferred
 }
 
 bool DeferredReads::is_available(const StateMachine& store) const {
-  return std::all_of(
-      reads_.begin() + static_cast<std::ptrdiff_t>(next_read_),
-      reads_.end(),
-      [&](const DeferredRead& read) { return read.op.revision >= store.history().retained(); });
+  return std::all_of(reads_.begin() + static_cast<std::ptrdiff_t>(next_read_),
+                     reads_.end(),
+                     [&](const DeferredRead& read) {
+                       // The values that the oldest retained revision replaced may be freed.
+                       return read.is_within_revision
+                                  ? read.op.revision > store.history().retained()
+                                  : read.op.revision >= store.history().retained();
+                     });
 }
 
 std::optional<TxnResult> DeferredReads::run(const StateMachine& store, WorkBudget& budget) {

@@ -15,6 +15,25 @@ std::uint64_t approximate_bytes(const KeyChange& change) {
   return overhead + change.key.size() + (change.old_value ? change.old_value->value.size() : 0);
 }
 
+// No read needs the values that the compacted revision replaced, and in etcd a watch that starts
+// there has no prev_kv. Each of these values is therefore replaced with a placeholder: an empty
+// value with the create revision 0, which no key has. Snapshots transfer it like any other value.
+// Its lease ID holds the size of the freed value, so that a member that loads the snapshot charges
+// the quota as the others do.
+void free_old_value(KeyChange& change) {
+  // A value from the same revision is also the value of an earlier event.
+  if (change.old_value && change.old_value->mod_revision < change.revision &&
+      !change.old_value->value.empty()) {
+    change.old_value->metadata.create_revision = {};
+    change.old_value->metadata.lease = {change.old_value->value.size()};
+    change.old_value->value = {};
+  }
+}
+
+// The previous_revision of a change of the compacted revision after free_old_value(). Nothing
+// follows that link anymore, and revision 1 has no changes.
+constexpr Revision old_value_freed{1};
+
 }  // namespace
 
 void History::add(KeyChange change) {
@@ -89,9 +108,8 @@ std::size_t History::index_of(Revision revision, std::string_view key) const {
 
 bool History::discard_compacted(Revision keep_from) {
   retained_ = std::max(retained_, std::min(compacted_, keep_from));
-  for (std::size_t budget = discard_batch_max;
-       budget > 0 && !changes_.empty() && changes_.front().revision < retained_;
-       --budget) {
+  std::size_t budget = discard_batch_max;
+  for (; budget > 0 && !changes_.empty() && changes_.front().revision < retained_; --budget) {
     const KeyChange& oldest = changes_.front();
     if (oldest.deleted) {
       const auto tombstone = tombstones_.find(oldest.key);
@@ -101,6 +119,18 @@ bool History::discard_compacted(Revision keep_from) {
     }
     bytes_ -= approximate_bytes(oldest);
     changes_.pop_front();
+  }
+  if (keep_from > compacted_ && !changes_.empty() && changes_.front().revision == compacted_) {
+    auto change = std::ranges::partition_point(changes_, [this](const KeyChange& candidate) {
+      return candidate.revision == compacted_ && candidate.previous_revision == old_value_freed;
+    });
+    for (; budget > 0 && change != changes_.end() && change->revision == compacted_;
+         --budget, ++change) {
+      bytes_ -= approximate_bytes(*change);
+      free_old_value(*change);
+      change->previous_revision = old_value_freed;
+      bytes_ += approximate_bytes(*change);
+    }
   }
   return changes_.empty() || changes_.front().revision >= compacted_;
 }
@@ -127,8 +157,13 @@ bool History::operator==(const History& other) const {
     return history.changes_.begin() +
            static_cast<std::ptrdiff_t>(history.index_of(history.compacted_));
   };
-  const auto is_same = [this](KeyChange a, const KeyChange& b) {
-    if (std::max(a.previous_revision, b.previous_revision) < compacted_) {
+  const auto is_same = [this](KeyChange a, KeyChange b) {
+    if (a.revision == compacted_) {
+      free_old_value(a);
+      free_old_value(b);
+    }
+    if (a.revision == compacted_ ||
+        std::max(a.previous_revision, b.previous_revision) < compacted_) {
       a.previous_revision = b.previous_revision;
     }
     return a == b;

@@ -23,7 +23,10 @@ WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const
   const VersionedValue* current = history_.value_after(index, keys_.find(change.key));
   WatchEvent event{.key = change.key, .revision = change.revision, .current = {}, .previous = {}};
   event.current = current != nullptr ? std::optional(*current) : std::nullopt;
-  event.previous = prev_kv ? change.old_value : std::nullopt;
+  // See free_old_value() in history.cpp.
+  const bool is_freed = change.old_value && change.old_value->value.empty() &&
+                        change.old_value->metadata.create_revision == Revision{};
+  event.previous = prev_kv && !is_freed ? change.old_value : std::nullopt;
   event.order = static_cast<std::uint32_t>(index - history_.index_of(change.revision));
   event.operation = change.order;
   return event;

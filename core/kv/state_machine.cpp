@@ -242,10 +242,13 @@ bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {
     return false;
   }
   for (const KeyChange& change : history_.changes()) {
+    std::size_t old_value_bytes = change.old_value ? change.old_value->value.size() : 0;
+    if (change.old_value && change.old_value->metadata.create_revision == Revision{}) {
+      // The size of a freed value; see free_old_value() in history.cpp.
+      old_value_bytes += change.old_value->metadata.lease.value;
+    }
     quota_.add_change(change.revision,
-                      Quota::change_cost(change.key.size(),
-                                         change.old_value ? change.old_value->value.size() : 0,
-                                         change.deleted));
+                      Quota::change_cost(change.key.size(), old_value_bytes, change.deleted));
   }
   quota_.on_compacted(revisions.compacted);
   quota_.update_status(leases_.all().size());

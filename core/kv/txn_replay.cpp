@@ -46,25 +46,27 @@ std::optional<StateMachine::ApplyResult> StateMachine::replay_txn(
     const auto replay_delete = [&] {
       return cached.changed && is_compacted ? Result() : Result(DeleteResult{changes[position]});
     };
-    Result result = std::visit(
-        Overloaded{
-            [](const PutOp&) { return Result(OperationResult{}); },
-            [](const UpdateOp&) { return Result(OperationResult{}); },
-            // The branch that a nested transaction selected is not cached.
-            [](const NestedTxn&) { return Result(); },
-            [&](const GrantLeaseOp& op) {
-              return Result(GrantLeaseResult{cached.granted_lease, op.ttl});
-            },
-            [&](const RangeOp& op) {
-              DeferredRead read{.position = position, .op = op};
-              bind_to_revision(read, cached.revision, cached.changed);
-              replayed.deferred_reads.push_back(read);
-              return read.op.revision < history_.compacted() ? Result() : Result(RangeResult{});
-            },
-            [&](const DeleteRangeOp&) { return replay_delete(); },
-            [&](const RevokeLeaseOp&) { return replay_delete(); },
-        },
-        operations[position]);
+    Result result =
+        std::visit(Overloaded{
+                       [](const PutOp&) { return Result(OperationResult{}); },
+                       [](const UpdateOp&) { return Result(OperationResult{}); },
+                       // The branch that a nested transaction selected is not cached.
+                       [](const NestedTxn&) { return Result(); },
+                       [&](const GrantLeaseOp& op) {
+                         return Result(GrantLeaseResult{cached.granted_lease, op.ttl});
+                       },
+                       [&](const RangeOp& op) {
+                         DeferredRead read{.position = position, .op = op};
+                         bind_to_revision(read, cached.revision, cached.changed);
+                         replayed.deferred_reads.push_back(read);
+                         const Revision oldest =
+                             read.is_within_revision ? read.op.revision.prev() : read.op.revision;
+                         return oldest < history_.compacted() ? Result() : Result(RangeResult{});
+                       },
+                       [&](const DeleteRangeOp&) { return replay_delete(); },
+                       [&](const RevokeLeaseOp&) { return replay_delete(); },
+                   },
+                   operations[position]);
     if (!result) {
       return std::nullopt;
     }

@@ -580,8 +580,11 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   has_caught_up_ = has_caught_up_ || is_caught_up();
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
   lessor_.advance(ctx);
+  const kv::History& history = state_.store().history();
+  const std::uint64_t history_bytes = history.bytes();
   compactor_.advance(ctx, oldest_pinned_revision(now));
-  next_discard_ = state_.store().history().has_discard_backlog()
+  // has_discard_backlog() does not cover the old values of the compacted revision.
+  next_discard_ = history.has_discard_backlog() || history.bytes() < history_bytes
                       ? std::optional(now + std::chrono::milliseconds(1))
                       : std::nullopt;
   quota_.advance(ctx);

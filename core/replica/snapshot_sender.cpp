@@ -175,8 +175,13 @@ Revision SnapshotSender::oldest_pinned(Instant now) const {
     const raft::Progress* progress = raft_.progress_of(peer);
     const bool needs_history =
         transfer.reader.has_unread_history() || (transfer.extensions_left > 0 && has_room);
-    if (needs_history && progress != nullptr && progress->last_contact &&
-        now - *progress->last_contact <= follower_silence_timeout) {
+    const bool is_responsive = progress != nullptr && progress->last_contact &&
+                               now - *progress->last_contact <= follower_silence_timeout;
+    // The reader would not notice if the values that the compacted revision replaced were freed.
+    const bool reads_compacted =
+        transfer.reader.has_unread_history() &&
+        transfer.reader.revision_needed() == state_.store().revisions().compacted;
+    if ((needs_history && is_responsive) || reads_compacted) {
       needed = std::min(needed, transfer.reader.revision_needed());
     }
   }

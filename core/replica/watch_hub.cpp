@@ -129,7 +129,8 @@ Revision WatchHub::oldest_needed_by_feeds(bool includes_lagging) const {
   const kv::History& history = store_.history();
   Revision oldest = nothing_pinned;
   for (const auto& [feed_id, position] : feed_positions_) {
-    if (position > history.retained() || includes_lagging) {
+    // A feed at the compacted revision holds back only the previous values of that revision.
+    if (position > history.retained() || position == history.compacted() || includes_lagging) {
       oldest = std::min(oldest, position);
     }
   }

@@ -72,6 +72,20 @@ class ReturnedMemory(unittest.TestCase):
             self.assertEqual([(kv["key"], kv["value"]) for kv in survivors],
                              [(key_of(i), encode(b"x" * value_bytes)) for i in range(0, 400, 4)])
 
+    def test_a_compaction_at_the_revision_of_a_delete_frees_the_deleted_values(self):
+        if b"jemalloc" not in run_graftd("version").stdout:
+            self.skipTest("sanitizers have their own allocator")
+        count, value_bytes = 9000, 7000
+        with Cluster(size=1) as cluster:
+            cluster.start()
+            node = cluster.nodes[0]
+            put_all(node, count, b"x" * value_bytes)
+            deleted = call(node, "deleterange", {"key": key_of(0), "range_end": key_of(count)})
+            call(node, "compaction", {"revision": deleted["header"]["revision"]})
+
+            wait_until("the values to be freed", lambda: heap_bytes(node)["allocated"] < count * value_bytes,
+                       deadline_s=30, interval_s=0.1)
+
 
 class LongBackup(unittest.TestCase):
     def test_a_backup_outlasts_a_compaction_of_its_revision(self):

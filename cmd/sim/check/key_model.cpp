@@ -295,6 +295,38 @@ std::string describe_revision(Revision revision) {
   return fmt::format("revision {}", revision.value);
 }
 
+// Returns true if a log entry or a quota may have made `revision` the compacted revision.
+bool may_be_compaction_target(const std::vector<Entry>& log, Revision revision) {
+  return std::ranges::any_of(log, [&](const Entry& entry) {
+    const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+    if (!command) {
+      return false;
+    }
+    if (const auto* compaction = std::get_if<kv::CompactHistory>(&*command)) {
+      return compaction->to.value_or(revision) == revision;
+    }
+    const auto* change = std::get_if<kv::ChangeConfiguration>(&*command);
+    return change != nullptr && kv::find_limiting_member(change->configuration) != nullptr;
+  });
+}
+
+// Compares the events of a watch that starts at `from`. As in etcd, the events of the compacted
+// revision may lack their previous values.
+bool events_match(const std::vector<Entry>& log,
+                  Revision from,
+                  std::vector<kv::WatchEvent> expected,
+                  const std::vector<kv::WatchEvent>& actual) {
+  if (expected == actual) {
+    return true;
+  }
+  for (std::size_t i = 0; i < std::min(expected.size(), actual.size()); ++i) {
+    if (expected[i].revision == from && !actual[i].previous) {
+      expected[i].previous.reset();
+    }
+  }
+  return expected == actual && may_be_compaction_target(log, from);
+}
+
 void check_response(const std::vector<Entry>& log,
                     const KeyModel& model,
                     const std::vector<KeyModel::ApplyResult>& results,
@@ -327,7 +359,9 @@ void check_response(const std::vector<Entry>& log,
     const auto& watch = std::get<kv::WatchRequest>(*operation.request);
     const Revision next = watch_response->batch.next_revision;
     const Revision from = watch.start_revision == Revision{} ? next : watch.start_revision;
-    require(next >= from && model.watch_events(watch, from, next) == watch_response->batch.events,
+    require(next >= from &&
+                events_match(
+                    log, from, model.watch_events(watch, from, next), watch_response->batch.events),
             "a watch receives every change to its keys, once and in order (H6)",
             [&] { return fmt::format("{} to {}", describe_revision(from), next.value); });
   } else if (const auto* range = std::get_if<kv::RangeResponse>(operation.response)) {

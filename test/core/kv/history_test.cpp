@@ -257,6 +257,44 @@ TEST_CASE("a watch that starts at the compacted revision receives its deletes") 
         "a@3 ");
 }
 
+TEST_CASE("the values that the compacted revision replaced are freed once it is not pinned") {
+  constexpr std::size_t count = History::discard_batch_max + 1;
+  StateMachine store;
+  Put put;
+  for (std::size_t i = 0; i < count; ++i) {
+    put.pairs.push_back({std::to_string(i), std::string(100, 'v')});
+  }
+  store.apply({1}, encode_command(put));
+  store.apply({2}, encode_command(Txn{.then_ops = {DeleteRangeOp{prefix_range("")}}}));
+  store.apply({3}, encode_command(CompactHistory{Revision{3}}));
+  const auto count_previous = [](const StateMachine& source) {
+    const WatchBatch batch = source.watch_events(prefix_range(""), {3}, true, 1 << 30);
+    CHECK(batch.events.size() == std::size_t{count});
+    return std::ranges::count_if(
+        batch.events, [](const WatchEvent& event) { return event.previous.has_value(); });
+  };
+  while (!store.history().discard_compacted({3})) {
+  }
+  CHECK(count_previous(store) == count);
+  StateMachine pinned = transfer_snapshot(store);
+
+  store.history().discard_compacted();
+  CHECK(count_previous(store) == 1);
+  store.history().discard_compacted();
+  CHECK(count_previous(store) == 0);
+  CHECK(store.history().bytes() == pinned.history().bytes() - count * 100);
+  CHECK(store.history() == pinned.history());
+
+  StateMachine freed = transfer_snapshot(store);
+  CHECK(count_previous(freed) == 0);
+  // After the next compaction, pinned_bytes() shows what the quota has charged for revision 3.
+  for (StateMachine* member : {&pinned, &freed}) {
+    member->apply({4}, encode_command(Put{{{"a", "1"}}}));
+    member->apply({5}, encode_command(CompactHistory{Revision{4}}));
+  }
+  CHECK(freed.quota().pinned_bytes() == pinned.quota().pinned_bytes());
+}
+
 TEST_CASE("a compaction is checked against the state in which it is applied") {
   StateMachine store;
   store.apply({1}, encode_command(Put{{{"a", "1"}}}));
