@@ -109,6 +109,10 @@ void ResultHandler::send_next_piece() {
       send_next_piece();
     });
   }
+  // The field after a large value doubles the capacity, which is what the client is charged for.
+  if (piece.capacity() > piece.size() + piece_bytes_max) {
+    piece.shrink_to_fit();
+  }
   const bool is_first = sent_bytes_ == 0;
   sent_bytes_ += piece.size();
   if (!response_encoder_.is_done()) {
