@@ -1,6 +1,7 @@
 #include "core/kv/history.hpp"
 
 #include "core/ensure.hpp"
+#include "core/kv/freed_value.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -15,18 +16,12 @@ std::uint64_t approximate_bytes(const KeyChange& change) {
   return overhead + change.key.size() + (change.old_value ? change.old_value->value.size() : 0);
 }
 
-// No read needs the values that the compacted revision replaced, and in etcd a watch that starts
-// there has no prev_kv. Each of these values is therefore replaced with a placeholder: an empty
-// value with the create revision 0, which no key has. Snapshots transfer it like any other value.
-// Its lease ID holds the size of the freed value, so that a member that loads the snapshot charges
-// the quota as the others do.
+// Frees the value that a change of the compacted revision replaced; see freed_value.hpp.
 void free_old_value(KeyChange& change) {
   // A value from the same revision is also the value of an earlier event.
   if (change.old_value && change.old_value->mod_revision < change.revision &&
       !change.old_value->value.empty()) {
-    change.old_value->metadata.create_revision = {};
-    change.old_value->metadata.lease = {change.old_value->value.size()};
-    change.old_value->value = {};
+    replace_with_placeholder(*change.old_value);
   }
 }
 

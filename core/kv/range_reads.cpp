@@ -1,3 +1,4 @@
+#include "core/kv/freed_value.hpp"
 #include "core/kv/read_view.hpp"
 #include "core/kv/state_machine.hpp"
 
@@ -23,9 +24,7 @@ WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const
   const VersionedValue* current = history_.value_after(index, keys_.find(change.key));
   WatchEvent event{.key = change.key, .revision = change.revision, .current = {}, .previous = {}};
   event.current = current != nullptr ? std::optional(*current) : std::nullopt;
-  // See free_old_value() in history.cpp.
-  const bool is_freed = change.old_value && change.old_value->value.empty() &&
-                        change.old_value->metadata.create_revision == Revision{};
+  const bool is_freed = change.old_value && is_placeholder(*change.old_value);
   event.previous = prev_kv && !is_freed ? change.old_value : std::nullopt;
   event.order = static_cast<std::uint32_t>(index - history_.index_of(change.revision));
   event.operation = change.order;

@@ -4,6 +4,7 @@
 #include "core/kv/auth_key.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/deferred_reads.hpp"
+#include "core/kv/freed_value.hpp"
 #include "core/kv/txn_apply.hpp"
 
 #include <utility>
@@ -242,11 +243,7 @@ bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {
     return false;
   }
   for (const KeyChange& change : history_.changes()) {
-    std::size_t old_value_bytes = change.old_value ? change.old_value->value.size() : 0;
-    if (change.old_value && change.old_value->metadata.create_revision == Revision{}) {
-      // The size of a freed value; see free_old_value() in history.cpp.
-      old_value_bytes += change.old_value->metadata.lease.value;
-    }
+    const std::uint64_t old_value_bytes = change.old_value ? original_size(*change.old_value) : 0;
     quota_.add_change(change.revision,
                       Quota::change_cost(change.key.size(), old_value_bytes, change.deleted));
   }
