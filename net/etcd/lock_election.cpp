@@ -350,6 +350,12 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     }
   }
 
+  void on_requests_done() override {
+    if (!candidates_) {
+      finish({grpc::StatusCode::invalid_argument, "the request has no message"});
+    }
+  }
+
   void on_writable() override {
     if (watch_ != nullptr) {
       watch_->run();

@@ -71,11 +71,24 @@ class RangeStreamHandler final : public ResultHandler {
                      options.needs_sort() ? "RangeStream does not support custom sort orders"
                                           : "RangeStream does not support revision filters"});
     }
+    // The transport does not count streaming calls as requests. The cursor keeps both range ends.
+    range_charge_ = account().try_charge(net::Resource::memory, 2 * request.ByteSizeLong());
+    const std::shared_ptr<const void> charges = try_charge_request(request.ByteSizeLong());
+    if (!range_charge_ || charges == nullptr) {
+      return finish(to_grpc_status(kv::Error{kv::ErrorCode::busy, ""}));
+    }
     keys_only_ = options.keys_only;
     pages_.emplace(to_range_op(request));
-    context().submit(
-        first_page_request(request, to_range_op(request)),
-        if_alive([this](const replica::ClientResponse& result) { on_first_page(result); }));
+    context().submit(first_page_request(request, to_range_op(request)),
+                     if_alive([this, charges](const replica::ClientResponse& result) {
+                       on_first_page(result);
+                     }));
+  }
+
+  void on_requests_done() override {
+    if (!pages_) {
+      finish({grpc::StatusCode::invalid_argument, "the request has no message"});
+    }
   }
 
   void on_first_page(const replica::ClientResponse& result) {
@@ -122,6 +135,7 @@ class RangeStreamHandler final : public ResultHandler {
     }
   }
 
+  net::Charge range_charge_;
   std::optional<PageCursor> pages_;
   replica::ClientResponse first_response_;  // Without its body.
   Revision revision_;                       // The store's revision at the first page.

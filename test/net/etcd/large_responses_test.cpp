@@ -40,9 +40,10 @@ class LargeStore : public test::EtcdNode {
   std::vector<std::string> receive(const std::string& method,
                                    const ProtoMessage& request,
                                    WireFormat format = WireFormat::protobuf) {
-    const auto handler = Handler::open(*find_method("/etcdserverpb.KV/" + method),
-                                       context(),
-                                       {.credentials = {}, .wire_format = format});
+    const auto handler =
+        Handler::open(*find_method("/etcdserverpb.KV/" + method),
+                      context(),
+                      {.credentials = {.account = account}, .wire_format = format});
     handler->on_message(request.SerializeAsString());
     std::vector<std::string> messages;
     for (std::uint64_t announced = 0;;) {
@@ -66,6 +67,9 @@ class LargeStore : public test::EtcdNode {
       }
     }
   }
+
+  std::shared_ptr<net::ClientBudget> client_budget = std::make_shared<net::ClientBudget>();
+  std::shared_ptr<net::ClientAccount> account = client_budget->open_account("10.0.0.1:1", {});
 
   template <class Response>
   Response call_once(const std::string& method, const ProtoMessage& request) {
@@ -167,6 +171,26 @@ TEST_CASE_FIXTURE(LargeStore, "the messages of RangeStream merge into the respon
   all.set_min_mod_revision(1);
   CHECK(receive("RangeStream", all).empty());
   CHECK(status.code == grpc::StatusCode::unimplemented);
+}
+
+TEST_CASE_FIXTURE(LargeStore, "an unread RangeStream is charged for its keys") {
+  pb::RangeRequest request;
+  request.set_key(std::string(1 << 20, 'k'));
+  const auto handler = Handler::open(*find_method("/etcdserverpb.KV/RangeStream"),
+                                     context(),
+                                     {.credentials = {.account = account}});
+  handler->on_message(request.SerializeAsString());
+  run_pending();
+  CHECK(client_budget->stats().used.memory >= 2 << 20);
+}
+
+TEST_CASE_FIXTURE(LargeStore, "a RangeStream without a request fails") {
+  const auto handler = Handler::open(*find_method("/etcdserverpb.KV/RangeStream"),
+                                     context(),
+                                     {.credentials = {.account = account}});
+  handler->on_half_close();
+  handler->pull([this](grpc::Output output) { status = std::get<grpc::Status>(output); });
+  CHECK(status.code == grpc::StatusCode::invalid_argument);
 }
 
 }  // namespace graftd::etcd
