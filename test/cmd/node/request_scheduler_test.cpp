@@ -50,6 +50,15 @@ class SchedulerFixture {
     done({.body = kv::NotFound{}});
   }
 
+  // Ends the reads in progress, whose responses have memory reserved.
+  void respond_to_all() {
+    while (!in_progress.empty()) {
+      respond_to_oldest();
+    }
+    loop.restart();
+    loop.poll();
+  }
+
   std::size_t memory_used() const { return budget_->stats().used.memory; }
 
   Instant now{};
@@ -102,6 +111,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a small request does not wait for large one
       respond_to_oldest();
     }
   }
+  respond_to_all();
   CHECK(memory_used() == 0);
 }
 
@@ -193,6 +203,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a waiting request ends with its connection 
   loop.run();
   CHECK(rejected.size() == 3);
   CHECK(started.size() == 2);
+  respond_to_all();
   CHECK(memory_used() == 0);
 }
 
