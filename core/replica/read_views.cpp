@@ -1,7 +1,9 @@
 #include "core/replica/read_views.hpp"
 
+#include "core/kv/freed_value.hpp"
 #include "core/replica/errors.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::replica {
@@ -12,6 +14,13 @@ kv::Error view_lost_error() {
   return {kv::ErrorCode::unavailable,
           "the revision that was being read is no longer in this member's memory, because the read "
           "took too long after a compaction or the member installed a snapshot; try again"};
+}
+
+// A read within the oldest retained revision needs the values that this revision replaced, which
+// are freed once no pin protects them.
+bool has_freed_values(kv::RangeRead& read, const kv::History& history) {
+  return read.revision() == history.retained() &&
+         std::ranges::any_of(read.result().kvs, kv::is_placeholder, &kv::KeyValue::versioned);
 }
 
 }  // namespace
@@ -84,6 +93,8 @@ bool ReadViews::run_slice(StepContext& ctx, View& view) {
   } else if (range != nullptr ? !range->advance(store, work, view.budget)
                               : !txn->advance(store, work, view.budget)) {
     return false;
+  } else if (range != nullptr && has_freed_values(*range, store.history())) {
+    responder_.respond(ctx, view.pending_id, view_lost_error());
   } else if (range != nullptr) {
     responder_.respond(
         ctx,

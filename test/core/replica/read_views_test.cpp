@@ -86,4 +86,18 @@ TEST_CASE_FIXTURE(ReadViewsFixture, "further pages can be read until their pin e
   CHECK(error_code(response()) == kv::ErrorCode::unavailable);
 }
 
+TEST_CASE_FIXTURE(ReadViewsFixture, "a page within a revision fails once its values are freed") {
+  execute(kv::Delete{"k11499"});
+  const kv::RangeRequest before_delete{
+      .range = kv::single_key_range("k11499"),
+      .is_paged = true,
+      .continue_at = kv::ReadPoint{state.store().revisions().current, 0}};
+  views.start(ctx, add(before_delete));
+  CHECK(page().kvs.at(0).versioned.value == "v");
+  execute(kv::CompactHistory{});
+  free_history();
+  views.start(ctx, add(before_delete));
+  CHECK(error_code(response()) == kv::ErrorCode::unavailable);
+}
+
 }  // namespace graftd::replica
