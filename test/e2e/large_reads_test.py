@@ -94,7 +94,8 @@ class LargeReads(unittest.TestCase):
             before = int(call(leader, "maintenance/status")["raftIndex"])
             for node in cluster.nodes * 5:
                 nested = call(node, "kv/txn", success=[{"request_txn": {"success": [{"request_range": ALL}]}}])
-                self.assertEqual(nested["responses"][0]["response_txn"]["responses"][0]["response_range"]["count"], "100")
+                inner = nested["responses"][0]["response_txn"]
+                self.assertEqual(inner["responses"][0]["response_range"]["count"], "100")
                 native = node.request("POST", "/v1/txn", '{"then":[{"get_prefix":"k/"}]}').json()
                 self.assertEqual(len(native["results"][0]["keys"]), 100)
             self.assertEqual(int(call(leader, "maintenance/status")["raftIndex"]), before)

@@ -58,7 +58,8 @@ class ReturnedMemory(unittest.TestCase):
             node = cluster.nodes[0]
             put_all(node, count, b"x" * value_bytes)
             # One of the four values in each slab survives.
-            revision = run_in_batches(node, [{"request_delete_range": {"key": key_of(i + 1), "range_end": key_of(i + 4)}}
+            revision = run_in_batches(node, [{"request_delete_range": {"key": key_of(i + 1),
+                                                                       "range_end": key_of(i + 4)}}
                                              for i in range(0, count, 4)])
             call(node, "compaction", {"revision": revision})
 

@@ -74,7 +74,8 @@ class BackpressureTest(unittest.TestCase):
             cluster.start().wait_leader()
 
             def write(number):
-                return cluster.nodes[number % 3].request("PUT", f"/v1/kv/{number}?timeout=30s", b"v" * 100_000, 40).status
+                node = cluster.nodes[number % 3]
+                return node.request("PUT", f"/v1/kv/{number}?timeout=30s", b"v" * 100_000, 40).status
 
             with concurrent.futures.ThreadPoolExecutor(12) as writers:
                 self.assertEqual(set(writers.map(write, range(100))), {200})

@@ -146,7 +146,8 @@ class WatchLimits(unittest.TestCase):
             for number in range(8):
                 put(node, f"f/{number}", "x" * 900_000)
             stream.create([wire.prefix_range(b"f/") + field(PREV_KV, 1) + field(WANTS_FRAGMENTS, 1)])
-            self.assertEqual(node.request("POST", "/v3/kv/deleterange", '{"key":"Zi8=","range_end":"ZjA="}').status, 200)
+            deleted = node.request("POST", "/v3/kv/deleterange", '{"key":"Zi8=","range_end":"ZjA="}')
+            self.assertEqual(deleted.status, 200)
             responses = stream.receive(1)
             while FRAGMENT in responses[-1]:
                 responses += stream.receive(1)

@@ -47,7 +47,8 @@ class EscapedValues(unittest.TestCase):
                     revision = node.request("PUT", "/v1/kv/k", value).headers["X-Graftd-Revision"]
                     for entry in (node.request("GET", "/v1/kv?prefix=k").json()["keys"][0],
                                   node.request("GET", f"/v1/kv/k?json&revision={revision}").json(),
-                                  node.request("POST", "/v1/txn", '{"then":[{"get":"k"}]}').json()["results"][0]["keys"][0]):
+                                  node.request("POST", "/v1/txn", '{"then":[{"get":"k"}]}')
+                                  .json()["results"][0]["keys"][0]):
                         self.assertTrue(value == (entry["value"].encode() if is_text
                                                   else base64.b64decode(entry["value_base64"])))
                     response = node.request("GET", "/key/k")

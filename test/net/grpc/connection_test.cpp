@@ -391,7 +391,8 @@ TEST_CASE("floods of frames that carry no request close the connection") {
       {open_stream, http2_frame(NGHTTP2_DATA, 0, 1)},
       {open_stream, http2_frame(NGHTTP2_RST_STREAM, 0, 1, one)},
       {http2_frame(NGHTTP2_HEADERS, 0, 1, "\x83"), http2_frame(NGHTTP2_CONTINUATION, 0, 1)}};
-  GrpcServer server;
+  // The limit applies per interval, which a slow machine could otherwise not fill.
+  GrpcServer server({.check_interval = std::chrono::hours(1)});
   for (const auto& [first, repeated] : floods) {
     const int type = repeated[3];
     CAPTURE(type);
