@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-from harness import Cluster, wait_until
+from harness import Cluster, serial, wait_until
 
 SINGLE_THREAD = ["-http-threads", "0"]  # Requests are then parsed on the Raft thread.
 MIB = 1 << 20
@@ -60,6 +60,7 @@ class ExpensiveRequests(unittest.TestCase):
             read = node.request("POST", "/v3/kv/range", '{"key":"YQ=="}')
             self.assertEqual(read.json()["kvs"][0]["value"], value)
 
+    @serial
     def test_unread_large_reads_stay_within_the_budget_and_cause_no_election(self):
         with Cluster(3, flags=SINGLE_THREAD + ["-client-memory", "128MiB"]) as cluster:
             leader = cluster.start().wait_leader()
@@ -86,6 +87,7 @@ class ExpensiveRequests(unittest.TestCase):
                 self.assertEqual(node.status()["term"], term)
                 self.assertLess(process_field(node, "VmHWM") - before_kib[node], 400 << 10)
 
+    @serial
     def test_large_writes_at_every_member_do_not_make_a_small_write_busy(self):
         with Cluster(3) as cluster:
             leader = cluster.start().wait_leader()

@@ -5,7 +5,7 @@ import concurrent.futures
 import json
 import unittest
 
-from harness import Cluster
+from harness import Cluster, serial
 
 MEBIBYTE = 1 << 20
 LIMIT = 3 << 19
@@ -45,6 +45,7 @@ class RequestSizeTest(unittest.TestCase):
             self.assertEqual(node.request("PUT", "/v1/kv/a", b"v" * (LIMIT - 1)).status, 200)
             self.assertIn(b"-request-bytes-max", node.request("PUT", "/v1/kv/a", b"v" * LIMIT).body)
 
+    @serial
     def test_raising_the_flag_raises_the_limits_that_depend_on_it(self):
         with Cluster(3, ["-request-bytes-max", "10MiB"]) as cluster:
             node = follower_of(cluster)

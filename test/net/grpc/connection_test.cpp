@@ -7,6 +7,7 @@
 #include <atomic>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -402,6 +403,12 @@ TEST_CASE("floods of frames that carry no request close the connection") {
     }
     RawClient client(server.port());
     client.send(preface() + first);
+    // Unread acknowledgments would make the server stop reading before it has counted enough
+    // frames.
+    const std::jthread reader([&client] {
+      while (!client.receive_some().empty()) {
+      }
+    });
     for (int batches = 0; batches < 200 && client.send(batch); ++batches) {
     }
     CHECK(server.http.eventually([&] { return server.budget->stats().used.connections == 0; }));
