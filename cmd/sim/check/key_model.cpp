@@ -310,21 +310,22 @@ bool may_be_compaction_target(const std::vector<Entry>& log, Revision revision) 
   });
 }
 
-// Compares the events of a watch that starts at `from`. As in etcd, the events of the compacted
-// revision may lack their previous values.
+// Compares one batch of a watch. As in etcd, the events of the compacted revision may lack their
+// previous values. A waiting watch skips the changes of other keys, so that revision is the one of
+// its first event, which may be later than its start revision.
 bool events_match(const std::vector<Entry>& log,
-                  Revision from,
                   std::vector<kv::WatchEvent> expected,
                   const std::vector<kv::WatchEvent>& actual) {
-  if (expected == actual) {
-    return true;
+  if (expected.empty() || expected == actual) {
+    return expected == actual;
   }
+  const Revision first = expected.front().revision;
   for (std::size_t i = 0; i < std::min(expected.size(), actual.size()); ++i) {
-    if (expected[i].revision == from && !actual[i].previous) {
+    if (expected[i].revision == first && !actual[i].previous) {
       expected[i].previous.reset();
     }
   }
-  return expected == actual && may_be_compaction_target(log, from);
+  return expected == actual && may_be_compaction_target(log, first);
 }
 
 void check_response(const std::vector<Entry>& log,
@@ -359,11 +360,11 @@ void check_response(const std::vector<Entry>& log,
     const auto& watch = std::get<kv::WatchRequest>(*operation.request);
     const Revision next = watch_response->batch.next_revision;
     const Revision from = watch.start_revision == Revision{} ? next : watch.start_revision;
-    require(next >= from &&
-                events_match(
-                    log, from, model.watch_events(watch, from, next), watch_response->batch.events),
-            "a watch receives every change to its keys, once and in order (H6)",
-            [&] { return fmt::format("{} to {}", describe_revision(from), next.value); });
+    require(
+        next >= from &&
+            events_match(log, model.watch_events(watch, from, next), watch_response->batch.events),
+        "a watch receives every change to its keys, once and in order (H6)",
+        [&] { return fmt::format("{} to {}", describe_revision(from), next.value); });
   } else if (const auto* range = std::get_if<kv::RangeResponse>(operation.response)) {
     const auto& request = std::get<kv::RangeRequest>(*operation.request);
     require(
