@@ -247,6 +247,8 @@ bool Disk::verify_state_hash() {
 }
 
 void Disk::save(const kv::SnapshotChunk& chunk) {
+  chunks_in_transfer_ = chunk.first ? 1 : chunks_in_transfer_ + 1;
+  most_chunks_ = std::max(most_chunks_, chunks_in_transfer_);
   if (chunk.first) {
     incoming_ = Content{};
   }

@@ -87,6 +87,10 @@ class Disk {
   // was compacted or replaced by a snapshot, or 0 if it never was.
   Index last_index() const { return {base_.index.value + entries_.size()}; }
 
+  // Returns the most chunks that this disk has received in one snapshot transfer. A transfer that
+  // keeps starting over does not raise this number.
+  std::uint64_t most_chunks() const { return most_chunks_; }
+
   // Returns the position just before the first log entry; zero if the log was never compacted or
   // reset.
   const Position& base() const { return base_; }
@@ -173,6 +177,8 @@ class Disk {
   kv::SnapshotMetadata snapshot_;
   Content content_;
   std::optional<Content> incoming_;  // The chunks of a snapshot that is still being received.
+  std::uint64_t chunks_in_transfer_ = 0;
+  std::uint64_t most_chunks_ = 0;
   std::uint64_t saves_ = 0;
   std::vector<ConfigurationEntry> configurations_{{}};
 };

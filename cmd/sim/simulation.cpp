@@ -220,7 +220,7 @@ void LivenessCheck::await_leader() {
 std::uint64_t LivenessCheck::progress() const {
   std::uint64_t sum = cluster_.checker.ledger().commit_index().value;
   for (const auto& node : cluster_.nodes) {
-    sum += node->disk().last_index().value;
+    sum += node->disk().last_index().value + node->disk().most_chunks();
   }
   return sum;
 }
