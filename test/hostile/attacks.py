@@ -36,7 +36,7 @@ class Attack:
     """An attack and its parameters. The rates are limits for all of its connections together."""
 
     run: typing.Callable
-    unit: str  # What the attack counts.
+    unit: str  # The name of the items that the attack counts, such as "frames".
     users: tuple = ANONYMOUS + READER
     protocol: str = "h2"  # Or "http/1.1", or "tcp" for no TLS handshake.
     connections: int = 2
@@ -346,7 +346,7 @@ async def invalid_utf8(connection):
 @attack("guesses", users=ANONYMOUS, expects="grpc (3|8)")
 async def password_guessing(connection):
     """Security review: guesses passwords of existing and unknown users faster than a node can check them."""
-    guesses = [field(1, user) + field(2, b"wrong password") for user in (b"guest", b"admin", b"nobody")]
+    guesses = [field(1, user) + field(2, b"wrong password") for user in (b"guest", b"admin", b"no-user")]
     await repeat_calls(connection, AUTHENTICATE, guesses, 5, 0.03)
 
 

@@ -102,7 +102,7 @@ class Client:
             self.tls[name, protocol] = tls_context(certs + name)
             self.tls[name, protocol].set_alpn_protocols([protocol])
         self.observations = Observations()
-        self.token = None  # Of the user "service".
+        self.token = None  # The login token of the user "service".
         self.numbers = itertools.count()
         self.written = {}  # The time of each acknowledged write, by value.
         self.watched = {node: set() for node in ports}
