@@ -18,14 +18,6 @@ using enum Handling;
 
 constexpr std::string_view no_discovery =
     "graftd has no discovery; list the members in --initial-cluster";
-constexpr std::string_view no_auto_tls =
-    "graftd does not generate certificates at startup; use `graftd cert new`";
-constexpr std::string_view no_name_filter =
-    "graftd admits every certificate of a trusted CA; use a dedicated CA";
-constexpr std::string_view no_crl =
-    "graftd does not check revocation lists; replace the CA instead";
-constexpr std::string_view one_peer_certificate =
-    "use one --peer-cert-file with both server and client usage";
 constexpr std::string_view own_storage = "graftd has its own storage engine";
 constexpr std::string_view own_checks = "graftd has its own corruption checks, which are always on";
 constexpr std::string_view not_tunable = "this behavior is not configurable in graftd";
@@ -36,8 +28,7 @@ constexpr std::string_view internal_gateway = "graftd's JSON gateway needs no cl
 constexpr std::string_view stderr_only = "graftd logs to standard error, at --log-level";
 constexpr std::string_view no_tracing = "graftd has neither pprof nor OpenTelemetry tracing";
 constexpr std::string_view only_v3 = "graftd implements only the v3 API of etcd 3.6";
-constexpr std::string_view unused_feature =
-    "the flag tunes discovery, the proxy or automatic TLS, which are off";
+constexpr std::string_view unused_feature = "the flag tunes discovery or the proxy, which are off";
 constexpr std::string_view ignored_by_etcd = "etcd ignores this flag too";
 
 // The rows are grouped by their handling, in the order of the help.
@@ -105,12 +96,34 @@ constexpr Flag rows[] = {
     {"peer-client-cert-auth",
      boolean,
      honored,
-     "require peer certificates, as peer TLS always does"},
+     "require peer certificates, as a peer CA file does"},
     {"[experimental-]peer-skip-client-san-verification",
      boolean,
      honored,
      "do not compare a peer's address with its certificate"},
-    {"tls-min-version", text, honored, "TLS1.2 or TLS1.3; peers always use TLS 1.3", "TLS1.2"},
+    {"peer-client-cert-file", text, honored, "certificate for outgoing peer connections"},
+    {"peer-client-key-file", text, honored, "key of --peer-client-cert-file"},
+    {"peer-cert-allowed-cn",
+     text,
+     honored,
+     "common names, one of which a peer's certificate needs"},
+    {"peer-cert-allowed-hostname", text, honored, "hosts, one of which a peer's certificate needs"},
+    {"client-cert-allowed-hostname",
+     text,
+     honored,
+     "hosts, one of which a client's certificate needs"},
+    {"client-crl-file", text, honored, "revocation list for client certificates"},
+    {"peer-crl-file", text, honored, "revocation list for peer certificates"},
+    {"auto-tls", boolean, honored, "generate a certificate, which clients cannot verify"},
+    {"peer-auto-tls", boolean, honored, "encrypt peer traffic without authenticating peers"},
+    {"self-signed-cert-validity",
+     integer,
+     honored,
+     "lifetime of generated certificates in years",
+     "1"},
+    {"cipher-suites", text, honored, "cipher suites for TLS 1.2"},
+    {"tls-min-version", text, honored, "TLS1.2 or TLS1.3", "TLS1.2"},
+    {"tls-max-version", text, honored, "TLS1.2 or TLS1.3", "TLS1.3"},
     {"metrics", text, honored, "basic, or extensive to add gRPC histograms", "basic"},
     {"log-level", text, honored, "debug, info, warn, error, panic or fatal", "info"},
     {"log-format", text, honored, "json or console", "json"},
@@ -122,20 +135,6 @@ constexpr Flag rows[] = {
     {"discovery-token", text, refused, no_discovery},
     {"proxy", text, refused, "graftd has no proxy mode; use a load balancer", "off"},
     {"wal-dir", text, refused, "the log is in the data directory; put --data-dir on that disk"},
-    {"auto-tls", boolean, refused, no_auto_tls, "false"},
-    {"peer-auto-tls", boolean, refused, no_auto_tls, "false"},
-    {"client-cert-allowed-hostname", text, refused, no_name_filter},
-    {"peer-cert-allowed-cn", text, refused, no_name_filter},
-    {"peer-cert-allowed-hostname", text, refused, no_name_filter},
-    {"client-crl-file", text, refused, no_crl},
-    {"peer-crl-file", text, refused, no_crl},
-    {"peer-client-cert-file", text, refused, one_peer_certificate},
-    {"peer-client-key-file", text, refused, one_peer_certificate},
-    {"cipher-suites",
-     text,
-     refused,
-     "graftd's cipher suites are fixed; remove the flag to accept them"},
-    {"tls-max-version", text, refused, "graftd cannot disable TLS 1.3; remove the flag", "TLS1.3"},
     {"host-whitelist",
      text,
      refused,
@@ -199,7 +198,6 @@ constexpr Flag rows[] = {
     {"v2-deprecation", text, ignored, only_v3},
     {"[experimental-]downgrade-check-time", duration, ignored, only_v3},
     {"next-cluster-version-compatible", boolean, ignored, only_v3},
-    {"self-signed-cert-validity", integer, ignored, unused_feature},
     {"discovery-fallback", text, ignored, unused_feature},
     {"discovery-proxy", text, ignored, unused_feature},
     {"discovery-dial-timeout", duration, ignored, unused_feature},

@@ -30,10 +30,7 @@ using Listeners = std::vector<net::ListenAddress>;
 void reject_refused_flags(const Settings& settings) {
   for (const auto& [name, value] : settings.values()) {
     const Flag& flag = *find_flag(name);
-    // etcd generates a certificate only for a side that has none.
-    const bool has_no_effect = (name == "auto-tls" && settings.has("cert-file")) ||
-                               (name == "peer-auto-tls" && settings.has("peer-cert-file"));
-    if (flag.handling == Handling::refused && value != flag.default_value && !has_no_effect) {
+    if (flag.handling == Handling::refused && value != flag.default_value) {
       throw cli::UsageError(fmt::format("--{} is not supported: {}", name, flag.help));
     }
   }
@@ -182,34 +179,39 @@ void require_one_peer_scheme(const Settings& settings, const node::Options& opti
   }
 }
 
-// Returns the TLS files of the flags that begin with `prefix`, or none if no URL needs them.
-tls::Files tls_files(const Settings& settings,
-                     const std::string& prefix,
-                     bool has_tls_url,
-                     node::Options& options) {
-  tls::Files files{.certificate = settings.text(prefix + "cert-file"),
-                   .key = settings.text(prefix + "key-file"),
-                   .ca = settings.text(prefix + "trusted-ca-file")};
+// Checks the `files` of the flags that begin with `prefix`, and clears them if no URL needs them.
+void match_files_to_urls(const Settings& settings,
+                         const std::string& prefix,
+                         bool has_tls_url,
+                         tls::Files& files,
+                         std::vector<std::string>& warnings) {
+  const bool requires_certificates = settings.boolean(prefix + "client-cert-auth");
   if (has_tls_url) {
-    if (files.certificate.empty() || files.key.empty()) {
-      throw cli::UsageError(
-          fmt::format("an https URL requires --{0}cert-file and --{0}key-file", prefix));
+    if (files.empty()) {
+      throw cli::UsageError(fmt::format(
+          "an https URL requires --{0}cert-file and --{0}key-file, or --{0}auto-tls", prefix));
     }
-    return files;
+    if (requires_certificates && files.ca.empty()) {
+      throw cli::UsageError(fmt::format(
+          "--{0}client-cert-auth has no CA to verify certificates with; give --{0}trusted-ca-file",
+          prefix));
+    }
+    return;
   }
-  if (settings.boolean(prefix + "client-cert-auth")) {
+  if (requires_certificates || !files.crl.empty() || !files.allowed_hosts.empty() ||
+      !files.allowed_common_names.empty()) {
     throw cli::UsageError(
-        fmt::format("--{}client-cert-auth would have no effect on http URLs; listen on https, or "
-                    "remove the flag",
+        fmt::format("--{}client-cert-auth, allowed names and revocation lists would have no effect "
+                    "on http URLs; listen on https, or remove these flags",
                     prefix));
   }
-  if (!files.certificate.empty() || !files.key.empty() || !files.ca.empty()) {
-    options.warnings.push_back(
-        fmt::format("--{0}cert-file, --{0}key-file and --{0}trusted-ca-file have no effect on http "
-                    "URLs; listen on https to use them",
+  if (!files.empty()) {
+    warnings.push_back(
+        fmt::format("--{0}auto-tls, --{0}cert-file, --{0}key-file and --{0}trusted-ca-file have no "
+                    "effect on http URLs; listen on https to use them",
                     prefix));
   }
-  return {};
+  files = {};
 }
 
 bool any_uses_tls(const Listeners& listeners) {
@@ -220,18 +222,19 @@ void set_access(const Settings& settings, node::Options& options) {
   require_one_peer_scheme(settings, options);
   options.access_rules = auth::AccessRules::etcd;
   options.allowed_hosts = {"*"};  // The default of --host-whitelist.
-  options.client_tls =
-      tls_files(settings,
-                "",
-                any_uses_tls(options.http_listen) || any_uses_tls(options.metrics_listen),
-                options);
-  options.peer_tls = tls_files(settings, "peer-", any_uses_tls(options.raft_listen), options);
+  node::parse_tls_flags({.value_of = [&](const std::string& name) { return settings.text(name); },
+                         .auto_tls = settings.boolean("auto-tls"),
+                         .peer_auto_tls = settings.boolean("peer-auto-tls")},
+                        options);
+  const bool has_tls_clients =
+      any_uses_tls(options.http_listen) || any_uses_tls(options.metrics_listen);
+  match_files_to_urls(settings, "", has_tls_clients, options.client_tls, options.warnings);
+  match_files_to_urls(
+      settings, "peer-", any_uses_tls(options.raft_listen), options.peer_tls, options.warnings);
   options.has_plain_client_listener =
       std::ranges::any_of(options.http_listen, &net::ListenAddress::plaintext);
   options.client_cert_auth = settings.boolean("client-cert-auth");
   options.checks_peer_address = !settings.boolean("peer-skip-client-san-verification");
-  options.requires_tls13 = cli::parse_choice<bool>(
-      "--tls-min-version", settings.text("tls-min-version"), {{"TLS1.2", false}, {"TLS1.3", true}});
   options.serves_json_apis = settings.boolean("enable-grpc-gateway");
   node::validate_tls_files(options);
 }

@@ -4,6 +4,8 @@
 #include "cmd/node/clock.hpp"
 #include "core/kv/command.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -24,18 +26,37 @@ bool changes_auth_state(const Entry& entry) {
          });
 }
 
+std::string peer_port_hint(const Options& options) {
+  return fmt::format(
+      "the peer port gives full access to the store; protect it with {0}peer-cert-file, "
+      "{0}peer-key-file and {0}peer-trusted-ca-file{1}",
+      options.flag_dashes(),
+      options.initial_cluster ? "" : ", or with -certs and without -insecure");
+}
+
 void warn_about_plaintext_ports(const Options& options) {
   if (!options.client_uses_tls() || options.has_plain_client_listener) {
-    logging::log_warning("client traffic is not encrypted",
-                         {{"hint",
-                           "keys, values and passwords can be read on the network; serve clients "
-                           "with -cert-file and -key-file"}});
+    const std::string hint = fmt::format(
+        "keys, values and passwords can be read on the network; serve clients with {0}cert-file "
+        "and {0}key-file",
+        options.flag_dashes());
+    logging::log_warning("client traffic is not encrypted", {{"hint", hint}});
   }
   if (!options.peers_use_tls()) {
-    logging::log_warning("peer traffic is not encrypted",
-                         {{"hint",
-                           "the peer port gives full access to the store; protect it with "
-                           "-peer-cert-file, -peer-key-file and -peer-trusted-ca-file"}});
+    logging::log_warning("peer traffic is not encrypted", {{"hint", peer_port_hint(options)}});
+  }
+}
+
+void warn_about_unverified_tls(const Options& options) {
+  if (options.client_tls.generated_days > 0) {
+    const std::string hint = fmt::format(
+        "an attacker on the network can impersonate this node; replace {0}auto-tls with "
+        "{0}cert-file and {0}key-file",
+        options.flag_dashes());
+    logging::log_warning("clients cannot verify the generated certificate", {{"hint", hint}});
+  }
+  if (!options.peer_tls.empty() && !options.authenticates_peers()) {
+    logging::log_warning("peers are not authenticated", {{"hint", peer_port_hint(options)}});
   }
 }
 
@@ -61,6 +82,7 @@ void AuthStateUpdater::start(bool is_complete) {
   if (service_.has_etcd_rules() || options_.client_uses_tls() != options_.peers_use_tls()) {
     warn_about_plaintext_ports(options_);
   }
+  warn_about_unverified_tls(options_);
 }
 
 void AuthStateUpdater::refresh() {
@@ -90,12 +112,10 @@ void AuthStateUpdater::audit_rejected_peer(const std::string& remote_address,
 void AuthStateUpdater::warn_if_insecure() const {
   const bool requires_tls = service_.tls_mode() == auth::TlsMode::required;
   const bool auth_enabled = service_.current_state()->state.auth_enabled;
-  const bool has_directory = !options_.certs_directory.empty();
   if (auth_enabled) {
-    if (!options_.peers_use_tls() || (has_directory && options_.insecure)) {
-      logging::log_persistent_warning(
-          "authentication can be bypassed through the peer port",
-          {{"hint", "start this node with -peer-cert-file, or with -certs and without -insecure"}});
+    if (!options_.authenticates_peers()) {
+      logging::log_persistent_warning("authentication can be bypassed through the peer port",
+                                      {{"hint", peer_port_hint(options_)}});
     }
     return;
   }

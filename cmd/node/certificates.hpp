@@ -3,7 +3,22 @@
 #include "cmd/node/options.hpp"
 #include "viz/diagnosis/member_report.hpp"
 
+#include <functional>
+#include <string>
+
 namespace graftd::node {
+
+// The TLS flags, which have the same names in `graftd node` and `graftd etcd`.
+struct TlsFlags {
+  // Returns the value of the flag `name`, which has no leading dashes, or an empty string.
+  std::function<std::string(const std::string& name)> value_of;
+  bool auto_tls = false;
+  bool peer_auto_tls = false;
+};
+
+// Sets Options::client_tls, Options::peer_tls and Options::tls_protocol. Throws cli::UsageError if
+// a value is invalid, or if a flag restricts certificates that no CA verifies.
+void parse_tls_flags(const TlsFlags& flags, Options& options);
 
 // Throws cli::UsageError unless Options::client_tls and Options::peer_tls are complete and agree
 // with the other settings. Does not read the files.

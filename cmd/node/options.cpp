@@ -107,9 +107,31 @@ constexpr TextFlag text_flags[] = {
     {"peer-trusted-ca-file",
      "FILE",
      "accept as a peer the holder of any certificate from these CAs that is valid for its address"},
+    {"peer-client-cert-file",
+     "FILE",
+     "the certificate for outgoing peer connections (default: -peer-cert-file)"},
+    {"peer-client-key-file", "FILE", "the private key of -peer-client-cert-file"},
+    {"peer-cert-allowed-cn",
+     "NAME,...",
+     "accept only peers whose certificate has one of these common names"},
+    {"peer-cert-allowed-hostname",
+     "HOST,...",
+     "accept only peers whose certificate is valid for one of these hosts"},
+    {"client-cert-allowed-hostname",
+     "HOST,...",
+     "accept only client certificates that are valid for one of these hosts"},
+    {"client-crl-file", "FILE", "reject the client certificates in this revocation list"},
+    {"peer-crl-file", "FILE", "reject the peer certificates in this revocation list"},
+    {"self-signed-cert-validity",
+     "YEARS",
+     "the lifetime of the certificates of -auto-tls and -peer-auto-tls (default 1)"},
     {"tls-min-version",
      "TLS1.2|TLS1.3",
-     "the oldest TLS version that clients may use; peers always use TLS1.3 (default TLS1.2)"},
+     "the oldest TLS version to use; with -certs, peers always use TLS1.3 (default TLS1.2)"},
+    {"tls-max-version", "TLS1.2|TLS1.3", "the newest TLS version to use (default TLS1.3)"},
+    {"cipher-suites",
+     "NAME,...",
+     "the IANA names of the cipher suites for TLS 1.2 (default: ECDHE with AES-GCM or ChaCha20)"},
     {"access-rules",
      "graftd|etcd",
      "graftd, or etcd: every client that can connect has full access until `etcdctl auth enable`, "
@@ -169,6 +191,8 @@ struct Flags {
   bool grpc_histograms = false;
   bool insecure = false;
   bool client_cert_auth = false;
+  bool auto_tls = false;
+  bool peer_auto_tls = false;
   bool skips_peer_address_check = false;
   bool learner = false;
   bool strict_quota = false;
@@ -208,6 +232,14 @@ void declare_flags(cli::Command& command, Flags& flags) {
       flags.client_cert_auth,
       "reject TLS handshakes without a client certificate, including those "
       "of health probes and clients that use a token, and take the user from its common name");
+  command.flag("auto-tls",
+               flags.auto_tls,
+               "without -cert-file: encrypt client traffic with a generated certificate, which "
+               "clients cannot verify");
+  command.flag("peer-auto-tls",
+               flags.peer_auto_tls,
+               "without -peer-cert-file: encrypt peer traffic with a generated certificate, and do "
+               "not authenticate peers");
   command.flag("peer-skip-client-san-verification",
                flags.skips_peer_address_check,
                "with -peer-cert-file: accept peers from addresses that their certificates do not "
@@ -500,20 +532,11 @@ void set_observability(const Flags& flags, Options& options) {
   }
 }
 
-// Returns the values of the flags PREFIXcert-file, PREFIXkey-file and PREFIXtrusted-ca-file.
-tls::Files parse_tls_files(const Flags& flags,
-                           const std::string& prefix,
-                           const cli::Environment& environment) {
-  return {.certificate = expand_home(flags.values.at(prefix + "cert-file"), environment),
-          .key = expand_home(flags.values.at(prefix + "key-file"), environment),
-          .ca = expand_home(flags.values.at(prefix + "trusted-ca-file"), environment)};
-}
-
-// Returns true if the node may accept remote connections: both ports use TLS, or the operator has
-// accepted plaintext.
+// Returns true if the node may accept remote connections: both ports use TLS with certificates that
+// can be verified, or the operator has accepted plaintext.
 bool may_listen_remotely(const Flags& flags) {
   return flags.insecure || flags.find("certs") != nullptr ||
-         (flags.find("cert-file") != nullptr && flags.find("peer-cert-file") != nullptr);
+         (flags.find("cert-file") != nullptr && flags.find("peer-trusted-ca-file") != nullptr);
 }
 
 // Checks the schemes of the listen addresses against the TLS settings.
@@ -531,6 +554,11 @@ void check_listener_schemes(const Flags& flags, Options& options) {
         "-client-cert-auth requires TLS on every connection; remove http:// and unix:// from "
         "-listen-client");
   }
+  if (has_plaintext && !options.client_tls.allowed_hosts.empty()) {
+    throw cli::UsageError(
+        "-client-cert-allowed-hostname requires TLS on every connection; remove http:// and "
+        "unix:// from -listen-client");
+  }
   // Under graftd's rules, such an address must not lift the need for credentials.
   options.has_plain_client_listener =
       has_plaintext && options.access_rules == auth::AccessRules::etcd;
@@ -538,13 +566,14 @@ void check_listener_schemes(const Flags& flags, Options& options) {
 
 void set_certs(const Flags& flags, const cli::Environment& environment, Options& options) {
   options.certs_directory = expand_home(flags.values.at("certs"), environment);
-  options.client_tls = parse_tls_files(flags, "", environment);
-  options.peer_tls = parse_tls_files(flags, "peer-", environment);
+  const auto value_of = [&](const std::string& name) {
+    const std::string& value = flags.values.at(name);
+    return name.ends_with("-file") ? expand_home(value, environment) : value;
+  };
+  parse_tls_flags(
+      {.value_of = value_of, .auto_tls = flags.auto_tls, .peer_auto_tls = flags.peer_auto_tls},
+      options);
   options.checks_peer_address = !flags.skips_peer_address_check;
-  if (const std::string* text = flags.find("tls-min-version")) {
-    options.requires_tls13 =
-        cli::parse_choice<bool>("-tls-min-version", *text, {{"TLS1.2", false}, {"TLS1.3", true}});
-  }
   if (const std::string* text = flags.find("access-rules")) {
     options.access_rules = cli::parse_choice<auth::AccessRules>(
         "-access-rules",

@@ -9,6 +9,7 @@
 #include "net/auth/access_rules.hpp"
 #include "net/listener.hpp"
 #include "net/tls/files.hpp"
+#include "net/tls/protocol.hpp"
 
 #include <cstdint>
 #include <map>
@@ -96,7 +97,7 @@ struct Options {
   std::string certs_directory;
   tls::Files client_tls;
   tls::Files peer_tls;
-  bool requires_tls13 = false;  // The client port rejects TLS 1.2, as the peer port always does.
+  tls::Protocol tls_protocol;
   // With peer_tls: a connecting peer's address must match the alternative names of its certificate.
   bool checks_peer_address = true;
   bool has_plain_client_listener = false;  // A client address is plaintext despite client_tls.
@@ -149,6 +150,13 @@ struct Options {
   bool client_uses_tls() const { return !certs_directory.empty() || !client_tls.empty(); }
 
   bool peers_use_tls() const { return !certs_directory.empty() || !peer_tls.empty(); }
+
+  bool authenticates_peers() const {
+    return certs_directory.empty() ? !peer_tls.ca.empty() : !insecure;
+  }
+
+  // Returns what precedes the name of a flag in messages. `graftd etcd` uses two dashes.
+  const char* flag_dashes() const { return initial_cluster ? "--" : "-"; }
 
   bool requires_client_certificate() const { return client_cert_auth || !client_tls.ca.empty(); }
 };

@@ -449,13 +449,15 @@ Finding check_expiry(const std::string& path, std::time_t expiry) {
 Findings check_separate_tls_files(const Options& options) {
   Findings findings;
   for (const tls::Files* port : {&options.client_tls, &options.peer_tls}) {
-    if (port->empty()) {
+    if (port->certificate.empty()) {
       continue;
     }
     try {
-      const auto loaded = std::make_shared<tls::Certificates>(
-          tls::CertificatesOptions{.files = *port, .is_server = true});
-      findings.push_back(check_expiry(port->certificate, loaded->own_expiry()));
+      const auto loaded = std::make_shared<tls::Certificates>(tls::CertificatesOptions{
+          .files = *port, .is_server = true, .protocol = options.tls_protocol});
+      const std::string second =
+          port->client_certificate.empty() ? "" : " or " + port->client_certificate;
+      findings.push_back(check_expiry(port->certificate + second, loaded->own_expiry()));
       if (!port->ca.empty()) {
         findings.push_back(check_expiry(port->ca, loaded->ca_expiry()));
       }
@@ -479,7 +481,8 @@ Findings check_certificates(const Options& options) {
     cli::set_process_credentials({std::make_shared<tls::Certificates>(
         tls::CertificatesOptions{.directory = options.certs_directory,
                                  .member_id = options.id.text,
-                                 .allows_plaintext = options.insecure})});
+                                 .allows_plaintext = options.insecure,
+                                 .protocol = options.tls_protocol})});
   } catch (const std::runtime_error& error) {
     return {{Severity::error, error.what()}};
   }

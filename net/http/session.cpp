@@ -106,10 +106,13 @@ void Session::on_handshake(const tls::HandshakeResult& handshake) {
   if (!is_plaintext) {
     return linger();
   }
-  reject(json_error(400,
-                    "tls_required",
-                    "this port requires TLS; pass -certs DIR (a directory created by `graftd cert "
-                    "new`) to graftd, or use https:// and DIR/ca.crt with other clients"));
+  reject(json_error(
+      400,
+      "tls_required",
+      !options.certificates->options().files.empty()
+          ? "this port requires TLS; use an https:// URL"
+          : "this port requires TLS; pass -certs DIR (a directory created by `graftd cert "
+            "new`) to graftd, or use https:// and DIR/ca.crt with other clients"));
 }
 
 void Session::report_rejection(std::string subject, std::string reason) const {

@@ -2,6 +2,7 @@
 
 #include "net/thread.hpp"
 #include "net/tls/openssl.hpp"
+#include "net/tls/verifier.hpp"
 
 #include <fmt/core.h>
 
@@ -31,6 +32,8 @@ struct PemFiles {
   std::optional<std::string> ca_bundle;
   std::optional<std::string> certificate;
   std::optional<std::string> key;
+  std::optional<std::string> client_certificate{};
+  std::optional<std::string> client_key{};
   bool operator==(const PemFiles&) const = default;
 };
 
@@ -38,7 +41,9 @@ struct LoadedCertificates {
   PemFiles files;
   std::shared_ptr<Context> context;
   std::vector<CertificateInfo> cas{};
+  // With a separate client certificate, this is the certificate that expires first.
   std::optional<CertificateInfo> own_certificate{};
+  std::string own_file{};  // The file of `own_certificate`.
 };
 
 // Prefers HTTP/2 if the Session offers it, because a proxy that offers both protocols needs HTTP/2
@@ -69,13 +74,17 @@ int select_alpn_protocol(SSL* ssl,
 // Session resumption is disabled, so that each connection is verified against the current CAs and
 // time. The key exchange prefers the cheap curves. P-384 and P-521 are listed because TLS 1.2
 // accepts a certificate only if its curve is in this list.
-openssl::Owned<SSL_CTX> make_strict_context() {
+openssl::Owned<SSL_CTX> make_strict_context(const Protocol& protocol) {
   openssl::initialize();
   openssl::Owned<SSL_CTX> context(SSL_CTX_new(TLS_method()));
   SSL_CTX* native = context.get();
+  const int oldest = protocol.allows_tls12 ? TLS1_2_VERSION : TLS1_3_VERSION;
+  const int newest = protocol.allows_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION;
   openssl::require(
-      native != nullptr && SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION) == 1 &&
-          SSL_CTX_set_cipher_list(native, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
+      native != nullptr && SSL_CTX_set_min_proto_version(native, oldest) == 1 &&
+          SSL_CTX_set_max_proto_version(native, newest) == 1 &&
+          (!protocol.allows_tls12 ||
+           SSL_CTX_set_cipher_list(native, protocol.cipher_list.c_str()) == 1) &&
           SSL_CTX_set_ciphersuites(
               native,
               "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256") == 1 &&
@@ -98,7 +107,8 @@ openssl::Owned<SSL_CTX> make_strict_context() {
 
 // Returns the names by which messages refer to the files.
 Files file_names(const CertificatesOptions& options) {
-  return options.files.empty() ? Files{"tls.crt", "tls.key", "ca.crt"} : options.files;
+  return options.files.empty() ? Files{.certificate = "tls.crt", .key = "tls.key", .ca = "ca.crt"}
+                               : options.files;
 }
 
 // Returns the contents of the file at `path`, which must exist, or nullopt if `path` is empty.
@@ -113,10 +123,17 @@ std::optional<std::string> read_named_file(const std::string& path) {
   return text;
 }
 
+// The issuer's key is discarded, so the certificate proves as little as a self-signed one.
+PemFiles generate_files(int days) {
+  const KeyPair own =
+      issue_certificate({.name = "graftd", .kind = Subject::Kind::server}, create_ca(days), days);
+  return {std::nullopt, own.certificate, own.key};
+}
+
 CertificateInfo use_own_certificate(SSL_CTX* context,
                                     const PemFiles& files,
+                                    const Files& names,
                                     const CertificatesOptions& options) {
-  const Files names = file_names(options);
   if (!files.certificate || !files.key) {
     throw std::runtime_error("the directory has no " +
                              (files.certificate ? names.key : names.certificate));
@@ -183,6 +200,33 @@ void verify_member_certificate(SSL_CTX* context, const Subject& own, const std::
   }
 }
 
+// Returns a context without a certificate of its own, and sets `loaded.cas`.
+openssl::Owned<SSL_CTX> make_verifying_context(LoadedCertificates& loaded,
+                                               const CertificatesOptions& options) {
+  openssl::Owned<SSL_CTX> context = make_strict_context(options.protocol);
+  loaded.context->verifier->install(context.get());
+  if (loaded.files.ca_bundle) {
+    loaded.cas = trust_cas(context.get(), *loaded.files.ca_bundle, file_names(options).ca);
+  } else if (options.is_peer_port && options.files.generated_days == 0) {
+    openssl::require(SSL_CTX_set_default_verify_paths(context.get()) == 1,
+                     "cannot load the system's CAs");
+  }
+  return context;
+}
+
+void load_client_certificate(LoadedCertificates& loaded, const CertificatesOptions& options) {
+  loaded.context->native_client = make_verifying_context(loaded, options);
+  const CertificateInfo client = use_own_certificate(
+      loaded.context->native_client.get(),
+      {std::nullopt, loaded.files.client_certificate, loaded.files.client_key},
+      {.certificate = options.files.client_certificate, .key = options.files.client_key},
+      options);
+  if (loaded.own_certificate && client.not_after < loaded.own_certificate->not_after) {
+    loaded.own_certificate = client;
+    loaded.own_file = options.files.client_certificate;
+  }
+}
+
 // Builds a TLS context from `files`, or throws std::runtime_error. `needs_own` makes tls.crt and
 // tls.key mandatory.
 LoadedCertificates load_certificates(const PemFiles& files,
@@ -192,21 +236,16 @@ LoadedCertificates load_certificates(const PemFiles& files,
   if (!files.ca_bundle && options.files.empty()) {
     throw std::runtime_error("the directory has no ca.crt, or does not exist");
   }
-  LoadedCertificates loaded{.files = files, .context = std::make_shared<Context>()};
-  loaded.context->native = make_strict_context();
+  LoadedCertificates loaded{
+      .files = files, .context = std::make_shared<Context>(), .own_file = names.certificate};
+  loaded.context->verifier = std::make_shared<Verifier>(options);
+  loaded.context->native = make_verifying_context(loaded, options);
   SSL_CTX* context = loaded.context->native.get();
-  if (options.requires_tls13) {
-    openssl::require(SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1,
-                     "cannot require TLS 1.3");
-  }
-  if (files.ca_bundle) {
-    loaded.cas = trust_cas(context, *files.ca_bundle, names.ca);
-  }
   if (!needs_own && !files.certificate && !files.key) {
     return loaded;
   }
   const CertificateInfo& own =
-      loaded.own_certificate.emplace(use_own_certificate(context, files, options));
+      loaded.own_certificate.emplace(use_own_certificate(context, files, names, options));
   if (options.is_server && options.files.empty() && own.not_after <= std::time(nullptr)) {
     throw std::runtime_error("tls.crt expired on " + format_day(own.not_after));
   }
@@ -215,6 +254,9 @@ LoadedCertificates load_certificates(const PemFiles& files,
   } else if (options.is_server && own.subject.kind == Subject::Kind::client) {
     throw std::runtime_error(names.certificate +
                              " is a client certificate, not a server certificate");
+  }
+  if (files.client_certificate) {
+    load_client_certificate(loaded, options);
   }
   return loaded;
 }
@@ -231,11 +273,18 @@ struct Certificates::Impl {
 
   bool has_separate_files() const { return !options.files.empty(); }
 
+  bool is_generated() const { return options.files.generated_days > 0; }
+
   PemFiles read_files() const {
+    if (is_generated()) {
+      return loaded.context ? loaded.files : generate_files(options.files.generated_days);
+    }
     if (has_separate_files()) {
       return {read_named_file(options.files.ca),
               read_named_file(options.files.certificate),
-              read_named_file(options.files.key)};
+              read_named_file(options.files.key),
+              read_named_file(options.files.client_certificate),
+              read_named_file(options.files.client_key)};
     }
     if (options.ca_only) {
       return {read_small_file(options.directory + "/ca.crt"), std::nullopt, std::nullopt};
@@ -279,7 +328,7 @@ struct Certificates::Impl {
                        count == 1 ? "1 CA is" : fmt::format("{} CAs are", count),
                        loaded.own_certificate
                            ? fmt::format(", {} was issued by {} and expires on {}",
-                                         names.certificate,
+                                         loaded.own_file,
                                          loaded.own_certificate->issuer,
                                          format_day(loaded.own_certificate->not_after))
                            : "");
@@ -288,6 +337,9 @@ struct Certificates::Impl {
   // Publishes the expiry dates and warns if one is near. Logs only when the text changes, which is
   // once a day because it includes the days remaining.
   void refresh_expiry() {
+    if (is_generated()) {
+      return;  // No remote end verifies the certificate, so its expiry breaks nothing.
+    }
     const std::time_t now = std::time(nullptr);
     own_expiry = loaded.own_certificate ? loaded.own_certificate->not_after : 0;
     ca_expiry = loaded.cas.empty()
@@ -297,7 +349,7 @@ struct Certificates::Impl {
     const std::string own_warning =
         loaded.own_certificate ? expiry_warning(loaded.own_certificate->not_after, now) : "";
     const std::string warning = !ca_warning.empty()    ? names.ca + " " + ca_warning
-                                : !own_warning.empty() ? names.certificate + " " + own_warning
+                                : !own_warning.empty() ? loaded.own_file + " " + own_warning
                                                        : "";
     if (std::exchange(logged_expiry, warning) != warning && !warning.empty()) {
       const char* advice = has_separate_files() ? "; replace the file, which needs no restart"
@@ -338,7 +390,7 @@ Certificates::Certificates(CertificatesOptions options)
   } catch (const std::runtime_error& error) {
     if (impl.has_separate_files()) {
       throw std::runtime_error(fmt::format(
-          "cannot set up TLS: {}; check the certificate, key and CA files", error.what()));
+          "cannot set up TLS: {}; check the certificate, key, CA and CRL files", error.what()));
     }
     throw std::runtime_error(impl.with_prefix(error.what()) +
                              "; set -certs or GRAFTD_CERTS to a directory DIR/NAME created by "

@@ -2,6 +2,7 @@
 
 #include "net/tls/ca.hpp"
 #include "net/tls/files.hpp"
+#include "net/tls/protocol.hpp"
 
 #include <ctime>
 #include <functional>
@@ -22,22 +23,24 @@
 //
 //   ca.hpp              creating and inspecting certificates
 //   certificates.hpp    Certificates: loads, validates and reloads the directory
+//   protocol.hpp        Protocol: the allowed TLS versions and cipher suites
 //   session.hpp         Session: the non-blocking TLS state of one connection
 //   socket.hpp          Socket: an Asio stream with optional TLS, built on Session
 //   client_socket.hpp   ClientSocket: a blocking client connection with optional TLS
+//   verifier.hpp        Verifier: allowed names and revocation lists, internal to this module
 //   openssl.hpp         OpenSSL helpers, internal to this module
 //
 // Rules:
 //
-//   * Connections need TLS 1.2 or later. Peer connections need TLS 1.3 and a certificate on both
-//     ends.
+//   * Connections need TLS 1.2 or later. With a directory, peer connections need TLS 1.3 and a
+//     certificate on both ends.
 //   * Sessions are never resumed, so every connection is verified against the current CAs and time.
 //   * A reload that fails leaves the previous certificates in use. An established connection keeps
 //     the certificates with which it began.
 //   * Socket runs the handshake computations on a worker thread, not on the event loop.
 //
 // The module establishes only who the remote end is (net::PeerIdentity); net/auth decides what it
-// may do. Certificate revocation lists and encrypted private keys are not supported.
+// may do. Encrypted private keys are not supported.
 
 namespace graftd::tls {
 
@@ -63,7 +66,11 @@ struct CertificatesOptions {
   bool allows_plaintext = false;
   // If true, tls.crt and tls.key are ignored, so the client verifies servers but stays anonymous.
   bool ca_only = false;
-  bool requires_tls13 = false;  // Rejects TLS 1.2.
+  Protocol protocol{};
+  // True if `files` belong to the peer port. A dialed member must then have an allowed name too.
+  // Without a CA file it is verified against the system's CAs, and with a generated certificate it
+  // is not verified.
+  bool is_peer_port = false;
   // With `files`: whether Role::peer_server fills in HandshakeResult::required_source.
   bool checks_peer_address = true;
   // Logs a successful reload. May be called on any thread.
@@ -97,8 +104,8 @@ class Certificates {
   // reload the files first, so do not call it on an event loop.
   std::optional<CertificateInfo> own_certificate();
 
-  // Returns when the loaded tls.crt expires, in seconds since 1970, or 0 if there is none. Never
-  // blocks.
+  // Returns when the loaded tls.crt expires, in seconds since 1970, or 0 if there is none or it
+  // was generated. With Files::client_certificate, returns the earlier time. Never blocks.
   std::time_t own_expiry() const;
   // Returns when the last of the loaded CAs expires, in seconds since 1970, or 0 if there is none.
   // Never blocks.

@@ -4,6 +4,7 @@
 #include "net/dns_resolver.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/tls/openssl.hpp"
+#include "net/tls/verifier.hpp"
 
 #include <openssl/err.h>
 
@@ -43,8 +44,11 @@ struct ClientSocket::Impl {
     socket = *connected;
   }
 
-  void handshake(std::string host, std::string_view protocol, Deadline deadline) {
-    ssl = SSL_new(context->native.get());
+  void handshake(std::string host,
+                 const Files& files,
+                 std::string_view protocol,
+                 Deadline deadline) {
+    ssl = SSL_new(context->outgoing());
     openssl::require(ssl != nullptr, "cannot start TLS");
     SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
     SSL_set_connect_state(ssl);
@@ -58,6 +62,11 @@ struct ClientSocket::Impl {
         "cannot start TLS");
     ERR_clear_error();
     for (int result = 0; (result = SSL_do_handshake(ssl)) != 1;) {
+      if (const long error = SSL_get_verify_result(ssl); error != X509_V_OK) {
+        ERR_clear_error();
+        throw std::runtime_error("TLS handshake failed: " +
+                                 describe_verify_error(error, host, files));
+      }
       openssl::require(SSL_get_error(ssl, result) == SSL_ERROR_WANT_READ, "TLS handshake failed");
       if (!receive_ciphertext(deadline)) {
         throw std::runtime_error("TLS handshake timed out");
@@ -125,7 +134,7 @@ ClientSocket::ClientSocket(const HostPort& server,
   impl_->connect(server, deadline);
   if (certificates != nullptr) {
     impl_->context = certificates->context();
-    impl_->handshake(server.host, protocol, deadline);
+    impl_->handshake(server.host, certificates->options().files, protocol, deadline);
   }
 }
 

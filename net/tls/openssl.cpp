@@ -120,6 +120,25 @@ Owned<EVP_PKEY> parse_pem_key(std::string_view pem, const std::string& file) {
   return key;
 }
 
+std::vector<Owned<X509_CRL>> parse_crls(std::string_view bytes, const std::string& file) {
+  const Owned<BIO> reader = make_memory_bio(bytes);
+  const bool is_pem = bytes.find("-----BEGIN") != std::string_view::npos;
+  const std::string invalid = file + " does not contain valid certificate revocation lists";
+  std::vector<Owned<X509_CRL>> crls;
+  if (is_pem) {
+    while (X509_CRL* crl = PEM_read_bio_X509_CRL(reader.get(), nullptr, no_password, nullptr)) {
+      crls.emplace_back(crl);
+    }
+    require(!crls.empty() && ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE, invalid);
+  } else {
+    while (crls.empty() || BIO_ctrl_pending(reader.get()) > 0) {
+      require(crls.emplace_back(d2i_X509_CRL_bio(reader.get(), nullptr)) != nullptr, invalid);
+    }
+  }
+  ERR_clear_error();
+  return crls;
+}
+
 CertificateInfo certificate_info(X509& certificate) {
   std::tm not_after{};
   ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &not_after);

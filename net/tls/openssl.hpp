@@ -26,6 +26,8 @@ struct Free {
 
   void operator()(X509* object) const { X509_free(object); }
 
+  void operator()(X509_CRL* object) const { X509_CRL_free(object); }
+
   void operator()(X509_EXTENSION* object) const { X509_EXTENSION_free(object); }
 
   void operator()(X509_STORE_CTX* object) const { X509_STORE_CTX_free(object); }
@@ -52,6 +54,9 @@ std::vector<Owned<X509>> parse_pem_certificates(std::string_view pem, const std:
 // Parses the private key in `pem`. Throws std::runtime_error if it is missing, malformed or
 // encrypted. `file` is the name used in the error message.
 Owned<EVP_PKEY> parse_pem_key(std::string_view pem, const std::string& file);
+// Parses all certificate revocation lists in `bytes`, which is DER or PEM. Throws
+// std::runtime_error if there is none or one is malformed. `file` is the name used in the message.
+std::vector<Owned<X509_CRL>> parse_crls(std::string_view bytes, const std::string& file);
 
 // Extracts the subject, issuer and expiry time of `certificate`, without verifying it. A common
 // name is returned as empty if it is missing, occurs more than once or contains control characters.
@@ -69,11 +74,18 @@ bool expect_host(SSL* ssl, std::string& host);
 
 namespace graftd::tls {
 
+class Verifier;
+
 // The OpenSSL context built from one version of the certificate directory. A connection keeps the
 // context with which it began, even after a reload.
 struct Context {
+  // Returns the OpenSSL context for connections that this process opens.
+  SSL_CTX* outgoing() const { return native_client ? native_client.get() : native.get(); }
+
+  std::shared_ptr<Verifier> verifier;
   openssl::Owned<SSL_CTX> native;
-  std::atomic<bool> replaced = false;  // Set when a reload has produced a newer context.
+  openssl::Owned<SSL_CTX> native_client;  // Null without Files::client_certificate.
+  std::atomic<bool> replaced = false;     // Set when a reload has produced a newer context.
 };
 
 }  // namespace graftd::tls

@@ -2,6 +2,7 @@
 
 #include "net/tls/certificates.hpp"
 #include "net/tls/openssl.hpp"
+#include "net/tls/verifier.hpp"
 
 #include <boost/asio/error.hpp>
 #include <fmt/core.h>
@@ -117,49 +118,24 @@ int verify_member(int preverify_ok, X509_STORE_CTX* verify_context) {
   return 0;
 }
 
-std::string describe_verify_error(long verify_result, const std::string& host, const Files& files) {
-  if (!files.empty()) {
-    return fmt::format("its certificate was rejected: {}; it must come from a CA in {}{}",
-                       X509_verify_cert_error_string(verify_result),
-                       files.ca,
-                       host.empty() ? "" : " and be valid for " + host);
-  }
-  switch (verify_result) {
-    case X509_V_ERR_CERT_HAS_EXPIRED:
-      return "its certificate has expired";
-    case X509_V_ERR_CERT_REJECTED:
-      return "its certificate is not a member certificate";
-    case X509_V_ERR_HOSTNAME_MISMATCH:
-    case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return fmt::format(
-          "its certificate is not valid for {}; connect with a name that `graftd cert show` lists",
-          host);
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      return "its certificate was issued by a CA that is not in ca.crt; both sides need -certs "
-             "from the same cluster";
-    default:
-      return std::string("its certificate was rejected: ") +
-             X509_verify_cert_error_string(verify_result);
-  }
-}
-
 // Describes the remote end's alert about this end's certificate. Returns an empty string if the
 // pending OpenSSL error is not such an alert.
-std::string describe_peer_alert(const Files& files) {
+std::string describe_peer_alert(const Files& files, Role role) {
   const int alert = ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET;
   if (!files.empty()) {
     const bool is_about_certificate =
         alert == SSL_AD_UNKNOWN_CA ||
         (alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_CERTIFICATE_UNKNOWN);
-    return is_about_certificate
-               ? fmt::format(
-                     "the remote side rejected {} ({}); check its CA, names and expiry date",
-                     files.certificate,
-                     SSL_alert_desc_string_long(alert))
-               : "";
+    if (!is_about_certificate) {
+      return "";
+    }
+    if (files.generated_days > 0) {
+      return "the remote side rejected the generated certificate, which cannot be verified";
+    }
+    const bool is_separate = is_client(role) && !files.client_certificate.empty();
+    return fmt::format("the remote side rejected {} ({}); check its CA, names and expiry date",
+                       is_separate ? files.client_certificate : files.certificate,
+                       SSL_alert_desc_string_long(alert));
   }
   switch (alert) {
     case SSL_AD_CERTIFICATE_EXPIRED:
@@ -187,15 +163,17 @@ struct Session::Impl {
   const Files& files() const { return certificates->options().files; }
 
   int verify_mode() const {
-    if (role != Role::server) {
-      return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+    const bool has_cas = files().empty() || !files().ca.empty();
+    if (!has_cas && (role == Role::server || role == Role::peer_server)) {
+      return SSL_VERIFY_NONE;
     }
-    return files().empty() || !files().ca.empty() ? SSL_VERIFY_PEER : SSL_VERIFY_NONE;
+    return role == Role::server ? SSL_VERIFY_PEER
+                                : SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
   }
 
   bool initialize() {
     context = certificates->context();
-    ssl = SSL_new(context->native.get());
+    ssl = SSL_new(is_client(role) ? context->outgoing() : context->native.get());
     BIO* bio = ssl == nullptr ? nullptr : make_bio(io);
     if (bio == nullptr) {
       return false;
@@ -213,7 +191,7 @@ struct Session::Impl {
       return false;
     }
     if (is_peer_role(role)) {
-      return SSL_set_min_proto_version(ssl, TLS1_3_VERSION) == 1;
+      return !requires_member || SSL_set_min_proto_version(ssl, TLS1_3_VERSION) == 1;
     }
     SSL_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
     return true;
@@ -245,7 +223,7 @@ struct Session::Impl {
     const long verify_result = SSL_get_verify_result(ssl);
     const std::string specific = verify_result != X509_V_OK
                                      ? describe_verify_error(verify_result, host, files())
-                                     : describe_peer_alert(files());
+                                     : describe_peer_alert(files(), role);
     const std::string generic = "the TLS handshake failed: " + openssl::pop_error_reason();
     return {.status = HandshakeResult::Status::rejected,
             .reason = specific.empty() ? generic : specific};
@@ -256,7 +234,7 @@ struct Session::Impl {
         ERR_peek_error() == 0 && (SSL_get_shutdown(ssl) & SSL_RECEIVED_SHUTDOWN) != 0;
     failure = is_close_notify ? error_code(boost::asio::error::eof)
                               : error_code(EPROTO, boost::system::system_category());
-    late_rejection = describe_peer_alert(files());
+    late_rejection = describe_peer_alert(files(), role);
     ERR_clear_error();
   }
 
@@ -341,8 +319,10 @@ std::optional<HandshakeResult> Session::handshake() {
       impl.io.in.front() != SSL3_RT_HANDSHAKE && impl.io.in.front() != SSL3_RT_ALERT) {
     return HandshakeResult{
         .status = HandshakeResult::Status::plaintext,
-        .reason =
-            "the remote side does not use TLS; start it with -certs, or connect without -certs"};
+        .reason = impl.files().empty()
+                      ? "the remote side does not use TLS; start it with -certs, or connect "
+                        "without -certs"
+                      : "the remote side does not use TLS; give all members the same TLS flags"};
   }
   ERR_clear_error();
   const int result = SSL_do_handshake(impl.ssl);
@@ -360,9 +340,10 @@ std::optional<HandshakeResult> Session::handshake() {
 HandshakeResult Session::disconnect_result() const {
   if (impl_->role == Role::peer_client && !impl_->has_received) {
     return {.status = HandshakeResult::Status::plaintext,
-            .reason =
+            .reason = fmt::format(
                 "the remote side closed the connection during the TLS handshake; was it started "
-                "with -certs or -peer-cert-file?"};
+                "with {}?",
+                impl_->files().empty() ? "-certs" : "--peer-cert-file or --peer-auto-tls")};
   }
   return {.reason = "the connection ended during the TLS handshake"};
 }

@@ -18,8 +18,9 @@ namespace graftd::tls {
 class Certificates;
 
 // The role of this end of a TLS connection, which determines the certificate required of the remote
-// end. With separate files, the peer roles accept any certificate from the CA, and `peer_client`
-// checks the host as `client` does.
+// end. With separate files, the peer roles accept TLS 1.2 and any certificate that tls::Files
+// admits, `peer_client` checks the host as `client` does, and `peer_server` requires a certificate
+// only if there is a CA file.
 enum class Role : std::uint8_t {
   server,         // A client certificate is optional, but must be valid if presented.
   mutual_server,  // The client must present a valid certificate.

@@ -88,8 +88,8 @@ TEST_CASE("a variable sets a flag, unless it is empty or the flag is given") {
 }
 
 TEST_CASE("unsafe and invalid settings are refused") {
-  for (const std::string word : {"--auto-tls",
-                                 "--peer-auto-tls",
+  for (const std::string word : {"--cipher-suites=ALL",
+                                 "--tls-max-version=TLS1.1",
                                  "--client-crl-file=f",
                                  "--peer-cert-allowed-cn=a",
                                  "--host-whitelist=a",

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from dropin.etcd_cluster import EtcdCluster, require_program
-from harness import DEADLINE_S, graftd, request, run_graftd, wait_until
+from harness import DEADLINE_S, Ports, graftd, request, run_graftd, wait_until
 from peer_frames import frame
 
 
@@ -33,18 +33,31 @@ class TlsFiles(unittest.TestCase):
     def path(self, name):
         return os.path.join(self.cluster.directory, name)
 
-    def issue(self, name, issuer, hosts=None, subject=None, is_ca=False, days=90, rsa=False):
+    def issue(self, name, issuer, hosts=None, subject=None, is_ca=False, days=90, rsa=False, usage=None):
         """Writes NAME.key and NAME.crt, which includes the certificate of its issuer."""
         subprocess.run([require_program("openssl"), "req", "-x509", "-config", os.devnull, "-nodes", "-newkey",
                         *(["rsa:2048"] if rsa else ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"]),
                         "-keyout", name + ".key", "-out", name + ".crt", "-subj", subject or "/CN=" + name,
                         "-days", str(days), "-addext", f"basicConstraints=CA:{str(is_ca).upper()}",
                         *(["-addext", "subjectAltName=" + hosts] if hosts else []),
+                        *(["-addext", "extendedKeyUsage=" + usage] if usage else []),
                         *(["-CA", issuer + ".crt", "-CAkey", issuer + ".key"] if issuer else [])],
                        cwd=self.cluster.directory, check=True, capture_output=True)
         if issuer:
             with open(self.path(name + ".crt"), "ab") as chain:
                 chain.write(pathlib.Path(self.path(issuer + ".crt")).read_bytes())
+
+    def revoke(self, ca, *names, form="DER"):
+        """Replaces CA.crl with a list of the certificates `names`, and returns its path."""
+        pathlib.Path(self.path("index")).write_bytes(b"")
+        pathlib.Path(self.path("ca.cnf")).write_bytes(b"[own]\ndatabase=index\ndefault_md=sha256\n")
+        sign = ["ca", "-config", "ca.cnf", "-name", "own", "-cert", ca + ".crt", "-keyfile", ca + ".key"]
+        for arguments in (*([*sign, "-revoke", name + ".crt"] for name in names),
+                          [*sign, "-gencrl", "-crldays", "1", "-out", "list.pem"],
+                          ["crl", "-in", "list.pem", "-outform", form, "-out", "list.new"]):
+            subprocess.run(["openssl", *arguments], cwd=self.cluster.directory, check=True, capture_output=True)
+        os.replace(self.path("list.new"), self.path(ca + ".crl"))
+        return self.path(ca + ".crl")
 
     def context(self, name, ca="ca"):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -53,10 +66,10 @@ class TlsFiles(unittest.TestCase):
             context.load_cert_chain(self.path(name + ".crt"), self.path(name + ".key"))
         return context
 
-    def status(self, name, method="GET", path="/v1/status", body=None):
+    def status(self, name, method="GET", path="/v1/status", body=None, port=None):
         """Returns the HTTP status for the holder of a certificate, or None if TLS fails."""
         try:
-            return request(self.member.client_port, method, path, body, tls=self.context(name)).status
+            return request(port or self.member.client_port, method, path, body, tls=self.context(name)).status
         except OSError:
             return None
 
@@ -69,6 +82,15 @@ class TlsFiles(unittest.TestCase):
                 return bool(connection.recv(1))
         except OSError:
             return False
+
+    def negotiate(self, port, context):
+        """Returns the cipher suite that `port` selects, or None if the handshake fails."""
+        with socket.create_connection(("127.0.0.1", port), DEADLINE_S) as plain:
+            try:
+                with context.wrap_socket(plain, server_hostname="127.0.0.1") as connection:
+                    return connection.cipher()[0]
+            except OSError:
+                return None
 
     def start_alone(self, *flags):
         del self.cluster.members[1:]
@@ -114,6 +136,140 @@ class TlsFiles(unittest.TestCase):
         self.issue("server", "peer-ca", "IP:127.0.0.1")
         renewed = self.context(None, "peer-ca")
         self.assertEqual(request(self.member.client_port, "GET", "/v1/status", tls=renewed).status, 200)
+
+    def test_cipher_suites_and_the_maximum_version_apply_to_both_ports(self):
+        self.cluster.flags = ["--tls-max-version=TLS1.2", "--cipher-suites=TLS_AES_128_GCM_SHA256,"
+                              "TLS_RSA_WITH_3DES_EDE_CBC_SHA,TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305"]
+        self.cluster.start()
+        for port, context in ((self.member.client_port, self.context("root")),
+                              (self.member.peer_port, self.context("peer", "peer-ca"))):
+            self.assertEqual(self.negotiate(port, context), "ECDHE-ECDSA-CHACHA20-POLY1305")
+            context.set_ciphers("ALL:!CHACHA20")
+            self.assertIsNone(self.negotiate(port, context))
+
+    def test_a_list_of_tls13_suites_disables_tls12(self):
+        self.start_alone("--cipher-suites=TLS_AES_256_GCM_SHA384")
+        context = self.context("root")
+        self.assertEqual(self.negotiate(self.member.client_port, context), "TLS_AES_128_GCM_SHA256")
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        self.assertIsNone(self.negotiate(self.member.client_port, context))
+
+    def test_peers_dial_with_their_client_certificate_and_need_an_allowed_common_name(self):
+        self.issue("peer", "peer-ca", "IP:127.0.0.1", usage="serverAuth")
+        self.issue("dialer", "peer-ca", usage="clientAuth", days=3)
+        self.cluster.flags = ["--peer-client-cert-file=dialer.crt", "--peer-client-key-file=dialer.key",
+                              "--peer-cert-allowed-cn=peer,dialer"]
+        self.cluster.start()
+        self.assertIn("dialer.crt expires in", self.member.log())
+        for ca, subject, admitted in (("peer-ca", "/CN=dialer", True), ("peer-ca", "/CN=dialer2", False),
+                                      ("peer-ca", "/CN=dialer/CN=x", False), ("ca", "/CN=dialer", False)):
+            self.issue("caller", ca, subject=subject)
+            self.assertEqual(self.is_admitted_as_peer("caller"), admitted, subject)
+        self.member.kill()
+        os.remove(self.member.log_path)
+        self.member.start("--peer-cert-allowed-cn=dialer")
+        wait_until("the rejection of the dialed peer", lambda: "none of the allowed" in self.member.log())
+
+    def test_allowed_host_names_apply_to_the_client_metrics_and_peer_ports(self):
+        metrics = Ports.allocate()
+        self.start_alone("--client-cert-allowed-hostname=a.kv.example,10.0.0.1,.example",
+                         "--peer-cert-allowed-hostname=a.kv.example,10.0.0.1", "--peer-skip-client-san-verification",
+                         f"--listen-metrics-urls=http://127.0.0.1:{self.member.metrics_port},"
+                         f"https://127.0.0.1:{metrics}")
+        for hosts, admitted in (("DNS:a.kv.example", True), ("DNS:*.kv.example", True), ("IP:10.0.0.1", True),
+                                ("DNS:b.kv.example,IP:10.0.0.2", False), (None, False)):
+            self.issue("client", "ca", hosts, subject="/CN=a.kv.example")
+            self.issue("caller", "peer-ca", hosts, subject="/CN=a.kv.example")
+            for port in (self.member.client_port, metrics):
+                self.assertEqual(self.status("client", path="/livez", port=port), 200 if admitted else None, hosts)
+            self.assertEqual(self.is_admitted_as_peer("caller"), admitted, hosts)
+
+    def test_revocation_lists_are_reloaded_and_fail_closed(self):
+        crl = pathlib.Path(self.revoke("ca", "root"))
+        self.start_alone(f"--client-crl-file={crl}", "--peer-crl-file=" + self.revoke("peer-ca"))
+        self.assertEqual([self.status("root"), self.status("server")], [None, 200])
+        self.revoke("ca", "intermediate", form="PEM")
+        self.assertEqual([self.status("root"), self.status("server")], [200, None])
+        valid = crl.read_bytes()
+        for content, status in ((b"", None), (valid + valid[:100], None), (valid, 200)):
+            crl.write_bytes(content)
+            self.assertEqual(self.status("root"), status)
+        crl.unlink()
+        self.assertIsNone(self.status("root"))
+        self.issue("caller", "peer-ca")
+        self.assertTrue(self.is_admitted_as_peer("caller"))
+        os.remove(self.path("peer.key"))  # A failed reload of the certificate must not delay a revocation.
+        self.revoke("peer-ca", "caller")
+        self.assertFalse(self.is_admitted_as_peer("caller"))
+
+    def test_a_revoked_client_cannot_resume_its_session(self):
+        self.start_alone("--client-crl-file=" + self.revoke("ca"))
+        for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+            context = self.context("root")
+            context.maximum_version = version
+            self.revoke("ca")
+            session = self.get_in_session(context, None)
+            self.revoke("ca", "root")
+            self.assertRaises(OSError, self.get_in_session, context, session)
+
+    def get_in_session(self, context, session):
+        with socket.create_connection(("127.0.0.1", self.member.client_port), DEADLINE_S) as plain, \
+                context.wrap_socket(plain, server_hostname="127.0.0.1", session=session) as connection:
+            connection.sendall(b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            self.assertIn(b" 200 ", connection.recv(100))
+            return connection.session
+
+    def test_automatic_tls_encrypts_but_authenticates_no_caller(self):
+        for member in self.cluster.members:
+            member.settings = {"auto-tls": "true", "peer-auto-tls": "true", "self-signed-cert-validity": 3}
+        self.cluster.etcdctl_flags.append("--insecure-skip-tls-verify")
+        self.cluster.start()
+        self.member.output("user", "add", "root:secret")
+        self.member.output("auth", "enable")
+        self.assertIn("user name is empty", self.member.etcdctl("get", "a").stderr)  # Despite CN=root.
+        self.cluster.members[1].output("--user=root:secret", "put", "a", "b")
+        self.assertIn("clients cannot verify the generated certificate", self.member.log())
+        self.assertIn("peers are not authenticated", self.member.log())
+        wait_until("the warning", lambda: "can be bypassed through the peer port" in self.member.log())
+        self.assertNotIn("-certs", self.member.log())
+        certificate = ssl.get_server_certificate(("127.0.0.1", self.member.peer_port))
+        expires = [subprocess.run(["openssl", "x509", "-checkend", str(days * 86400)], input=certificate, text=True,
+                                  capture_output=True, check=False).returncode for days in (1094, 1096)]
+        self.assertEqual(expires, [0, 1])
+
+    def test_without_a_ca_file_dialed_peers_are_verified_against_the_cas_of_the_system(self):
+        for member in self.cluster.members:
+            member.settings["peer-trusted-ca-file"] = None
+            member.environment["SSL_CERT_FILE"] = self.path("peer-ca.crt")
+        self.cluster.start()
+        self.assertIn("peers are not authenticated", self.member.log())
+        self.member.kill()
+        self.member.environment["SSL_CERT_FILE"] = self.path("ca.crt")
+        self.member.start()
+        wait_until("the rejection of the dialed peer", lambda: "the system's trust store" in self.member.log())
+
+    def test_settings_that_cannot_be_enforced_prevent_the_start(self):
+        for flags, message in (
+                ("--cipher-suites=ECDHE-RSA-AES128-GCM-SHA256", "unexpected TLS cipher suite"),
+                ("--cipher-suites=TLS_AES_128_GCM_SHA256 --tls-min-version=TLS1.3", "cannot be configured"),
+                ("--tls-min-version=TLS1.3 --tls-max-version=TLS1.2", "allows only TLS1.3"),
+                ("--peer-cert-allowed-cn=a --peer-cert-allowed-hostname=a", "mutually exclusive"),
+                ("--peer-cert-allowed-cn=,", "contains no name"),
+                ("--peer-cert-allowed-cn=a --peer-trusted-ca-file=", "give --peer-trusted-ca-file"),
+                ("--peer-client-cert-auth --peer-trusted-ca-file=", "give --peer-trusted-ca-file"),
+                ("--peer-client-cert-file=peer.crt", "--peer-client-key-file"),
+                ("--peer-auto-tls --peer-cert-file= --peer-key-file=", "verifies no certificates"),
+                ("--client-crl-file=ca.crt", "valid certificate revocation lists"),
+                ("--client-crl-file=f --listen-client-urls=http://127.0.0.1:1", "no effect on http")):
+            self.assertEqual(self.member.start(*flags.split()).wait_exit(), 1, flags)
+            self.assertIn(message, self.member.log())
+            os.remove(self.member.log_path)
+
+    def test_graftd_node_stays_on_loopback_unless_peers_are_authenticated(self):
+        for peer_flags in (["-peer-auto-tls"], ["-peer-cert-file=c", "-peer-key-file=k"]):
+            result = run_graftd("node", "-id=a", "-cert-file=c", "-key-file=k", "-trusted-ca-file=ca", *peer_flags,
+                                "-raddr=192.0.2.1:1", self.member.directory)
+            self.assertIn(b"-insecure", result.stderr)
 
     def test_graftd_node_joins_with_plain_clients_and_reports_the_expiry_of_its_peer_certificate(self):
         self.issue("peer", "peer-ca", "IP:127.0.0.1", days=3)
