@@ -7,23 +7,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <optional>
 
 namespace graftd::node {
 namespace {
 
-// Recognizes the entries of auth::Authorizer::write_state(). Clients' entries have a guard, which
-// saves decoding them.
 bool changes_auth_state(const Entry& entry) {
-  if (kv::guard_of(entry.payload)) {
-    return false;
-  }
-  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
-  const kv::Txn* txn = command ? kv::find_txn(*command) : nullptr;
-  return txn != nullptr && std::ranges::any_of(txn->then_ops, [](const kv::Operation& operation) {
-           const std::string* key = kv::key_written_by(operation);
-           return key != nullptr && *key == kv::auth_state_key;
-         });
+  return kv::without_guard(entry.payload).starts_with(static_cast<char>(kv::CommandKind::set_auth));
 }
 
 std::string peer_port_hint(const Options& options) {
@@ -86,16 +75,13 @@ void AuthStateUpdater::start(bool is_complete) {
 }
 
 void AuthStateUpdater::refresh() {
-  if (const kv::VersionedValue* state = replica_.find(kv::auth_state_key)) {
-    service_.update_state(state->mod_revision, state->value);
+  service_.update_state(replica_.auth().revision, replica_.auth().bytes);
+  if (!service_.has_caught_up() && replica_.has_recovered()) {
+    service_.mark_caught_up();
   }
 }
 
-void AuthStateUpdater::on_tick(const kv::StatusResponse& status) {
-  if (status.caught_up) {
-    refresh();
-    service_.mark_caught_up();
-  }
+void AuthStateUpdater::on_tick() {
   service_.on_tick();
   warn_if_insecure();
 }

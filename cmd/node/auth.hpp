@@ -27,15 +27,14 @@ class AuthStateUpdater {
   // clients are then served without first consulting a leader.
   void start(bool is_complete);
 
-  // Copies the replica's applied auth state to the auth service. Call it before client responses
-  // are sent, so that an auth change is in effect by the time it is acknowledged.
+  // Copies the replica's applied auth state to the auth service, and marks the service as caught up
+  // once the replica has recovered. Call it before client responses are sent, so that an auth
+  // change is in effect by the time it is acknowledged.
   void refresh();
 
-  // Once the replica has caught up with the cluster, passes its users, roles and tokens to the auth
-  // service and marks the service as caught up. Runs AuthService::on_tick(), and logs a warning if
-  // the store is open or a port is unencrypted. Call it about once a second with the replica's
-  // current status.
-  void on_tick(const kv::StatusResponse& status);
+  // Runs AuthService::on_tick(), and logs a warning if the store is open or a port is unencrypted.
+  // Call it about once a second.
+  void on_tick();
 
   // Writes an audit record for a peer connection from `remote_address` whose handshake was rejected
   // for `reason`.

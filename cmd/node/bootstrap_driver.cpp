@@ -32,6 +32,7 @@ BootstrapMachine::Access bootstrap_access(const kv::Request& request) {
   const bool is_read =
       is_linearizable<kv::GetRequest>(request) || is_linearizable<kv::RangeRequest>(request) ||
       is_linearizable<kv::TxnRequest>(request) || is_linearizable<kv::LeasesRequest>(request) ||
+      std::holds_alternative<kv::GetAuthRequest>(request) ||
       std::holds_alternative<kv::StatusRequest>(request);
   return is_read ? Access::linearizable_read : Access::local;
 }

@@ -412,7 +412,7 @@ void RunningNode::on_tick() {
   member_.check_removal(status);
   bootstrap_.on_tick(status);
   member_.check_address(status);
-  auth_.on_tick(status);
+  auth_.on_tick();
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
   heap_.on_tick();

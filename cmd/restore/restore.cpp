@@ -27,7 +27,7 @@
 //
 // The input is a file from `graftd client snapshot save` or `etcdctl snapshot save`;
 // cli::read_backup() decodes both. The file is read twice: first to validate it before anything is
-// written, and then to stream its keys and leases into a snapshot.
+// written, and then to stream its keys, leases and users into a snapshot.
 //
 // The result looks like a single-member cluster whose log has been compacted: the first log entry,
 // which names the only member, is covered by a snapshot with the restored data. Nodes that join
@@ -122,6 +122,9 @@ class Restorer {
                           kv::StateMachine::digest_of({.current = header->revision}).value;
       for (const auto& [id, ttl] : header->leases) {
         batch_.records.push_back(kv::to_record(id, ttl));
+      }
+      if (header->auth.revision != Revision{}) {
+        batch_.records.push_back(kv::to_record(header->auth));
       }
     } else if (auto* kvs = std::get_if<std::vector<kv::KeyValue>>(&backup_chunk)) {
       for (kv::KeyValue& item : *kvs) {
@@ -283,8 +286,11 @@ Summary restore_backup(const std::string& path,
     throw;
   }
   // Peers see this ID, so it covers no stored values.
-  const Digest backup_id =
-      digest_of(fmt::format("{} {} {}", header.cluster.text, header.revision.value, key_count));
+  const Digest backup_id = digest_of(fmt::format("{} {} {} {}",
+                                                 header.cluster.text,
+                                                 header.revision.value,
+                                                 header.auth.revision.value,
+                                                 key_count));
   node::write_backup_id(directory, backup_id.value | 1);
   if (!node::record_restored_members(directory, members)) {
     std::cerr
@@ -294,8 +300,7 @@ Summary restore_backup(const std::string& path,
   directory.replace(node::restored_marker, "");
   directory.remove(node::restoring_marker);
   return {.header = std::move(header),
-          .key_count = key_count - (etcd_users ? 1U : 0U),  // As etcd counts them.
-
+          .key_count = key_count,
           .revision = revision,
           .cluster = cluster,
           .etcd_users = etcd_users.value_or(ImportedUsers{})};

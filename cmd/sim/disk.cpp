@@ -18,6 +18,10 @@ constexpr std::uint64_t saves_between_checks = 16;
 
 // Returns one record's contribution to the state hash, which is a sum over all keys and records.
 std::uint64_t digest_of_record(const std::string& name, const std::string& bytes) {
+  if (name == kv::auth_record_name) {
+    ByteReader in(bytes);
+    return kv::read_auth_record(in).digest().value;
+  }
   if (name.starts_with('l')) {
     return kv::Leases::digest_of({ByteReader(name.substr(1)).fixed64()}, bytes).value;
   }
@@ -137,9 +141,10 @@ kv::Snapshot Disk::load_snapshot() const {
   }
   kv::Leases leases;
   for (const auto& [name, record] : content_.records) {
-    require(kv::load_record({snapshot.sessions, leases}, name, record.bytes),
-            "every stored session and lease record can be loaded",
-            detail);
+    require(
+        kv::load_record({snapshot.sessions, leases, snapshot.state_machine}, name, record.bytes),
+        "every stored session and lease record can be loaded",
+        detail);
   }
   require(snapshot.state_machine.finish_loading(snapshot_.revisions, std::move(leases)),
           "the stored MVCC history has no gap",

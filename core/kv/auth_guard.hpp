@@ -23,8 +23,8 @@ struct OwnerId {
 // the request authorizes it and attaches an AuthGuard. The conditions are checked when the request
 // takes effect: when its log entry is applied, or when its read is served.
 struct AuthGuard {
-  // The modification revision of the users and roles (auth_state_key) that were used; 0 if there
-  // were none. If they have changed since, the request is rejected and must be authorized again.
+  // The AuthRecord::revision of the users and roles that were used. If they have changed since, the
+  // request is rejected and must be authorized again.
   Revision auth_revision{};
   // The request may use a lease only if all keys of that lease are in these ranges. With nullopt it
   // may use any lease.

@@ -13,7 +13,7 @@ namespace graftd::kv {
 
 namespace {
 
-constexpr std::string_view magic_line = "graftd backup, format 1\n";
+constexpr std::string_view magic_line = "graftd backup, format 2\n";
 constexpr std::size_t chunk_bytes_max = std::size_t{64} << 20;
 // A decoded key takes many times the memory of its shortest encoding.
 constexpr std::size_t chunk_keys_max = std::size_t{1} << 18;
@@ -26,13 +26,13 @@ enum class ChunkKind : std::uint8_t { header = 1, keys = 2, trailer = 3 };
 
 std::string begin_payload(ChunkKind kind) { return {static_cast<char>(kind)}; }
 
-// Returns the contribution of the leases and the revision to the state hash.
+// Returns the contribution of the leases, the users and the revision to the state hash.
 std::uint64_t state_hash_of(const BackupHeader& header) {
   std::uint64_t sum = StateMachine::digest_of(Revisions{header.revision, header.revision}).value;
   for (const auto& [id, ttl] : header.leases) {
     sum += Leases::digest_of(id, Leases::encode({.ttl = ttl})).value;
   }
-  return sum;
+  return sum + header.auth.digest().value;
 }
 
 std::uint64_t state_hash_of(const std::vector<KeyValue>& kvs) {
@@ -60,6 +60,10 @@ BackupHeader read_header(ByteReader& in) {
     header.leases.emplace_back(id, ttl);
     last = id;
   }
+  header.auth = read_auth_record(in);
+  if (header.auth.revision.value > backup_revision_max) {
+    in.fail();
+  }
   return header;
 }
 
@@ -86,6 +90,7 @@ std::string BackupWriter::begin(const BackupHeader& header) {
     out.varint(id.value);
     out.signed_varint(ttl.count());
   }
+  write_auth_record(out, header.auth);
   return std::string(magic_line) + frame_chunk(payload);
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/kv/auth_record.hpp"
 #include "core/kv/key_map.hpp"
 #include "core/types.hpp"
 
@@ -12,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-// The backup file format, which holds the keys and leases of a store at one revision.
+// The backup file format, which holds the keys, leases and users of a store at one revision.
 //
 // A file starts with a line that identifies the format, followed by a header chunk, any number of
 // key chunks and a trailer chunk. Each chunk has a length and a checksum that also covers all
@@ -31,12 +32,13 @@ constexpr std::size_t etcd_padding_bytes(std::uint64_t bytes) {
   return (etcd_page_bytes - bytes % etcd_page_bytes) % etcd_page_bytes;
 }
 
-// The first chunk of a backup file: the backup's origin and the store's leases.
+// The first chunk of a backup file: the backup's origin and the store's leases and users.
 struct BackupHeader {
   ClusterId cluster;         // The cluster that was backed up.
   Revision revision;         // The revision at which the keys were read.
   std::int64_t time_us = 0;  // Unix time of the backup, by the clock of the node that wrote it.
   std::vector<std::pair<LeaseId, Duration>> leases;  // IDs and TTLs, in ascending order of ID.
+  AuthRecord auth{};
 };
 
 // The last chunk of a backup file, with totals that verify the preceding chunks.

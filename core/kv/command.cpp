@@ -146,6 +146,8 @@ std::optional<Command> read_command(ByteReader& in) {
       return BumpRevision{.wall_us = in.signed_varint(), .amount = in.varint()};
     case Kind::set_alarm:
       return SetAlarm{read_alarm(in), in.boolean()};
+    case Kind::set_auth:
+      return SetAuth{read_auth_record(in)};
     case Kind::guarded:
       break;
     case Kind::txn:
@@ -229,6 +231,10 @@ void append_command(std::string& payload,
                    write_kind(out, Kind::set_alarm);
                    write_alarm(out, set.alarm);
                    out.boolean(set.is_active);
+                 },
+                 [&](const SetAuth& set) {
+                   write_kind(out, Kind::set_auth);
+                   write_auth_record(out, set.record);
                  },
                  [&](const BumpRevision& bump) {
                    write_kind(out, Kind::bump_revision);

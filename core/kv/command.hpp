@@ -4,6 +4,7 @@
 #include "core/configuration.hpp"
 #include "core/entry.hpp"
 #include "core/kv/auth_guard.hpp"
+#include "core/kv/auth_record.hpp"
 #include "core/kv/key_map.hpp"
 #include "core/kv/quota.hpp"
 #include "core/kv/transaction.hpp"
@@ -115,6 +116,14 @@ struct SetAlarm {
   bool operator==(const SetAlarm&) const = default;
 };
 
+// A command that replaces the users, roles and tokens by compare-and-swap: it fails unless
+// record.revision directly follows the current auth revision. No alarm rejects it, because an
+// operator must be able to log in to disarm the alarm.
+struct SetAuth {
+  AuthRecord record;
+  bool operator==(const SetAuth&) const = default;
+};
+
 // The decoded payload of a Raft log entry.
 using Command = std::variant<Noop,
                              Put,
@@ -125,7 +134,8 @@ using Command = std::variant<Noop,
                              Txn,
                              LeaseCheckpoint,
                              BumpRevision,
-                             SetAlarm>;
+                             SetAlarm,
+                             SetAuth>;
 
 // Returns the log entry payload for `command`, which starts with a CommandKind byte. `guard` holds
 // the authorization conditions to check when the entry is applied; if given, it is encoded as a
@@ -161,8 +171,8 @@ bool is_decodable(std::string_view payload);
 // Returns true if `payload` is tagged as a SessionWrite. Does not decode or validate the command.
 bool is_session_write(std::string_view payload);
 // Returns true if applying `payload` requires decode_command(): it is a transaction, a compaction,
-// a lease checkpoint, a revision bump or an alarm. The other commands can be applied with
-// for_each_write().
+// a lease checkpoint, a revision bump, an alarm or a SetAuth. The other commands can be applied
+// with for_each_write().
 bool needs_decoding(std::string_view payload);
 
 // The tag byte that starts an encoded command. The values are part of the storage and wire formats.
@@ -179,6 +189,7 @@ enum class CommandKind : std::uint8_t {
   bump_revision = 9,
   guarded = 10,  // An AuthGuard, followed by the command that it guards.
   set_alarm = 11,
+  set_auth = 12,
 };
 
 // Calls `on_put(key, value)` or `on_delete(key)` for each write of an encoded Put or Delete, in
@@ -224,6 +235,7 @@ bool for_each_write(std::string_view payload, OnPut on_put, OnDelete on_delete) 
     case CommandKind::bump_revision:
     case CommandKind::guarded:
     case CommandKind::set_alarm:
+    case CommandKind::set_auth:
       break;
   }
   return false;

@@ -1,4 +1,3 @@
-#include "core/kv/auth_key.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/state_machine.hpp"
 
@@ -41,15 +40,13 @@ bool StateMachine::fits_quota(std::string_view payload) const {
   return !growth || quota_.allows(*growth);
 }
 
-// Users, roles and tokens are exempt, so that logins and administration work at the quota.
 bool StateMachine::fits_quota(const std::vector<const Operation*>& operations) const {
   // Far from the limit, counting every put as a new key saves the lookups.
   const auto fits = [&](bool assumes_new_keys) {
     std::optional<std::uint64_t> growth;
     const auto add = [&](std::uint64_t bytes) { growth = growth.value_or(0) + bytes; };
     for (const Operation* operation : operations) {
-      const auto* op = std::get_if<PutOp>(operation);
-      if (op != nullptr && op->key != auth_state_key) {
+      if (const auto* op = std::get_if<PutOp>(operation)) {
         add(assumes_new_keys ? Quota::key_cost(op->key.size(), op->value.size(), op->lease) +
                                    quota_.history_growth(op->key.size(), 0)
                              : growth_of_put(op->key, op->value.size(), op->lease));
@@ -75,22 +72,7 @@ void StateMachine::enforce_quota(TxnError error) {
   if (const std::optional<Revision> target = quota_.enforce(revisions())) {
     compact({*target});
     quota_.update_status(leases_.all().size());
-  } else if (has_login_overflow()) {
-    compact({});
-    quota_.update_status(leases_.all().size());
   }
-}
-
-// Logins are exempt from the quota, so without this bound a user could fill the memory of a cluster
-// with a strict quota by logging in repeatedly. Deletes alone cannot triple the usage.
-bool StateMachine::has_login_overflow() const {
-  constexpr std::uint64_t margin_bytes = 64 << 20;
-  const QuotaStatus& status = quota_.status();
-  if (!status.is_strict || status.history_bytes <= 3 * status.limit_bytes + margin_bytes) {
-    return false;
-  }
-  const VersionedValue* auth_state = keys_.find(auth_state_key);
-  return auth_state != nullptr && auth_state->mod_revision == revision_;
 }
 
 void StateMachine::restore_quota(const Configuration& configuration, const Alarms& alarms) {

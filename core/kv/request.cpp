@@ -23,6 +23,7 @@ enum class RequestKind : std::uint8_t {
   compact = 14,
   alarm = 20,
   member_change = 21,
+  set_auth = 22,
 };
 
 void write_kind(ByteWriter& out, RequestKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
@@ -81,6 +82,7 @@ Request read_request_in_session(ByteReader& in) {
     case RequestKind::leases:
     case RequestKind::compact:
     case RequestKind::alarm:
+    case RequestKind::set_auth:
       break;
   }
   in.fail();
@@ -223,6 +225,11 @@ void write_request(ByteWriter& out, const Request& request) {
             write_alarm(out, set.alarm);
             out.boolean(set.is_active);
           },
+          [&](const GetAuthRequest&) { ensure(false, "a read of the users is never forwarded"); },
+          [&](const SetAuthRequest& set) {
+            write_kind(out, RequestKind::set_auth);
+            write_auth_record(out, set.record);
+          },
           [&](const CompactRequest& compact) {
             write_kind(out, RequestKind::compact);
             out.boolean(compact.revision.has_value());
@@ -263,6 +270,8 @@ Request read_request(ByteReader& in) {
                            .after_key = std::string(in.text())};
     case RequestKind::alarm:
       return AlarmRequest{read_alarm(in), in.boolean()};
+    case RequestKind::set_auth:
+      return SetAuthRequest{read_auth_record(in)};
     case RequestKind::compact: {
       const bool has_revision = in.boolean();
       const Revision revision{in.varint()};
@@ -307,24 +316,26 @@ std::uint64_t approximate_bytes(const Request& request) {
   // A keep-alive also takes memory in the response and in a checkpoint.
   constexpr std::uint64_t keep_alive_bytes = 48;
   return overhead +
-         std::visit(Overloaded{
-                        [](const GetRequest& get) -> std::uint64_t { return get.key.size(); },
-                        [](const PutRequest& put) -> std::uint64_t {
-                          std::uint64_t bytes = 0;
-                          for (const PutOp& pair : put.pairs) {
-                            bytes += pair.key.size() + pair.value.size();
-                          }
-                          return bytes;
-                        },
-                        [](const DeleteRequest& del) -> std::uint64_t { return del.key.size(); },
-                        [](const RangeRequest& read) { return approximate_bytes(read.range); },
-                        [](const TxnRequest& txn) { return approximate_bytes(txn.txn); },
-                        [](const KeepAliveRequest& keep_alive) -> std::uint64_t {
-                          return keep_alive.leases.size() * keep_alive_bytes;
-                        },
-                        [](const auto&) -> std::uint64_t { return 0; },
-                    },
-                    request);
+         std::visit(
+             Overloaded{
+                 [](const GetRequest& get) -> std::uint64_t { return get.key.size(); },
+                 [](const PutRequest& put) -> std::uint64_t {
+                   std::uint64_t bytes = 0;
+                   for (const PutOp& pair : put.pairs) {
+                     bytes += pair.key.size() + pair.value.size();
+                   }
+                   return bytes;
+                 },
+                 [](const DeleteRequest& del) -> std::uint64_t { return del.key.size(); },
+                 [](const RangeRequest& read) { return approximate_bytes(read.range); },
+                 [](const TxnRequest& txn) { return approximate_bytes(txn.txn); },
+                 [](const KeepAliveRequest& keep_alive) -> std::uint64_t {
+                   return keep_alive.leases.size() * keep_alive_bytes;
+                 },
+                 [](const SetAuthRequest& set) -> std::uint64_t { return set.record.bytes.size(); },
+                 [](const auto&) -> std::uint64_t { return 0; },
+             },
+             request);
 }
 
 }  // namespace graftd::kv

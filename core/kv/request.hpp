@@ -2,6 +2,7 @@
 
 #include "core/bytes.hpp"
 #include "core/configuration.hpp"
+#include "core/kv/auth_record.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/server_state.hpp"
@@ -97,6 +98,17 @@ struct CompactRequest {
 struct AlarmRequest {
   Alarm alarm;
   bool is_active = true;  // False to disarm.
+};
+
+// Reads the AuthRecord linearizably. The response is a GetResponse with its bytes and its auth
+// revision. Only the node itself makes this request.
+struct GetAuthRequest {};
+
+// Replaces the AuthRecord. The response is an AppliedResponse, or the error `auth_changed` unless
+// record.revision directly follows the current auth revision. Only the node itself makes this
+// request.
+struct SetAuthRequest {
+  AuthRecord record;
 };
 
 // Long-polls for the next batch of changes to the keys in a range. The receiving member serves it
@@ -240,7 +252,9 @@ using Request = std::variant<GetRequest,
                              KeepAliveRequest,
                              LeasesRequest,
                              CompactRequest,
-                             AlarmRequest>;
+                             AlarmRequest,
+                             GetAuthRequest,
+                             SetAuthRequest>;
 
 // ---- Responses ----
 
@@ -251,7 +265,7 @@ struct AppliedResponse {
   Revision revision{};  // The store's revision after a write; 0 if the request was not a write.
 };
 
-// The response to a GetRequest for a key that exists.
+// The response to a GetRequest for a key that exists, or to a GetAuthRequest.
 struct GetResponse {
   SharedBytes value;
   Revision mod_revision;  // The revision of the put that wrote the value.
@@ -307,6 +321,7 @@ struct LeasesResponse {
   std::vector<LeaseStatus> leases;
   Revision revision{};  // The revision of the store that served the request.
   bool more = false;    // True if the list of leases or keys continues after this page.
+  AuthRecord auth{};    // Only with LeasesRequest::starts_backup.
 };
 
 // The response to a GetRequest or LeasesRequest whose key or lease does not exist.
@@ -451,7 +466,7 @@ std::uint64_t approximate_bytes(const Request& request);
 
 // Encodes a request that a follower forwards to the leader. The read consistency is not encoded,
 // because local reads are never forwarded. Requires: `request` is not a StatusRequest, a
-// WatchRequest or a read of keys, which every member serves itself.
+// WatchRequest, a GetAuthRequest or a read of keys, which every member serves itself.
 void write_request(ByteWriter& out, const Request& request);
 // Decodes a forwarded request written by write_request(). Malformed input fails the reader, and the
 // result is then meaningless.

@@ -28,6 +28,13 @@ StateRecord to_record(LeaseId id, Duration ttl) {
   return {numbered_record_name(lease_prefix, id.value), Leases::encode({.ttl = ttl})};
 }
 
+StateRecord to_record(const AuthRecord& auth) {
+  StateRecord record{std::string(auth_record_name), {}};
+  ByteWriter out(record.bytes);
+  write_auth_record(out, auth);
+  return record;
+}
+
 std::vector<StateRecord> collect_records(const StateMachine& state_machine,
                                          const Sessions& sessions) {
   std::vector<StateRecord> records = sessions.records();
@@ -35,10 +42,18 @@ std::vector<StateRecord> collect_records(const StateMachine& state_machine,
     records.push_back(
         {numbered_record_name(lease_prefix, lease.id.value), std::move(*lease.bytes)});
   }
+  if (state_machine.auth().revision != Revision{}) {
+    records.push_back(to_record(state_machine.auth()));
+  }
   return records;
 }
 
 bool load_record(const LoadTargets& targets, std::string_view name, std::string_view bytes) {
+  if (name == auth_record_name) {
+    ByteReader in(bytes);
+    AuthRecord auth = read_auth_record(in);
+    return in.finished() && targets.store.load_auth(std::move(auth));
+  }
   if (!name.starts_with(lease_prefix)) {
     return targets.sessions.load(name, bytes);
   }
@@ -51,6 +66,10 @@ StateRecordChanges drain_record_changes(StateMachine& state_machine, Sessions& s
   StateRecordChanges changes = sessions.drain_changes();
   for (Leases::SavedRecord& lease : state_machine.leases().drain_changes()) {
     changes.emplace(numbered_record_name(lease_prefix, lease.id.value), std::move(lease.bytes));
+  }
+  if (state_machine.has_unsaved_auth()) {
+    changes.emplace(auth_record_name, to_record(state_machine.auth()).bytes);
+    state_machine.mark_auth_saved();
   }
   return changes;
 }

@@ -50,14 +50,14 @@ struct SnapshotDelta {
   // The puts and deletes since the previous save. The writer skips those at or before the revision
   // on disk, which a snapshot from the leader may have advanced meanwhile.
   std::deque<KeyVersion> versions{};
-  StateRecordChanges records{};  // The changes to sessions and leases.
+  StateRecordChanges records{};  // The changes to sessions, leases and users.
 };
 
 // One chunk of a full snapshot that is being written to disk, such as one that the leader sends to
 // a follower. After the last chunk, the new snapshot replaces the one on disk.
 struct SnapshotChunk {
   bool first = false;                // Starts a new snapshot and discards any incomplete one.
-  std::vector<StateRecord> records;  // Sessions and leases.
+  std::vector<StateRecord> records;  // Sessions, leases and users.
   std::vector<KeyValue> kvs;         // Keys as they were before the history begins.
   std::optional<SnapshotMetadata> metadata;  // Set only in the last chunk.
   std::vector<KeyVersion> changes{};  // The next part of the history, which is loaded after `kvs`.
@@ -72,27 +72,33 @@ void write_snapshot_metadata(ByteWriter& out, const SnapshotMetadata& metadata);
 // Decodes metadata written by write_snapshot_metadata(). Malformed input fails the reader.
 SnapshotMetadata read_snapshot_metadata(ByteReader& in);
 
+// The name of the StateRecord that holds the AuthRecord.
+constexpr std::string_view auth_record_name = "a";
+
 // The objects into which load_record() restores a snapshot's records. After the last record, pass
 // `leases` to StateMachine::finish_loading().
 struct LoadTargets {
   Sessions& sessions;
   Leases& leases;
+  StateMachine& store;  // Receives the AuthRecord.
 };
 
-// Decodes one StateRecord of a snapshot and adds it to the sessions or the leases,
+// Decodes one StateRecord of a snapshot and adds it to the sessions, the leases or the store,
 // depending on its name. Returns false if the record is unknown, malformed or a duplicate.
 bool load_record(const LoadTargets& targets, std::string_view name, std::string_view bytes);
 // Returns the snapshot record for a lease that is restored from a backup, and so has no grant index
 // or checkpoint.
 StateRecord to_record(LeaseId id, Duration ttl);
-// Returns all snapshot records of the sessions and leases, for a full snapshot.
+// Returns the snapshot record of the users, roles and tokens. Requires: its revision is not 0.
+StateRecord to_record(const AuthRecord& auth);
+// Returns all snapshot records of the sessions, leases and users, for a full snapshot.
 std::vector<StateRecord> collect_records(const StateMachine& state_machine,
                                          const Sessions& sessions);
-// Returns the session and lease records that were changed or deleted since the previous
+// Returns the session, lease and auth records that were changed or deleted since the previous
 // call, for a SnapshotDelta.
 StateRecordChanges drain_record_changes(StateMachine& state_machine, Sessions& sessions);
 
-// Returns the hash of the replicated state: keys, leases, current revision and sessions. Members
+// Returns the hash of the replicated state: keys, leases, users, revision and sessions. Members
 // that have applied the same entries have the same hash. Snapshots store it, and events and the
 // status report it as an ExportedHash.
 Digest compute_state_hash(const StateMachine& state_machine, const Sessions& sessions);

@@ -1,7 +1,6 @@
 #include "core/kv/state_machine.hpp"
 
 #include "core/ensure.hpp"
-#include "core/kv/auth_key.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/deferred_reads.hpp"
 #include "core/kv/freed_value.hpp"
@@ -63,6 +62,9 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
     return {.revision = revision_,
             .error = has_corrupt_alarm() ? TxnError::corrupt : compact(*compaction)};
   }
+  if (const auto* set = std::get_if<SetAuth>(&*command)) {
+    return {.revision = revision_, .error = set_auth(set->record)};
+  }
   if (const auto* bump = std::get_if<BumpRevision>(&*command)) {
     revision_ = bumped_revision(revision_, *bump);
     history_.restart_at(revision_);
@@ -91,6 +93,15 @@ TxnError StateMachine::compact(const CompactHistory& compaction) {
   return TxnError::none;
 }
 
+TxnError StateMachine::set_auth(const AuthRecord& record) {
+  if (record.revision != auth_.revision.next()) {
+    return TxnError::auth_changed;
+  }
+  auth_ = record;
+  has_unsaved_auth_ = true;
+  return TxnError::none;
+}
+
 bool StateMachine::relocate(std::uint64_t part) {
   if (part < keys_.leaf_count()) {
     keys_.relocate(part);
@@ -105,11 +116,6 @@ bool StateMachine::relocate(std::uint64_t part) {
 const VersionedValue* StateMachine::find(std::string_view key) const {
   const VersionedValue* latest = keys_.find(key);
   return is_revision_open() ? history_.find(key, latest, revision_) : latest;
-}
-
-bool StateMachine::is_stale(const AuthGuard& guard) const {
-  const VersionedValue* auth_state = find(auth_state_key);
-  return auth_state != nullptr && auth_state->mod_revision > guard.auth_revision;
 }
 
 void StateMachine::record_change(KeyChange change, const VersionedValue* written) {
@@ -230,6 +236,14 @@ bool StateMachine::load_change(KeyVersion version) {
   }
   load_compacted(std::move(version));
   return history_.load(std::move(change));
+}
+
+bool StateMachine::load_auth(AuthRecord record) {
+  if (auth_.revision != Revision{} || record.revision == Revision{}) {
+    return false;
+  }
+  auth_ = std::move(record);
+  return true;
 }
 
 bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {

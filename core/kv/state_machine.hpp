@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/entry.hpp"
+#include "core/kv/auth_record.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/history.hpp"
 #include "core/kv/key_map.hpp"
@@ -56,18 +57,21 @@
 // (core/replica/lessor.hpp). It proposes a revocation when a lease expires, and checkpoints so that
 // the next leader can continue the countdown. A keep-alive normally writes nothing to the log.
 //
+// Users and roles (auth_record.hpp). They are one opaque record beside the keys, with a revision
+// counter of its own. A SetAuth command replaces the record.
+//
 // Sessions (sessions.hpp). A client that times out cannot know whether its write was applied. It
 // can tag writes with its name and a sequence number, and Sessions then detects a retry and returns
 // the original result (thesis §6.3). The caller consults Sessions before StateMachine::apply().
 // These sessions are unrelated to leases and to the sessions of etcd's concurrency package.
 //
 // Snapshots (snapshot.hpp). A snapshot holds each put and delete as a KeyVersion, plus opaque
-// records for the leases and sessions. Loading replays the versions, which rebuilds the keys and
-// the history. Local saves are incremental: a SnapshotDelta has only the changes since the last
+// records for the leases, sessions and users. Loading replays the versions, which rebuilds the keys
+// and the history. Local saves are incremental: a SnapshotDelta has only the changes since the last
 // save. A lagging follower gets a full snapshot in SnapshotChunks, which the leader reads with a
 // SnapshotReader while writes continue. The state hash is a sum over keys and records, so writes
 // update it cheaply, and loading a snapshot verifies it. A backup (backup.hpp) is a separate file
-// format with only keys and leases.
+// format with only keys, leases and users.
 //
 // Invariants:
 //  * The state depends only on the log. Times and random IDs are chosen before a command is
@@ -148,7 +152,7 @@ class StateMachine {
   struct ApplyResult {
     Revision revision;                           // The store's revision afterward.
     std::optional<TxnResult> txn_result{};       // Set if the command was a transaction.
-    TxnError error = TxnError::none;             // Why a transaction or a compaction had no effect.
+    TxnError error = TxnError::none;             // Why the command had no effect.
     LeaseId granted_lease{};                     // The lease that was granted, or 0.
     LeaseId revoked_lease{};                     // The lease that was revoked or expired, or 0.
     std::vector<DeferredRead> deferred_reads{};  // The reads that txn_result still lacks.
@@ -178,7 +182,16 @@ class StateMachine {
 
   // Returns true if the users and roles have changed since `guard` was created, in which case the
   // guarded request must be authorized again.
-  bool is_stale(const AuthGuard& guard) const;
+  bool is_stale(const AuthGuard& guard) const { return auth_.revision > guard.auth_revision; }
+
+  // Returns the users, roles and tokens.
+  const AuthRecord& auth() const { return auth_; }
+
+  // Returns true if a command has changed auth() since the last call of mark_auth_saved().
+  bool has_unsaved_auth() const { return has_unsaved_auth_; }
+
+  // Records that the snapshot that is being saved includes auth().
+  void mark_auth_saved() { has_unsaved_auth_ = false; }
 
   // Returns the puts and deletes applied since the previous call, in order, and clears that list.
   // Their values are shared with the store. Call it when saving a snapshot.
@@ -223,10 +236,10 @@ class StateMachine {
   // Returns the number of keys that currently exist.
   std::uint64_t size() const { return size_before_open_revision_.value_or(keys_.size()); }
 
-  // Returns a hash of the current keys, the leases and the current revision; the history is not
+  // Returns a hash of the current keys, leases, users and revision; the history is not
   // included. It is a sum over the keys, so each write updates it incrementally.
   Digest digest() const {
-    return {digest_ + leases_.digest().value + digest_of(revisions()).value};
+    return {digest_ + leases_.digest().value + auth_.digest().value + digest_of(revisions()).value};
   }
 
   // Returns the part of the store's hash, digest(), that covers the revision: a hash of
@@ -247,6 +260,9 @@ class StateMachine {
   // Replays a put or delete while a snapshot is being loaded, and adds it to the history. Returns
   // false if a revision or the version that it replaced is missing; the store is then unusable.
   bool load_change(KeyVersion version);
+  // Sets auth() while a snapshot is being loaded. Returns false if it is already set, or if
+  // `record` has revision 0.
+  bool load_auth(AuthRecord record);
   // Completes loading a snapshot, after all its keys and records: sets the revisions, adopts
   // `leases`, and attaches the keys to them. Returns false if a key's lease or part of the history
   // is missing; the store is then unusable.
@@ -320,6 +336,7 @@ class StateMachine {
   void preserve_for_views(std::string_view key, const VersionedValue* old);
   ApplyResult apply_decoded(Index index, std::string_view payload);
   TxnError compact(const CompactHistory& compaction);
+  TxnError set_auth(const AuthRecord& record);
   ApplyResult apply_plain(const Payload& payload);
 
   // Returns a put's growth for Quota::allows(). nullopt stands for the current value or lease.
@@ -332,9 +349,6 @@ class StateMachine {
   // Updates the usage and the alarm after a command that ended with `error`, and may compact.
   // Calling it twice for one command has no further effect.
   void enforce_quota(TxnError error);
-  // Returns true if the last revision changed the auth state, and the history is far beyond a
-  // strict quota.
-  bool has_login_overflow() const;
 
   TxnError validate(const std::vector<const Operation*>& operations, const AuthGuard& guard) const;
   TxnError validate(LeaseId lease_id, const GrantLeaseOp* grant, const AuthGuard& guard) const;
@@ -350,6 +364,8 @@ class StateMachine {
   std::optional<std::uint64_t> size_before_open_revision_;
   History history_;
   Leases leases_;
+  AuthRecord auth_;
+  bool has_unsaved_auth_ = false;
   Quota quota_;
   std::deque<KeyVersion> unsaved_;
   std::map<NodeId, SnapshotView> views_;

@@ -233,6 +233,7 @@ enum class TxnError : std::uint8_t {
   forbidden,        // A lease has keys that the caller may not write.
   quota_exceeded,   // The write would add data beyond the quota, or the alarm is active.
   corrupt,          // A CORRUPT alarm is active.
+  auth_changed,     // Another SetAuth came first. Never the result of a transaction.
 };
 
 // The result of a transaction: which branch ran, and what each of its operations returned.

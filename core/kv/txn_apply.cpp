@@ -1,6 +1,5 @@
 #include "core/kv/txn_apply.hpp"
 
-#include "core/kv/auth_key.hpp"
 #include "core/overloaded.hpp"
 
 #include <algorithm>
@@ -20,13 +19,11 @@ bool may_use(const Lease& lease, const AuthGuard& guard) {
   return !guard.lease_key_ranges || has_only_keys_in(lease, *guard.lease_key_ranges);
 }
 
-// An operator must be able to log in to disarm the alarm. The leader proposes an expiry only once,
-// so a rejected one would leave its lease behind.
+// The leader proposes an expiry only once, so a rejected one would leave its lease behind.
 bool is_allowed_during_corrupt_alarm(const Operation* operation) {
-  const std::string* key = key_written_by(*operation);
   const auto* revoke = std::get_if<RevokeLeaseOp>(operation);
   return std::holds_alternative<RangeOp>(*operation) ||
-         (key != nullptr && *key == auth_state_key) ||
+
          (revoke != nullptr && revoke->as_of != Index{});
 }
 

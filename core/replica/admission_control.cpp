@@ -1,6 +1,5 @@
 #include "core/replica/admission_control.hpp"
 
-#include "core/kv/auth_key.hpp"
 #include "core/kv/range_set.hpp"
 
 #include <algorithm>
@@ -139,6 +138,13 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
   if (const auto* txn = std::get_if<kv::TxnRequest>(&request)) {
     return check_txn(txn->txn);
   }
+  if (const auto* set = std::get_if<kv::SetAuthRequest>(&request);
+      set != nullptr && set->record.bytes.size() > request_bytes_ceiling) {
+    return limit_error("the size of all users, roles and tokens in bytes",
+                       set->record.bytes.size(),
+                       request_bytes_ceiling,
+                       "delete some of them");
+  }
   return std::nullopt;
 }
 
@@ -148,19 +154,10 @@ std::optional<kv::Error> AdmissionControl::check_size(std::string_view key,
   if (bytes <= options_.request_bytes_max) {
     return std::nullopt;
   }
-  if (key != kv::auth_state_key) {
-    return limit_error("the size of the key and the value in bytes",
-                       bytes,
-                       options_.request_bytes_max,
-                       "raise -request-bytes-max");
-  }
-  if (bytes > request_bytes_ceiling) {
-    return limit_error("the size of all users, roles and tokens in bytes",
-                       bytes,
-                       request_bytes_ceiling,
-                       "delete some of them");
-  }
-  return std::nullopt;
+  return limit_error("the size of the key and the value in bytes",
+                     bytes,
+                     options_.request_bytes_max,
+                     "raise -request-bytes-max");
 }
 
 std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {

@@ -53,6 +53,8 @@ kv::Error command_error(kv::TxnError error, const Revisions& revisions) {
       return {kv::ErrorCode::corrupt,
               "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl "
               "alarm list names, then run etcdctl alarm disarm"};
+    case kv::TxnError::auth_changed:
+      return stale_auth_error();
     case kv::TxnError::none:
       break;
   }

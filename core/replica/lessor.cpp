@@ -135,6 +135,9 @@ kv::Response Lessor::lease_status(const kv::LeasesRequest& request) const {
   const kv::Leases& leases = state_.store().leases();
   kv::LeasesResponse result;
   result.revision = state_.store().revisions().current;
+  if (request.starts_backup) {
+    result.auth = state_.store().auth();
+  }
   const auto add = [&](LeaseId id, const kv::Lease& lease) {
     result.leases.push_back({.id = id,
                              .ttl = lease.ttl,

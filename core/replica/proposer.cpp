@@ -54,6 +54,9 @@ void Proposer::advance(StepContext& ctx) {
 }
 
 void Proposer::append_write(StepContext& ctx, PendingId pending_id) {
+  if (const auto* set = std::get_if<kv::SetAuthRequest>(&pending_.at(pending_id).request)) {
+    return propose(ctx, pending_id, kv::SetAuth{set->record});
+  }
   std::optional<kv::SessionKey> session = find_session_key(pending_.at(pending_id).request);
   if (const auto* txn = std::get_if<kv::TxnRequest>(&pending_.at(pending_id).request)) {
     if (session) {

@@ -30,6 +30,9 @@ void ReadService::serve(StepContext& ctx, PendingId pending_id) {
     responder_.respond(ctx, pending_id, lessor_.lease_status(*leases));
   } else if (const auto* get = std::get_if<kv::GetRequest>(&pending.request)) {
     responder_.respond(ctx, pending_id, read_key(*get));
+  } else if (std::holds_alternative<kv::GetAuthRequest>(pending.request)) {
+    const kv::AuthRecord& auth = state_.store().auth();
+    responder_.respond(ctx, pending_id, kv::GetResponse{auth.bytes, auth.revision});
   } else {
     views_.start(ctx, pending_id, raft_.configuration().hash_key);
   }

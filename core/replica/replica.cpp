@@ -65,6 +65,8 @@ class Replica::Impl {
 
   kv::StateMachine release_store() { return std::move(state_.store()); }
 
+  bool has_recovered() const { return has_recovered_; }
+
   LeaderContact leader_contact() const { return leader_.contact(); }
 
   kv::MembersResponse members(Instant now) const { return membership_.member_list(now); }
@@ -106,6 +108,7 @@ class Replica::Impl {
   // Returns true if this member has all that the leader has committed, and has applied it now or at
   // an earlier time. A long transaction therefore does not make a member unready.
   bool is_caught_up() const;
+  bool has_applied_leader_commit() const;
   // Returns the oldest revision that reads, watches and snapshot transfers still need in memory.
   Revision oldest_pinned_revision(Instant now);
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
@@ -139,6 +142,7 @@ class Replica::Impl {
   Index sliced_commit_index_;                     // The commit index at the last apply_committed().
   std::optional<Instant> next_slice_;             // When unfinished work continues.
   bool has_caught_up_ = false;                    // is_caught_up() has been true.
+  bool has_recovered_ = false;                    // has_applied_leader_commit() has been true.
   bool has_held_requests_ = false;                // A request is queued because of awaits_voters().
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
 };
@@ -272,6 +276,13 @@ bool Replica::Impl::is_caught_up() const {
          commit >= *leader_commit &&
          (raft_.is_leader() ? raft_.has_committed_in_term()
                             : raft_.last_leader_contact().has_value());
+}
+
+// A leader's commit index may be too low until it has committed an entry of its term (thesis §6.4).
+bool Replica::Impl::has_applied_leader_commit() const {
+  const std::optional<Position> applied = raft_.log().position_at(state_.index());
+  return is_caught_up() && applied && applied->term == raft_.term() &&
+         (raft_.is_leader() || applied->index >= raft_.recent_leader_commit());
 }
 
 // ---- Inputs ----
@@ -531,11 +542,13 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
   }
   std::visit(Overloaded{
                  [&](const kv::GetRequest&) { reads_.start_linearizable(ctx, pending_id); },
+                 [&](const kv::GetAuthRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::RangeRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::KeepAliveRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::LeasesRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::WatchRequest&) { start_watch(ctx, pending_id); },
                  [&](const kv::PutRequest&) { proposer_.propose_write(ctx, pending_id); },
+                 [&](const kv::SetAuthRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::DeleteRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::TxnRequest& txn) {
                    kv::is_read_only(txn.txn) ? reads_.start_linearizable(ctx, pending_id)
@@ -597,6 +610,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     apply_committed(ctx);
   }
   has_caught_up_ = has_caught_up_ || is_caught_up();
+  has_recovered_ = has_recovered_ || has_applied_leader_commit();
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
   lessor_.advance(ctx);
   const kv::History& history = state_.store().history();
@@ -775,6 +789,10 @@ kv::StatusResponse Replica::status(Instant now) const { return impl_->status(now
 std::uint64_t Replica::estimate_response_bytes(const kv::Request& request) const {
   return kv::estimate_response_bytes(impl_->store(), request);
 }
+
+const kv::AuthRecord& Replica::auth() const { return impl_->store().auth(); }
+
+bool Replica::has_recovered() const { return impl_->has_recovered(); }
 
 const kv::VersionedValue* Replica::find(std::string_view key) const {
   return impl_->store().find(key);

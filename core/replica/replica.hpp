@@ -107,6 +107,11 @@ class Replica {
   // Returns the value of `key` in this member's applied state, or null if the key does not exist.
   // The read is not linearizable. The pointer is valid until the next step.
   const kv::VersionedValue* find(std::string_view key) const;
+  // Returns the users, roles and tokens in this member's applied state. Valid until the next step.
+  const kv::AuthRecord& auth() const;
+  // Returns true once this member has applied every entry that its leader had committed when this
+  // member started. It stays true without a leader.
+  bool has_recovered() const;
   // Returns the approximate size of what `request` would read from this member's applied state; see
   // kv::estimate_response_bytes().
   std::uint64_t estimate_response_bytes(const kv::Request& request) const;

@@ -42,11 +42,13 @@ bool is_removal(const kv::Request& request) {
 bool is_write(const kv::Request& request) {
   return std::holds_alternative<kv::PutRequest>(request) ||
          std::holds_alternative<kv::DeleteRequest>(request) ||
+         std::holds_alternative<kv::SetAuthRequest>(request) ||
          (std::holds_alternative<kv::TxnRequest>(request) && !is_read_only_txn(request));
 }
 
 bool is_read_only(const kv::Request& request) {
   return std::holds_alternative<kv::GetRequest>(request) ||
+         std::holds_alternative<kv::GetAuthRequest>(request) ||
          std::holds_alternative<kv::RangeRequest>(request) ||
          std::holds_alternative<kv::WatchRequest>(request) ||
          std::holds_alternative<kv::KeepAliveRequest>(request) ||
@@ -57,6 +59,7 @@ bool is_read_only(const kv::Request& request) {
 
 bool is_key_read(const kv::Request& request) {
   return std::holds_alternative<kv::GetRequest>(request) ||
+         std::holds_alternative<kv::GetAuthRequest>(request) ||
          std::holds_alternative<kv::RangeRequest>(request) || is_read_only_txn(request);
 }
 

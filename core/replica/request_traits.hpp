@@ -6,7 +6,7 @@
 
 namespace graftd::replica {
 
-// Returns true for a put, a delete or a transaction that can write.
+// Returns true for a put, a delete, a transaction that can write, or a change of the users.
 bool is_write(const kv::Request& request);
 
 // Returns true for a transaction that only reads, and therefore does not enter the log.
@@ -21,7 +21,8 @@ bool is_read_only(const kv::Request& request);
 // Returns true for a read of keys or leases that any member serves from its own state.
 bool is_local_read(const kv::Request& request);
 
-// Returns true for a get, a range read or a read-only transaction, none of which is ever forwarded.
+// Returns true for a get, a range read, a read-only transaction or a read of the users, none of
+// which is ever forwarded.
 bool is_key_read(const kv::Request& request);
 
 // Returns the session key of a write, or nullopt if the request is not a write in a session.

@@ -97,6 +97,7 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
 
 // The entry threshold is checked once per interval, the size limits in every step. See failure case
 // S16 (docs/internals/reliability.md). A compaction frees disk space only once it is saved.
+// Changed users are saved at once, so that a member that restarts without a quorum still has them.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
   const bool is_check_time = now.mono >= next_check_;
   if (is_check_time) {
@@ -109,7 +110,8 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
   return (is_check_time && (entries >= options_.snapshot_threshold ||
                             state_.store().revisions().compacted > saved_compacted_)) ||
          unsaved_bytes_ >= options_.snapshot_bytes_max ||
-         state_.store().unsaved_count() >= unsaved_versions_max;
+         state_.store().unsaved_count() >= unsaved_versions_max ||
+         state_.store().has_unsaved_auth();
 }
 
 void SnapshotManager::save(StepContext& ctx) {
@@ -200,8 +202,9 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
   IncomingSnapshot& snapshot = *incoming_;
   bool valid = true;
   for (const kv::StateRecord& record : chunk.records) {
-    valid =
-        kv::load_record({snapshot.sessions, snapshot.leases}, record.name, record.bytes) && valid;
+    valid = kv::load_record(
+                {snapshot.sessions, snapshot.leases, snapshot.store}, record.name, record.bytes) &&
+            valid;
   }
   for (const kv::KeyValue& kv : chunk.kvs) {
     snapshot.store.load(kv.key, kv.versioned);

@@ -10,7 +10,8 @@ namespace graftd::replica {
 
 namespace {
 
-// Records are at most 2 KiB, so this many go into a chunk whatever its size limit is.
+// Session and lease records are at most 2 KiB, so this many go into a chunk whatever its size limit
+// is.
 constexpr std::size_t records_per_chunk_min = 32;
 // A follower that has been silent for this long no longer pins the log or the history.
 constexpr Duration follower_silence_timeout = std::chrono::seconds(10);
@@ -96,7 +97,10 @@ ChunkPayload SnapshotSender::next_chunk(Transfer& transfer) {
   for (; transfer.records_sent < transfer.records.size(); ++transfer.records_sent) {
     kv::StateRecord& record = transfer.records[transfer.records_sent];
     const std::uint64_t record_bytes = kv::approximate_record_bytes(record.name, record.bytes);
-    if (chunk.records.size() >= records_per_chunk_min && bytes + record_bytes > bytes_max) {
+    const bool can_wait = record.name == kv::auth_record_name
+                              ? bytes > 0
+                              : chunk.records.size() >= records_per_chunk_min;
+    if (can_wait && bytes + record_bytes > bytes_max) {
       return chunk;
     }
     bytes += record_bytes;

@@ -92,6 +92,7 @@ void BackupStream::write_header(const kv::LeasesResponse& response) {
     return std::exchange(on_started_, nullptr)(replica::ClientResponse{.body = error});
   }
   header_.revision = response.revision;
+  header_.auth = response.auth;
   last_seen_revision_ = response.revision;
   for (const kv::LeaseStatus& lease : response.leases) {
     header_.leases.emplace_back(lease.id, lease.ttl);

@@ -1,6 +1,5 @@
 #include "net/api/watch_feed.hpp"
 
-#include "core/kv/auth_key.hpp"
 #include "net/api/watch_set.hpp"
 
 #include <algorithm>
@@ -41,7 +40,9 @@ std::uint64_t next_feed_id() {
 }  // namespace
 
 WatchFeed::WatchFeed(auth::Authorizer& authorizer, WatchFeedOptions options)
-    : authorizer_(authorizer), options_(std::move(options)), feed_id_(next_feed_id()) {}
+    : authorizer_(authorizer), options_(std::move(options)), feed_id_(next_feed_id()) {
+  auth_subscription_ = authorizer_.subscribe([this] { schedule_all(); });
+}
 
 void WatchFeed::read_revisions(Revision keep_from, auth::ResponseCallback done) {
   const auth::Callbacks& callbacks = authorizer_.callbacks();
@@ -132,7 +133,7 @@ std::optional<SharedBatch> WatchFeed::read_recent(const WatchCursor& watch, std:
 
 // ---- The long poll ----
 
-// The request bypasses the Authorizer, because the feed must also see changes of the auth state.
+// The request bypasses the Authorizer, because the feed serves the watches of all users.
 void WatchFeed::poll() {
   const auth::Callbacks& callbacks = authorizer_.callbacks();
   const bool has_lost_leader = options_.leader_contact() == replica::LeaderContact::lost;
@@ -187,9 +188,6 @@ void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
 }
 
 void WatchFeed::add_recent(SharedEvent event) {
-  if (event->key == kv::auth_state_key) {
-    return schedule_all();
-  }
   recent_bytes_ += event_size(*event, true);
   recent_.push_back(std::move(event));
   ++undispatched_;

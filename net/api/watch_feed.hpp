@@ -90,7 +90,7 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
   void poll();
   void on_poll_result(const replica::ClientResponse& result);
-  // Appends an event to recent_, unless it is a change of the auth state.
+  // Appends an event to recent_.
   void add_recent(SharedEvent event);
   // Advances start_revision_ until the recent events are within their limits.
   void trim_recent();
@@ -116,6 +116,7 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   void arm_timer();
 
   auth::Authorizer& authorizer_;
+  std::shared_ptr<void> auth_subscription_;  // Makes idle watches check their permissions.
   const WatchFeedOptions options_;
   const std::uint64_t feed_id_;  // See kv::WatchRequest::feed_id.
   replica::ClientResponse header_{};

@@ -1,7 +1,6 @@
 #include "net/api/watch_set.hpp"
 
 #include "core/ensure.hpp"
-#include "core/kv/auth_key.hpp"
 #include "core/replica/errors.hpp"
 
 #include <fmt/core.h>
@@ -99,7 +98,7 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   ensure(!contains(id), "a watch is added under an unused ID");
   feed_->update_header(state);
   kv::KeyRange& range = options.range;
-  if (range.from == kv::auth_state_key) {
+  if (range.from.empty()) {
     range.from.assign(1, '\0');  // The first key that a client can use.
   }
   const std::size_t bytes =

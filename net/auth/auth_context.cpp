@@ -371,6 +371,11 @@ kv::AuthGuard AuthContext::make_guard(const PendingRequest& pending, const KeyAc
   if ((access.grants_lease || has_session(pending.request)) && key_restrictions() != nullptr) {
     guard.owner = {digest_of(user_).value | 1U};
   }
+  // In etcd, any user may read the TTL of a lease.
+  if (const auto* leases = std::get_if<kv::LeasesRequest>(&pending.request);
+      leases != nullptr && !leases->with_keys && authorizer_.service().has_etcd_rules()) {
+    return guard;
+  }
   if (const Permissions* permissions = access.leases.empty() ? nullptr : key_restrictions()) {
     guard.lease_key_ranges.emplace();
     for (const KeyGrant& grant : permissions->grants) {

@@ -13,8 +13,8 @@
 
 // Authentication and role-based authorization, shared by the HTTP API and the etcd API.
 //
-// Users, roles and tokens form the auth state. It is stored as the value of one reserved key, so
-// Raft replicates it like any other data. Each member authorizes requests against the copy that it
+// Users, roles and tokens form the auth state. It is stored as one kv::AuthRecord beside the keys,
+// and Raft replicates it. Each member authorizes requests against the copy that it
 // has applied, which normally costs no round trip to the leader.
 //
 // That copy can be out of date. Three rules cover this:

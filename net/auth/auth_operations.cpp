@@ -59,15 +59,15 @@ void write_auth_state(const AuthOperation& op,
                       const std::function<void()>& on_conflict) {
   const std::string changes = describe_changes(before.state, after);
   const auto on_response = [=](const replica::ClientResponse& response) {
-    const auto* txn = std::get_if<kv::TxnResponse>(&response.body);
-    if (txn == nullptr) {
+    const auto* error = std::get_if<kv::Error>(&response.body);
+    if (error != nullptr && error->code == kv::ErrorCode::auth_changed) {
+      return on_conflict();
+    }
+    if (!std::holds_alternative<kv::AppliedResponse>(response.body)) {
       if (std::holds_alternative<kv::UnknownOutcome>(response.body)) {
         op.context->audit_allowed("outcome unknown: " + changes);
       }
       return op.fail(response.body);
-    }
-    if (!txn->result.succeeded) {
-      return on_conflict();
     }
     op.context->audit_allowed(changes);
     done();

@@ -20,7 +20,7 @@ namespace graftd::auth {
 // One revision of the cluster's users, roles and tokens, with each user's effective permissions
 // precomputed. A node authorizes requests against the newest one that it knows.
 struct ActiveAuthState {
-  // The mod revision of kv::auth_state_key, or 0 if no auth state has been stored.
+  // The kv::AuthRecord::revision, or 0 if no auth state has been stored.
   Revision revision{};
   AuthState state{};
   std::map<std::string, Permissions, std::less<>> permissions{};  // By user name.
@@ -84,7 +84,7 @@ class AuthService {
   // the TLS handshake.
   bool identify(net::ClientAccount& account, const net::PeerIdentity& certificate) const;
 
-  // Decodes `encoded`, the value of kv::auth_state_key with the mod revision `revision`, makes it
+  // Decodes `encoded`, the bytes of the kv::AuthRecord with the revision `revision`, makes it
   // the current auth state and runs the change callback. Does nothing unless `revision` is newer
   // than the current one.
   void update_state(Revision revision, std::string_view encoded);

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "core/kv/auth_key.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/types.hpp"
 
@@ -15,11 +14,8 @@ namespace graftd::auth {
 
 // The access control data of a cluster: its users, roles and tokens.
 //
-// All of it is stored as the value of one key, so it is replicated, saved and restored like any
-// other data. It is changed by compare-and-swap, so two administrators cannot each remove the
-// other. That key, kv::auth_state_key, is the empty string. It is not a valid client key, so
-// clients lose no key name. It also sorts before all other keys, so moving the start of a range is
-// enough to exclude it (see exclude_auth_key() in key_access.hpp).
+// All of it is stored in one kv::AuthRecord, which is replicated, saved and restored with the keys.
+// It is changed by compare-and-swap, so two administrators cannot each remove the other.
 
 // Permission to read, write, or read and write the keys in a range. Part of a role.
 struct KeyGrant {
@@ -72,7 +68,7 @@ struct AccessToken {
   bool is_expired(WallInstant now) const { return expires_at && *expires_at <= now; }
 };
 
-// All users, roles and tokens of a cluster. It is replicated as the value of kv::auth_state_key.
+// All users, roles and tokens of a cluster. It is replicated as a kv::AuthRecord.
 struct AuthState {
   // Whether permissions are enforced. While this is true, edits must leave an administrator.
   bool auth_enabled = false;
@@ -105,7 +101,7 @@ bool has_root_user(const AuthState& state);
 // Converts the `key` and `range_end` of an etcd permission. Returns nullopt if they enclose no key.
 std::optional<kv::KeyRange> etcd_permission_range(const std::string& key, const std::string& end);
 
-// Serializes `state` in the versioned binary format that is stored under kv::auth_state_key.
+// Serializes `state` in the versioned binary format that is stored in a kv::AuthRecord.
 std::string encode_auth_state(const AuthState& state);
 // Decodes the output of encode_auth_state(). Fails closed: for malformed bytes or an unknown format
 // version, returns a state with authentication enabled and no users.

@@ -53,9 +53,7 @@ void Authorizer::submit(AuthContext* auth_context,
                         Instant deadline,
                         RequestOrigin&& origin,
                         ResponseCallback&& done) {
-  const bool can_access_auth_key =
-      auth_context != nullptr && auth_context->required_permission() == RequiredPermission::admin;
-  if (!can_access_auth_key && !exclude_auth_key(request)) {
+  if (!exclude_empty_key(request)) {
     return post_error({kv::ErrorCode::bad_request, "a key must have at least one character"},
                       std::move(done));
   }
@@ -76,15 +74,14 @@ void Authorizer::refresh_state(Instant deadline, AuthCallback done) {
       service_.update_state(found->mod_revision, found->value);
     } else if (const auto* error = std::get_if<kv::Error>(&response.body)) {
       return done(*error);
-    } else if (!std::holds_alternative<kv::NotFound>(response.body)) {
+    } else {
       return done(kv::Error{kv::ErrorCode::no_quorum,
                             "timed out waiting for a leader to confirm the current permissions"});
     }
     service_.mark_caught_up();
     done(std::nullopt);
   };
-  callbacks_.submit(
-      kv::GetRequest{std::string(kv::auth_state_key)}, deadline, {}, std::move(on_response));
+  callbacks_.submit(kv::GetAuthRequest{}, deadline, {}, std::move(on_response));
 }
 
 // A call cannot join the read that is in flight, because that read may have begun before the
@@ -116,21 +113,15 @@ void Authorizer::write_state(Revision expected_revision,
                              const AuthState& state,
                              Instant deadline,
                              ResponseCallback done) {
-  std::string bytes = encode_auth_state(state);
-  kv::Txn txn;
-  txn.comparisons.push_back({.range = kv::single_key_range(kv::auth_state_key),
-                             .target = kv::CompareTarget::mod_revision,
-                             .number = expected_revision.value});
-  txn.then_ops.emplace_back(kv::PutOp{std::string(kv::auth_state_key), bytes});
-  auto on_response = [this, bytes = std::move(bytes), done = std::move(done)](
-                         const replica::ClientResponse& response) {
-    const auto* result = std::get_if<kv::TxnResponse>(&response.body);
-    if (result != nullptr && result->result.succeeded) {
-      service_.update_state(result->revision, bytes);
-    }
-    done(response);
-  };
-  callbacks_.submit(kv::TxnRequest{std::move(txn)}, deadline, {}, std::move(on_response));
+  const kv::AuthRecord record{expected_revision.next(), encode_auth_state(state)};
+  auto on_response =
+      [this, record, done = std::move(done)](const replica::ClientResponse& response) {
+        if (std::holds_alternative<kv::AppliedResponse>(response.body)) {
+          service_.update_state(record.revision, record.bytes);
+        }
+        done(response);
+      };
+  callbacks_.submit(kv::SetAuthRequest{record}, deadline, {}, std::move(on_response));
 }
 
 bool Authorizer::verify_secret(std::string_view secret, const AccessToken& token) {
@@ -234,10 +225,22 @@ void Authorizer::register_stream(const std::shared_ptr<AuthContext>& auth_contex
   streams_.push_back(auth_context);
 }
 
+std::shared_ptr<void> Authorizer::subscribe(std::function<void()> callback) {
+  std::erase_if(subscribers_, [](const auto& subscriber) { return subscriber.expired(); });
+  auto subscription = std::make_shared<std::function<void()>>(std::move(callback));
+  subscribers_.push_back(subscription);
+  return subscription;
+}
+
 void Authorizer::reauthorize_streams() {
   for (const std::weak_ptr<AuthContext>& stream : std::vector(streams_)) {
     if (const std::shared_ptr<AuthContext> auth_context = stream.lock()) {
       auth_context->reauthorize();
+    }
+  }
+  for (const auto& subscriber : std::vector(subscribers_)) {
+    if (const auto callback = subscriber.lock()) {
+      (*callback)();
     }
   }
 }

@@ -114,8 +114,7 @@ class Authorizer {
   // later with the response; a denied request gets a kv::Error and has no effect.
   //
   // `auth_context` must have been authenticated. It may be null while can_skip_auth() is true,
-  // which skips authorization. Only routes that require admin, such as backup, can access the key
-  // that stores the auth state. A lease that the request grants without an ID gets a random one.
+  // which skips authorization. A lease that the request grants without an ID gets a random one.
   void submit(AuthContext* auth_context,
               kv::Request&& request,
               Instant deadline,
@@ -139,7 +138,7 @@ class Authorizer {
   void try_refresh_state(const Requester& requester, AuthCallback done);
 
   // Replaces the auth state of `expected_revision` with `state` by compare-and-swap. `done`
-  // receives the replica's response: a kv::TxnResponse that has not succeeded if another update
+  // receives the replica's response: a kv::AppliedResponse, or `auth_changed` if another update
   // came first. After a success, `state` is in effect on this node before `done` runs.
   void write_state(Revision expected_revision,
                    const AuthState& state,
@@ -174,6 +173,8 @@ class Authorizer {
   // Registers the context of a long-lived request, such as a watch, with reauthorize_streams().
   // Holds only a weak reference, so the context needs no deregistration.
   void register_stream(const std::shared_ptr<AuthContext>& auth_context);
+  // Makes reauthorize_streams() run `callback` for as long as the caller keeps the result.
+  [[nodiscard]] std::shared_ptr<void> subscribe(std::function<void()> callback);
   // Checks every registered stream against the current auth state, and runs the on_access_revoked()
   // callback of each one that is denied. Call it after each change of the auth state.
   void reauthorize_streams();
@@ -204,6 +205,7 @@ class Authorizer {
   Instant next_extension_at_{};
   WallInstant streams_scanned_at_{};
 
+  std::vector<std::weak_ptr<std::function<void()>>> subscribers_;
   std::vector<std::weak_ptr<AuthContext>> streams_;
   // The size of streams_ after expired entries were last removed.
   std::size_t streams_after_prune_ = 0;

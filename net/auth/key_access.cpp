@@ -9,15 +9,15 @@
 namespace graftd::auth {
 namespace {
 
-// The smallest key that a client can use: the successor of the empty auth state key.
+// The smallest key that a client can use: the successor of the empty key.
 constexpr std::string_view first_key("\0", 1);
 constexpr std::size_t displayed_key_bytes_max = 100;
 
-// Implements exclude_auth_key(). There is an overload for every kind of request and operation and
+// Implements exclude_empty_key(). There is an overload for every kind of request and operation and
 // no fallback, so a new kind does not compile until it is handled here.
-struct AuthKeyExcluder {
+struct EmptyKeyExcluder {
   bool operator()(kv::KeyRange& range) const {
-    if (range.from == kv::auth_state_key) {
+    if (range.from.empty()) {
       range.from = first_key;
     }
     return true;
@@ -30,9 +30,9 @@ struct AuthKeyExcluder {
 
   bool operator()(kv::Comparison& comparison) const { return (*this)(comparison.range); }
 
-  bool operator()(kv::PutOp& op) const { return op.key != kv::auth_state_key; }
+  bool operator()(kv::PutOp& op) const { return !op.key.empty(); }
 
-  bool operator()(kv::UpdateOp& op) const { return op.key != kv::auth_state_key; }
+  bool operator()(kv::UpdateOp& op) const { return !op.key.empty(); }
 
   bool operator()(kv::DeleteRangeOp& op) const { return (*this)(op.range); }
 
@@ -40,9 +40,9 @@ struct AuthKeyExcluder {
 
   bool operator()(kv::NestedTxn& op) const { return (*this)(op.nested.front()); }
 
-  bool operator()(kv::GetRequest& get) const { return get.key != kv::auth_state_key; }
+  bool operator()(kv::GetRequest& get) const { return !get.key.empty(); }
 
-  bool operator()(kv::DeleteRequest& del) const { return del.key != kv::auth_state_key; }
+  bool operator()(kv::DeleteRequest& del) const { return !del.key.empty(); }
 
   bool operator()(kv::PutRequest& put) const { return std::ranges::all_of(put.pairs, *this); }
 
@@ -78,6 +78,11 @@ struct AuthKeyExcluder {
   bool operator()(kv::CompactRequest&) const { return true; }
 
   bool operator()(kv::AlarmRequest&) const { return true; }
+
+  // Only the Authorizer itself may make these requests.
+  bool operator()(kv::GetAuthRequest&) const { return false; }
+
+  bool operator()(kv::SetAuthRequest&) const { return false; }
 
   bool visit_all(std::vector<kv::Operation>& operations) const {
     return std::ranges::all_of(
@@ -152,6 +157,8 @@ struct AccessCollector {
             [](const kv::MembersRequest&) {},
             [](const kv::StatusRequest&) {},
             [](const kv::AlarmRequest&) {},
+            [](const kv::GetAuthRequest&) {},
+            [](const kv::SetAuthRequest&) {},
             [](const kv::CompactRequest&) {}},
         request);
   }
@@ -210,7 +217,7 @@ std::string describe_range(const kv::KeyRange& range) {
 
 }  // namespace
 
-bool exclude_auth_key(kv::Request& request) { return std::visit(AuthKeyExcluder{}, request); }
+bool exclude_empty_key(kv::Request& request) { return std::visit(EmptyKeyExcluder{}, request); }
 
 KeyAccess key_access_of(const kv::Request& request) {
   AccessCollector collector;
@@ -233,6 +240,8 @@ bool involves_leader(const kv::Request& request) {
                  [](const kv::KeepAliveRequest&) { return true; },
                  [](const kv::CompactRequest&) { return true; },
                  [](const kv::AlarmRequest&) { return true; },
+                 [](const kv::GetAuthRequest&) { return true; },
+                 [](const kv::SetAuthRequest&) { return true; },
                  [](const kv::JoinRequest&) { return true; },
                  [](const kv::RemoveRequest&) { return true; },
                  [](const kv::PromoteRequest&) { return true; },

@@ -14,10 +14,10 @@
 
 namespace graftd::auth {
 
-// Keeps `request` away from kv::auth_state_key, the empty key that stores the auth state. Every
+// Keeps `request` away from the empty key, which is invalid and therefore needs no grant. Every
 // range that starts at that key is changed to start just after it. Returns false if the request
-// names the key directly, in which case the caller must reject the request.
-[[nodiscard]] bool exclude_auth_key(kv::Request& request);
+// names that key or accesses the kv::AuthRecord, in which case the caller must reject it.
+[[nodiscard]] bool exclude_empty_key(kv::Request& request);
 
 // The keys and leases that a request may access, which its user must have permissions for.
 struct KeyAccess {

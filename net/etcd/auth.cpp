@@ -2,6 +2,10 @@
 
 #include "net/auth/auth_edits.hpp"
 #include "net/auth/auth_operations.hpp"
+#include "net/base64.hpp"
+#include "net/password_hash.hpp"
+
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>
@@ -317,10 +321,25 @@ void handle_user_change_password(ServiceContext& context,
       return state.users.contains(name) ? auth::set_password(state, name, hash) : user_not_found();
     });
   };
-  // In etcd, a change to the empty password disables the user's logins.
-  request.password().empty() && has_etcd_rules(context)
-      ? change("")
-      : auth::hash_new_password(call.op, request.password(), change);
+  if (!request.password().empty() || !has_etcd_rules(context)) {
+    return auth::hash_new_password(call.op, request.password(), change);
+  }
+  // Without a password, etcd stores the given hash. One that is empty or not bcrypt disables
+  // logins.
+  const std::optional<std::string> hash = net::decode_base64(request.hashedpassword());
+  if (!hash) {
+    return respond(
+        grpc::Status{grpc::StatusCode::unknown,
+                     "auth: authentication failed, password was given for no password user"});
+  }
+  const bool is_supported = net::is_supported_bcrypt(*hash);
+  if (!is_supported && hash->starts_with("$2")) {
+    return call.op.fail(kv::Error{kv::ErrorCode::bad_request,
+                                  fmt::format("hashedPassword is not a bcrypt hash with a cost of "
+                                              "at most {}; hash the password again",
+                                              net::bcrypt_cost_max)});
+  }
+  change(is_supported ? *hash : "");
 }
 
 void handle_user_grant_role(ServiceContext& context,

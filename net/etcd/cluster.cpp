@@ -75,24 +75,22 @@ void with_local_members(ServiceContext& context,
                  });
 }
 
-// A client that has not logged in gets only what it needs to find the members, as Patroni does.
+// Unless `is_complete` is set, the response omits the header and the peer URLs.
 void send_member_list(ServiceContext& context,
-                      bool is_user,
+                      bool is_complete,
                       bool committed_only,
                       const Responder<pb::MemberListResponse>& respond) {
-  const auto send = [respond, is_user](const ServiceContext& self,
-                                       const replica::ClientResponse& result,
-                                       const kv::MembersResponse& list) {
+  const auto send = [respond, is_complete](const ServiceContext& self,
+                                           const replica::ClientResponse& result,
+                                           const kv::MembersResponse& list) {
     pb::MemberListResponse response;
     pb::ResponseHeader& header = *response.mutable_header();
-    if (is_user) {
+    if (is_complete) {
       self.write_header(header, result, Revision{});
     }
     for (auto& [id, member] : to_proto_members(list, self.options())) {
-      if (!is_user) {
-        member.clear_id();
+      if (!is_complete) {
         member.clear_peerurls();
-        member.clear_islearner();
       }
       *response.add_members() = std::move(member);
     }
@@ -177,19 +175,22 @@ void handle_member_list(ServiceContext& context,
                         const Responder<pb::MemberListResponse>& respond) {
   const auto list_members = [self = context.shared_from_this(),
                              linearizable = request.linearizable(),
-                             respond](bool is_user) {
+                             respond](bool is_complete) {
     if (!linearizable) {
-      return send_member_list(*self, is_user, false, respond);
+      return send_member_list(*self, is_complete, false, respond);
     }
     self->with_auth_context(nullptr)->submit(
         kv::GetRequest{"leader-probe"},
-        [self, is_user, respond](const replica::ClientResponse& result) {
+        [self, is_complete, respond](const replica::ClientResponse& result) {
           std::holds_alternative<kv::Error>(result.body)
               ? respond(to_grpc_status(result.body))
-              : send_member_list(*self, is_user, true, respond);
+              : send_member_list(*self, is_complete, true, respond);
         });
   };
-  context.auth_context()->check_optional_credentials(list_members);
+  // Patroni lists the members before it logs in. etcd 3.6.6 sends such a client the complete list.
+  context.authorizer().service().has_etcd_rules()
+      ? list_members(true)
+      : context.auth_context()->check_optional_credentials(list_members);
 }
 
 void handle_member_add(ServiceContext& context,

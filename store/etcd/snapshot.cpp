@@ -1,7 +1,6 @@
 #include "store/etcd/snapshot.hpp"
 
 #include "core/ensure.hpp"
-#include "core/kv/auth_key.hpp"
 #include "store/etcd/bolt_file.hpp"
 
 #include <openssl/sha.h>
@@ -166,16 +165,14 @@ void convert_to_backup(std::string_view bytes,
       throw CorruptFileError(*error);
     }
   };
-  kv::BackupWriter writer;
-  feed(writer.begin(
-      {.cluster = {"etcd"}, .revision = keys.revision, .leases = {leases.begin(), leases.end()}}));
-  std::vector<kv::KeyValue> kvs;
+  kv::BackupHeader header{
+      .cluster = {"etcd"}, .revision = keys.revision, .leases = {leases.begin(), leases.end()}};
   if (encode_auth && (auth.enabled || !auth.users.empty() || !auth.roles.empty())) {
-    kvs.push_back({std::string(kv::auth_state_key),
-                   {encode_auth(auth),
-                    keys.revision,
-                    {.create_revision = keys.revision, .version = 1, .lease = {}}}});
+    header.auth = {.revision = {1}, .bytes = encode_auth(auth)};
   }
+  kv::BackupWriter writer;
+  feed(writer.begin(header));
+  std::vector<kv::KeyValue> kvs;
   std::size_t pending_bytes = 0;
   const auto flush = [&] {
     feed(writer.add(std::exchange(kvs, {})));

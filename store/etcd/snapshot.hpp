@@ -52,7 +52,7 @@ struct AuthData {
   std::map<std::string, std::vector<Permission>> roles{};
 };
 
-// Converts etcd's users and roles into the value of kv::auth_state_key.
+// Converts etcd's users and roles into the bytes of a kv::AuthRecord.
 using AuthEncoder = std::function<std::string(const AuthData&)>;
 
 // Returns true if `bytes` looks like an etcd snapshot: a file from `etcdctl snapshot save`, or the

@@ -88,7 +88,7 @@ void read_records(VerifiedState& state) {
     if (record_checksum(generation, name, bytes).value != query.integer(2)) {
       throw CorruptionError(fmt::format("metadata row {} does not match its checksum", number));
     }
-    if (!kv::load_record({state.sessions, state.leases}, name, bytes)) {
+    if (!kv::load_record({state.sessions, state.leases, state.state_machine}, name, bytes)) {
       throw CorruptionError(fmt::format("metadata row {} cannot be read", number));
     }
   }

@@ -257,6 +257,8 @@ std::string describe_command(const kv::SetAlarm& command) {
   return command.is_active ? "raise the alarm" : "disarm the alarm";
 }
 
+std::string describe_command(const kv::SetAuth&) { return "change users and roles"; }
+
 std::string describe_command(const kv::BumpRevision&) { return "bump the revision"; }
 
 std::string describe_range(const kv::KeyRange& range) {

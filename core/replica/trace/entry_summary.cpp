@@ -46,6 +46,8 @@ void describe(const kv::LeaseCheckpoint&, event::EntrySummary& summary) {
 
 void describe(const kv::SetAlarm&, event::EntrySummary& summary) { summary.op = "alarm"; }
 
+void describe(const kv::SetAuth&, event::EntrySummary& summary) { summary.op = "set-auth"; }
+
 void describe(const kv::BumpRevision&, event::EntrySummary& summary) {
   summary.op = "bump-revision";
 }

@@ -1,6 +1,5 @@
 #include "core/replica/trace/request_tracer.hpp"
 
-#include "core/kv/auth_key.hpp"
 #include "core/overloaded.hpp"
 #include "core/replica/request_traits.hpp"
 
@@ -35,6 +34,8 @@ std::string_view request_kind_name(const kv::Request& request) {
           [](const kv::LeasesRequest&) -> std::string_view { return "leases"; },
           [](const kv::CompactRequest&) -> std::string_view { return "compact"; },
           [](const kv::AlarmRequest&) -> std::string_view { return "alarm"; },
+          [](const kv::GetAuthRequest&) -> std::string_view { return "get-auth"; },
+          [](const kv::SetAuthRequest&) -> std::string_view { return "set-auth"; },
       },
       request);
 }
@@ -43,15 +44,10 @@ std::span<const kv::WatchEvent> traced_events(const std::vector<kv::WatchEvent>&
   return {events.data(), std::min(events.size(), traced_keys_max)};
 }
 
-// The value of the key that stores users and roles is secret.
-std::string traced_value(std::string_view key, std::string_view value) {
-  return key == kv::auth_state_key ? "" : std::string(value.substr(0, traced_value_bytes_max));
-}
-
 event::WrittenKey to_written_key(const kv::WatchEvent& event) {
   event::WrittenKey key{.key = event.key};
   if (event.current) {
-    key.value = traced_value(event.key, event.current->value);
+    key.value = event.current->value.view().substr(0, traced_value_bytes_max);
     key.value_bytes = event.current->value.size();
     key.lease = event.current->metadata.lease;
   } else {
@@ -150,9 +146,11 @@ void RequestTracer::trace_response(event::Context& ctx,
                  },
                  [&](const kv::GetResponse& get_response) {
                    traced.status = "ok";
-                   traced.index = {get_response.mod_revision.value};
-                   const auto* get = std::get_if<kv::GetRequest>(&request.request);
-                   traced.value = get != nullptr ? traced_value(get->key, get_response.value) : "";
+                   // The response to a GetAuthRequest is secret.
+                   if (std::holds_alternative<kv::GetRequest>(request.request)) {
+                     traced.index = {get_response.mod_revision.value};
+                     traced.value = get_response.value.view().substr(0, traced_value_bytes_max);
+                   }
                  },
                  [&](const kv::TxnResponse& txn) {
                    traced.status = txn.result.succeeded ? "ok" : "else";

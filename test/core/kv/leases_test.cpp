@@ -126,7 +126,7 @@ TEST_CASE("leases and their attached keys are restored from saved records") {
   StateMachine loaded;
   Leases leases;
   for (const auto& [name, bytes] : disk) {
-    CHECK((!bytes || load_record({sessions, leases}, name, *bytes)));
+    CHECK((!bytes || load_record({sessions, leases, loaded}, name, *bytes)));
   }
   for (const KeyVersion& version : store.state.drain_unsaved()) {
     CHECK(loaded.load_change(version));

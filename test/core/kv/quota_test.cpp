@@ -1,6 +1,5 @@
 #include "core/kv/quota.hpp"
 
-#include "core/kv/auth_key.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/state_machine.hpp"
 
@@ -114,7 +113,7 @@ TEST_CASE_FIXTURE(QuotaFixture, "during the alarm only writes that add data are 
   CHECK(put('a') == TxnError::none);
   CHECK(execute(UpdateOp{"a", "short", {}}) == TxnError::none);
   CHECK(put('k', 200) == TxnError::quota_exceeded);
-  CHECK(execute(PutOp{std::string(auth_state_key), "users"}) == TxnError::none);
+  CHECK(apply(SetAuth{{{1}, "users"}}) == TxnError::none);
   CHECK(execute(RangeOp{prefix_range("")}) == TxnError::none);
 }
 
@@ -181,12 +180,11 @@ TEST_CASE_FIXTURE(QuotaFixture, "a strict quota keeps the history and its alarm"
   CHECK(put('a') == TxnError::none);
 }
 
-TEST_CASE_FIXTURE(QuotaFixture, "logins cannot fill the memory under a strict quota") {
+TEST_CASE_FIXTURE(QuotaFixture, "logins do not count toward a strict quota") {
   set_quotas(10'000, 20'000, true);
-  for (int i = 0; i < 20; ++i) {
-    REQUIRE(execute(PutOp{std::string(auth_state_key), std::string(4 << 20, 'v')}) ==
-            TxnError::none);
-    CHECK(usage.history_bytes < (65U << 20));
+  for (std::uint64_t revision = 1; revision <= 3; ++revision) {
+    REQUIRE(apply(SetAuth{{{revision}, std::string(30'000, 'v')}}) == TxnError::none);
+    CHECK(usage.used_bytes() == 0);
   }
 }
 
@@ -200,7 +198,7 @@ TEST_CASE_FIXTURE(QuotaFixture, "a CORRUPT alarm allows only logins and lease ex
   CHECK(execute(RevokeLeaseOp{{5}}) == TxnError::corrupt);
   CHECK(apply(Noop{}) == TxnError::none);
   CHECK(execute(RevokeLeaseOp{{5}, {index}}) == TxnError::none);
-  CHECK(execute(PutOp{std::string(auth_state_key), "users"}) == TxnError::none);
+  CHECK(apply(SetAuth{{{1}, "users"}}) == TxnError::none);
   apply(SetAlarm{{AlarmType::corrupt, 7}, false});
   CHECK(put('a') == TxnError::none);
 }

@@ -1,7 +1,5 @@
 #include "core/replica/admission_control.hpp"
 
-#include "core/kv/auth_key.hpp"
-
 #include <doctest/doctest.h>
 
 // Tests the overload and validity checks that a request must pass before it is accepted.
@@ -34,8 +32,10 @@ TEST_CASE("a key and its value may be as long as the limit and no longer") {
 
 TEST_CASE("the auth state is not limited by the request size") {
   const Options options;
-  const kv::PutRequest put{{{std::string(kv::auth_state_key), std::string(2 << 20, 'a')}}};
-  CHECK_FALSE(AdmissionControl(options).check(put, {}));
+  kv::SetAuthRequest set{{{1}, std::string(2 << 20, 'a')}};
+  CHECK_FALSE(AdmissionControl(options).check(set, {}));
+  set.record.bytes = std::string(request_bytes_ceiling + 1, 'a');
+  CHECK(AdmissionControl(options).check(set, {}).value().code == kv::ErrorCode::bad_request);
 }
 
 TEST_CASE("a conflict with a nested transaction is found, whichever of the two is larger") {

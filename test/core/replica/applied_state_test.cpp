@@ -1,6 +1,5 @@
 #include "core/replica/applied_state.hpp"
 
-#include "core/kv/auth_key.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -34,9 +33,9 @@ TEST_CASE_FIXTURE(AppliedStateFixture,
 
 TEST_CASE_FIXTURE(AppliedStateFixture,
                   "a write with a stale auth guard does not use up its sequence number") {
-  apply(kv::Put{{{std::string(kv::auth_state_key), "users"}}});
+  apply(kv::SetAuth{{{1}, "users"}});
   CHECK(error_code(apply(write, kv::AuthGuard{}).response) == kv::ErrorCode::auth_changed);
-  CHECK(std::get<kv::AppliedResponse>(apply(write, kv::AuthGuard{{2}}).response).index == Index{3});
+  CHECK(std::get<kv::AppliedResponse>(apply(write, kv::AuthGuard{{1}}).response).index == Index{3});
 }
 
 TEST_CASE_FIXTURE(AppliedStateFixture, "restoring a snapshot replaces the store and the sessions") {

@@ -1,6 +1,5 @@
 #include "core/replica/read_service.hpp"
 
-#include "core/kv/auth_key.hpp"
 #include "core/kv/response_size.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
@@ -89,7 +88,7 @@ TEST_CASE_FIXTURE(ReadServiceFixture, "a range read fails at a compacted or a fu
 TEST_CASE_FIXTURE(ReadServiceFixture,
                   "a read fails if users or roles have changed since it was authorized") {
   elect();
-  execute(kv::Put{{{std::string(kv::auth_state_key), "users"}}});
+  execute(kv::SetAuth{{{1}, "users"}});
   reads.serve(ctx, pending.add({.request = kv::GetRequest{"k"}, .guard = kv::AuthGuard{}}));
   CHECK(error_code(response()) == kv::ErrorCode::auth_changed);
 }

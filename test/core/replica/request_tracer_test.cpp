@@ -1,6 +1,5 @@
 #include "core/replica/trace/request_tracer.hpp"
 
-#include "core/kv/auth_key.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -26,9 +25,8 @@ TEST_CASE("the value that stores users and roles is never traced") {
   std::vector<event::Event> events;
   event::Context ctx{start_time, events};
   event::Recorder full({"n0"}, {1}, event::TraceLevel::full);
-  RequestTracer(full).trace_response(ctx,
-                                     {.request = kv::GetRequest{std::string(kv::auth_state_key)}},
-                                     kv::GetResponse{"secret", {2}});
+  RequestTracer(full).trace_response(
+      ctx, {.request = kv::GetAuthRequest{}}, kv::GetResponse{"secret", {2}});
   CHECK(std::get<event::ClientResponse>(events.at(0).body).value.empty());
 }
 

@@ -1,5 +1,6 @@
 """Tests etcd's access rules on both APIs, and the import of etcd's users."""
 
+import base64
 import json
 import os
 import unittest
@@ -36,6 +37,15 @@ AFTER_SETUP = (
 def enable_authentication(member):
     for command in SETUP:
         member.output(*command.split())
+
+
+def call(member, path, token=None, **body):
+    return request(member.client_port, "POST", "/v3/" + path, json.dumps(body), DEADLINE_S,
+                   {"Authorization": token} if token else {})
+
+
+def log_in(member, name, password):
+    return call(member, "auth/authenticate", name=name, password=password).json().get("token")
 
 
 class AccessRules(unittest.TestCase):
@@ -92,6 +102,67 @@ class AccessRules(unittest.TestCase):
             enable_authentication(first.wait_ready())
             self.assertIn(local_read_after_restart(), (400, 503))
 
+    def test_a_member_restarted_without_quorum_serves_its_users(self):
+        def has_saved_its_log():
+            status = request(first.client_port, "GET", "/v1/status", headers={"Authorization": root}).json()
+            return status["snapshot_index"] >= login_index
+
+        with EtcdCluster(2) as cluster:
+            first, second = cluster.start().members
+            enable_authentication(first)
+            root, ann = log_in(first, "root", "r"), log_in(first, "ann+1", "a")
+            login_index = int(call(first, "maintenance/status", root).json()["raftIndex"])
+            wait_until("the snapshot", has_saved_its_log)
+            first.kill()
+            second.kill()
+            first.start()
+            wait_until("the restart", lambda: first.log().count("started graftd") == 2)
+            self.assertEqual([call(first, "kv/range", token, key="b3RoZXI=", serializable=True).status
+                              for token in (root, ann, None)], [200, 403, 400])
+
+    def test_a_member_that_loses_its_leader_just_after_joining_serves_local_reads(self):
+        with EtcdCluster(1, flags=("--heartbeat-interval=10", "--election-timeout=100")) as cluster:
+            first = cluster.start().members[0]
+            joiner = cluster.new_member()
+            first.output("member", "add", joiner.name, "--peer-urls", joiner.peer_url)
+            joiner.start().wait_ready()
+            first.kill()
+            self.assertEqual(call(joiner, "kv/range", key="YQ==", serializable=True).status, 200)
+
+    def test_revisions_leases_members_and_hashed_passwords_follow_etcd(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.start().members[0]
+            enable_authentication(member)
+            root, ann = log_in(member, "root", "r"), log_in(member, "ann+1", "a")
+            call(member, "lease/grant", root, ID=7, TTL=600)
+            with self.subTest("only puts advance the revision"):
+                self.assertEqual(call(member, "kv/put", root, key="YQ==", lease=7).json()["header"]["revision"], "4")
+            with self.subTest("only the keys of a lease need a permission"):
+                self.assertEqual([call(member, "lease/timetolive", ann, ID=7, keys=keys).status
+                                  for keys in (False, True)], [200, 403])
+            with self.subTest("the member list needs no credentials"):
+                self.assertEqual(call(member, "cluster/member/list").json(),
+                                 call(member, "cluster/member/list", root).json())
+            with self.subTest("only UserChangePassword uses a hashed password"):
+                hashed = base64.b64encode(b"$2b$04$abcdefghijklmnopqrstuu369LYjJlegQeGD0CWsjs58fASePKjWq").decode()
+                self.assertEqual(call(member, "auth/user/add", root, name="bob", hashedPassword=hashed).status, 200)
+                self.assertFalse(log_in(member, "bob", "hashed"))
+                self.assertEqual([call(member, "auth/user/changepw", root, name="bob", hashedPassword=text).status
+                                  for text in (hashed, "?")], [200, 500])
+                self.assertTrue(log_in(member, "bob", "hashed"))
+
+    def test_an_idle_watch_ends_when_its_key_permission_is_revoked(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.start().members[0]
+            enable_authentication(member)
+            connection = http_connection(member.client_port, DEADLINE_S, None)
+            self.addCleanup(connection.close)
+            connection.request("GET", "/v1/watch?key=app/k", headers={"Authorization": log_in(member, "ann+1", "a")})
+            watch = connection.getresponse()
+            self.assertEqual(watch.status, 200)
+            call(member, "auth/role/delete", log_in(member, "root", "r"), role="admin")
+            self.assertIn(b"forbidden", watch.read())
+
     def test_a_joining_member_is_never_open(self):
         with EtcdCluster(1) as cluster:
             cluster.etcdctl_flags = [f"--dial-timeout={DEADLINE_S}s"]
@@ -120,3 +191,8 @@ class AccessRules(unittest.TestCase):
             self.assertEqual([summary[field] for field in ("keys", "etcd_users", "etcd_roles", "dropped_passwords")],
                              [2, 2, 2, []])
             self.check_permissions(member.start().wait_ready())
+            # The restored log is compacted, so a new member receives the users in a snapshot.
+            joiner = cluster.new_member()
+            member.output("--user", "root:r", "member", "add", joiner.name, "--peer-urls", joiner.peer_url)
+            self.assertIn("visible", joiner.start().wait_ready().output("--user", "ann+1:a", "get", "app/k"))
+            self.assertIn("user name is empty", joiner.etcdctl("get", "app/k").stderr)

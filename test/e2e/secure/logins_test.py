@@ -149,6 +149,7 @@ class Logins(unittest.TestCase):
             token = send(node, "POST", "/v1/login", credentials()).json()["token"]
             for invalid in (None, "0.junk", token + "0"):
                 listed = send(node, "POST", "/v3/cluster/member/list", "{}", invalid).json()
+                self.assertGreater(int(listed["members"][0].pop("ID")), 0)
                 self.assertEqual(listed["members"],
                                  [{"name": node.id, "clientURLs": [f"https://127.0.0.1:{node.http_port}"]}])
                 self.assertFalse(listed.get("header"))

@@ -58,10 +58,14 @@ struct AuthFixture : AuthNode {
   // Commits `state` without notifying the auth service, whose cached state is then stale, as on a
   // node that was partitioned or has just started.
   void commit_elsewhere(const AuthState& state) {
-    authorizer.callbacks().submit(txn_with(kv::PutOp{"", encode_auth_state(state)}),
-                                  far_deadline,
-                                  {},
-                                  [](const replica::ClientResponse&) {});
+    const auto& to_replica = authorizer.callbacks().submit;
+    to_replica(kv::GetAuthRequest{}, far_deadline, {}, [&](const replica::ClientResponse& read) {
+      const Revision revision = std::get<kv::GetResponse>(read.body).mod_revision.next();
+      to_replica(kv::SetAuthRequest{{revision, encode_auth_state(state)}},
+                 far_deadline,
+                 {},
+                 [](const replica::ClientResponse& written) { CHECK(is_ok(written.body)); });
+    });
     run_pending();
   }
 
@@ -333,12 +337,11 @@ TEST_CASE_FIXTURE(AuthFixture,
   CHECK(std::get<kv::RangeResponse>(submit(with_certificate("ann"), kv::RangeRequest{}))
             .result.kvs.empty());
   CHECK(is_ok(submit(with_certificate("ann"), txn_with(kv::DeleteRangeOp{}))));
-  const kv::RangeResponse backup = std::get<kv::RangeResponse>(
-      submit(with_certificate("ann"), kv::RangeRequest{}, RequiredPermission::admin));
-  REQUIRE(backup.result.kvs.size() == 1);
-  const kv::WatchRequest watch{.start_revision = backup.result.kvs[0].versioned.mod_revision,
-                               .respond_immediately = true};
-  CHECK(std::get<kv::WatchResponse>(submit(with_certificate("ann"), watch)).batch.events.empty());
+  for (const kv::Request& request :
+       {kv::Request(kv::GetAuthRequest{}), kv::Request(kv::SetAuthRequest{{{2}, ""}})}) {
+    CHECK(has_error(submit(with_certificate("ann"), request, RequiredPermission::admin),
+                    kv::ErrorCode::bad_request));
+  }
 }
 
 TEST_CASE_FIXTURE(AuthFixture,
@@ -390,7 +393,7 @@ TEST_CASE_FIXTURE(AuthFixture, "a login token in use is extended with at most on
     advance(15min);
   }
   CHECK(std::ranges::count_if(requests, [](const kv::Request& request) {
-          return std::holds_alternative<kv::TxnRequest>(request);
+          return std::holds_alternative<kv::SetAuthRequest>(request);
         }) <= 2 + 24);
   advance(login_token_ttl);
   CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"shop/a"}),

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-// Tests that requests are kept away from the key that stores the auth state.
+// Tests that requests are kept away from the empty key.
 
 namespace graftd::auth {
 namespace {
@@ -20,12 +20,12 @@ kv::Request nest_twice(kv::Txn txn) {
   return request;
 }
 
-bool is_accepted(kv::Request request) { return exclude_auth_key(request); }
+bool is_accepted(kv::Request request) { return exclude_empty_key(request); }
 
 }  // namespace
 
-TEST_CASE("a request that names the auth state key is rejected, also in a nested transaction") {
-  for (const std::string& key : {std::string(kv::auth_state_key), std::string("a")}) {
+TEST_CASE("a request that names the empty key is rejected, also in a nested transaction") {
+  for (const std::string& key : {std::string(), std::string("a")}) {
     const bool expected = key == "a";
     const kv::PutOp put{key, "v", {}};
     CHECK(is_accepted(kv::GetRequest{key}) == expected);
@@ -39,7 +39,7 @@ TEST_CASE("a request that names the auth state key is rejected, also in a nested
   }
 }
 
-TEST_CASE("every range skips the auth state key, also in a nested transaction") {
+TEST_CASE("every range skips the empty key, also in a nested transaction") {
   const kv::KeyRange all = kv::prefix_range("");
   kv::Txn txn;
   txn.comparisons.emplace_back().range = all;
@@ -49,7 +49,7 @@ TEST_CASE("every range skips the auth state key, also in a nested transaction") 
   for (kv::Request request : {nest_twice(txn),
                               kv::Request(kv::RangeRequest{.range = all}),
                               kv::Request(kv::WatchRequest{.range = all})}) {
-    REQUIRE(exclude_auth_key(request));
+    REQUIRE(exclude_empty_key(request));
     const KeyAccess access = key_access_of(request);
     for (const auto* ranges : {&access.read_ranges, &access.write_ranges}) {
       for (const kv::KeyRange& range : *ranges) {

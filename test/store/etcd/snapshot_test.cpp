@@ -185,7 +185,7 @@ TEST_CASE("an etcd snapshot with an impossible key is rejected") {
   const auto error_of = [](const std::string& revision, const std::string& record) {
     return error_for_key_pages({leaf_page({{revision, record}})});
   };
-  // The empty key would become graftd's list of users.
+  // The empty key is not a valid key.
   CHECK(error_of(revision_key(2), encode_key_value("", 2, 1, "x")).ends_with("cannot be decoded"));
   CHECK(error_of(revision_key(2), encode_key_value("a", 2, 0, "x")).ends_with("or version"));
   CHECK(error_of(std::string(17, '\xff'), encode_key_value("a", 2, 1, "x")).ends_with("range"));

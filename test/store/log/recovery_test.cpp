@@ -122,12 +122,12 @@ TEST_CASE("entries with valid checksums must also form a hash chain") {
 TEST_CASE("a newer format is rejected without being reported as corruption") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
-  execute_sql(scratch / "data", "PRAGMA user_version = 5");
+  execute_sql(scratch / "data", "PRAGMA user_version = 6");
   const Files before = read_files(scratch / "data");
   CHECK(open_error_at(scratch / "data") ==
         (scratch / "data/raft.db") +
-            " has format 5, but this version of graftd supports "
-            "format 4 only; use the graftd version that wrote it");
+            " has format 6, but this version of graftd supports "
+            "format 5 only; use the graftd version that wrote it");
   CHECK(read_files(scratch / "data") == before);
 }
 

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "core/bytes.hpp"
+#include "core/digest.hpp"
+#include "core/shared_bytes.hpp"
+#include "core/types.hpp"
+
+namespace graftd::kv {
+
+// The users, the roles and the hashes of their secrets, as the state machine stores them. The
+// record is not a key: it has no history, does not count toward the quota, and changes without
+// advancing the store's revision. Events never include its bytes.
+struct AuthRecord {
+  // The auth revision: the number of changes to this record, unrelated to the revisions of keys.
+  Revision revision{};
+  SharedBytes bytes{};  // Encoded by net/auth/auth_state.hpp. Empty at revision 0.
+  bool operator==(const AuthRecord&) const = default;
+
+  // Returns the amount that the record contributes to the state hash, which is 0 at revision 0.
+  Digest digest() const;
+};
+
+// Encodes an AuthRecord in the format used in log entries, snapshots and backups.
+void write_auth_record(ByteWriter& out, const AuthRecord& record);
+// Decodes the result of write_auth_record(). Malformed input fails the reader.
+AuthRecord read_auth_record(ByteReader& in);
+
+}  // namespace graftd::kv

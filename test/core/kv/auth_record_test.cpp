@@ -1,0 +1,59 @@
+#include "core/kv/auth_record.hpp"
+
+#include "core/kv/backup.hpp"
+#include "core/kv/snapshot.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <variant>
+#include <vector>
+
+// Tests how the users and roles are changed, hashed, saved and backed up.
+
+namespace graftd::kv {
+
+TEST_CASE("SetAuth is a compare-and-swap that changes the state hash but not the revision") {
+  StateMachine store;
+  CHECK(store.apply({1}, encode_command(SetAuth{{{1}, "ann"}})).error == TxnError::none);
+  CHECK(store.apply({2}, encode_command(SetAuth{{{1}, "bob"}})).error == TxnError::auth_changed);
+  CHECK(store.apply({3}, encode_command(SetAuth{{{3}, "bob"}})).error == TxnError::auth_changed);
+  CHECK(store.auth() == AuthRecord{{1}, "ann"});
+  CHECK(store.digest() != StateMachine().digest());
+  CHECK(store.revisions().current == Revision{1});
+  CHECK(store.history().size() == 0);
+  CHECK(store.size() == 0);
+}
+
+TEST_CASE("the auth record is in every full snapshot, and in a delta only after a change") {
+  StateMachine store;
+  Sessions sessions;
+  const std::string name(auth_record_name);
+  store.apply({1}, encode_command(SetAuth{{{1}, "ann"}}));
+  const std::string saved = drain_record_changes(store, sessions).at(name).value();
+  CHECK_FALSE(drain_record_changes(store, sessions).contains(name));
+  CHECK(collect_records(store, sessions).back().bytes == saved);
+
+  StateMachine loaded;
+  Leases leases;
+  CHECK_FALSE(load_record({sessions, leases, loaded}, name, saved + "x"));
+  CHECK(load_record({sessions, leases, loaded}, name, saved));
+  CHECK_FALSE(load_record({sessions, leases, loaded}, name, saved));
+  CHECK(loaded.digest() == store.digest());
+}
+
+TEST_CASE("a backup contains the auth record, and its state hash covers the record") {
+  StateMachine store;
+  store.apply({1}, encode_command(SetAuth{{{1}, "ann"}}));
+  BackupWriter writer;
+  std::string bytes =
+      writer.begin({.cluster = {"c"}, .revision = {1}, .leases = {}, .auth = store.auth()});
+  bytes += writer.end();
+  std::vector<BackupChunk> chunks;
+  REQUIRE_FALSE(
+      BackupReader().feed(bytes, [&](const BackupChunk& chunk) { chunks.push_back(chunk); }));
+  CHECK(std::get<BackupHeader>(chunks.at(0)).auth == store.auth());
+  CHECK(std::get<BackupTrailer>(chunks.at(1)).state_hash == store.digest());
+}
+
+}  // namespace graftd::kv
