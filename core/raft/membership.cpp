@@ -305,13 +305,17 @@ bool Raft::transfer_leadership(StepContext& ctx, std::optional<NodeId> to) {
 }
 
 std::optional<NodeId> Raft::best_successor(Instant now, const std::set<NodeId>& except) const {
+  // In a rolling restart, the member that has just stopped is recently active and up to date.
+  const auto rank = [&](const NodeId& voter) {
+    return std::pair(is_peer_responsive(voter, now), progress_of(voter)->match());
+  };
   std::optional<NodeId> best;
   for (const NodeId& voter : configuration().voters()) {
     if (voter == self_ || !is_recently_active(voter, now) || except.contains(voter) ||
         is_fenced(voter)) {
       continue;
     }
-    if (!best || progress_of(voter)->match() > progress_of(*best)->match()) {
+    if (!best || rank(voter) > rank(*best)) {
       best = voter;
     }
   }

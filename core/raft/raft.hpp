@@ -737,7 +737,7 @@ class Raft {
   // whole log, or aborts if the deadline has passed or the successor has been removed.
   void advance_transfer(StepContext& ctx);
   // Returns the recently active, unfenced voter with the highest match index, other than this
-  // server and those in `except`. Returns nullopt if there is none.
+  // server and those in `except`. Responsive voters come first. Returns nullopt if there is none.
   std::optional<NodeId> best_successor(Instant now, const std::set<NodeId>& except) const;
   // If this server is a leader that is short of disk space, starts a leadership transfer to the
   // next untried voter, at most once per ten election timeouts.

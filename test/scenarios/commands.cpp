@@ -305,7 +305,8 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
       cluster_.submit_and_confirm(id, kv::RemoveRequest{{args.at(1)}}, request_timeout);
     }
   } else if (command == "transfer") {
-    cluster_.submit(id, kv::TransferRequest{NodeId{args.at(1)}}, request_timeout);
+    const auto to = args.size() > 1 ? std::optional(NodeId{args[1]}) : std::nullopt;
+    cluster_.submit(id, kv::TransferRequest{to}, request_timeout);
   } else {
     return false;
   }

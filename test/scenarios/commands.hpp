@@ -106,7 +106,7 @@
 //                         A change by etcd's rules, with the peer URLs of the servers T. ID is a
 //                         number, or the name of a member that did not use `claim`.
 //   claim S T ID          Requests that the existing server T become the unstarted member ID.
-//   transfer S T          Transfers leadership to T.
+//   transfer S [T]        Transfers leadership to T, or to a voter that the leader chooses.
 //
 // ---- Processes and disks ----
 //
