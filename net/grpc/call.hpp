@@ -114,6 +114,8 @@ struct CallMetadata {
   // The resources of the client's connection; never null.
   std::shared_ptr<net::ClientAccount> account{};
   std::shared_ptr<const CallCharges> charges{};  // Never null.
+  // The first 8 bytes of etcd's "client-api-version" metadata, such as "3.6". Empty if absent.
+  std::string client_api_version{};
 };
 
 struct MethodCounters;

@@ -1,5 +1,6 @@
 #include "net/grpc/call_stats.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::grpc {
@@ -13,12 +14,19 @@ void MethodStats::add(const MethodCounters& counters) {
   durations += counters.durations.snapshot();
   received_bytes += counters.received_bytes.value();
   sent_bytes += counters.sent_bytes.value();
-  started += counters.started.value();
+  for (std::size_t version = 0; version < started_by_version.size(); ++version) {
+    const std::uint64_t count = counters.started[version].value();
+    started_by_version[version] += count;
+    started += count;
+  }
 }
 
-CallRecorder::CallRecorder(std::shared_ptr<MethodCounters> counters)
+CallRecorder::CallRecorder(std::shared_ptr<MethodCounters> counters,
+                           std::string_view client_api_version)
     : counters_(std::move(counters)) {
-  counters_->started.add();
+  const auto version = static_cast<std::size_t>(
+      std::ranges::find(client_api_versions, client_api_version) - client_api_versions.begin());
+  counters_->started[version < client_api_versions.size() ? version : 0].add();
 }
 
 void CallRecorder::finish(StatusCode code) {

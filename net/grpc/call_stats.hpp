@@ -47,10 +47,14 @@ inline constexpr std::array<std::int64_t, 11> call_bounds_us = {5'000,
                                                                 5'000'000,
                                                                 10'000'000};
 
+// The versions of etcd's client library that are counted separately. Any other counts as the first.
+inline constexpr std::array<std::string_view, 6> client_api_versions = {
+    "unknown", "3.3", "3.4", "3.5", "3.6", "3.7"};
+
 // The calls of one method on one thread. Only that thread writes; any thread may read.
 struct MethodCounters {
-  net::Counter started;
-  std::array<net::Counter, status_code_names.size()> handled;  // By status code.
+  std::array<net::Counter, client_api_versions.size()> started;  // By client version.
+  std::array<net::Counter, status_code_names.size()> handled;    // By status code.
   net::Histogram durations{call_bounds_us};
   net::Counter received_bytes;  // Of uncompressed messages, like sent_bytes.
   net::Counter sent_bytes;
@@ -59,6 +63,7 @@ struct MethodCounters {
 // The sum of the MethodCounters of several threads.
 struct MethodStats {
   std::uint64_t started = 0;
+  std::array<std::uint64_t, client_api_versions.size()> started_by_version{};
   std::array<std::uint64_t, status_code_names.size()> handled{};
   net::Histogram::Snapshot durations{.bounds_us = call_bounds_us};
   std::uint64_t received_bytes = 0;
@@ -72,7 +77,8 @@ struct MethodStats {
 class CallRecorder {
  public:
   // Counts the call as started. `counters` must not be null.
-  explicit CallRecorder(std::shared_ptr<MethodCounters> counters);
+  explicit CallRecorder(std::shared_ptr<MethodCounters> counters,
+                        std::string_view client_api_version = {});
 
   // Counts the call as canceled unless it has finished.
   ~CallRecorder() { finish(StatusCode::canceled); }

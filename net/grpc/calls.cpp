@@ -124,7 +124,7 @@ std::optional<Status> Connection::accept_call(Stream& stream, CallMetadata metad
   stream.handler = std::move(std::get<AcceptedCall>(result));
   has_carried_calls_ = true;
   if (stream.handler.counters) {
-    stream.recorder.emplace(std::move(stream.handler.counters));
+    stream.recorder.emplace(std::move(stream.handler.counters), metadata.client_api_version);
   }
   stream.handler.call->on_accepting_messages([this, id = stream.id] { on_accepting_messages(id); });
   stream.is_authenticating = !stream.handler.call->accepts_messages();

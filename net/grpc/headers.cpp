@@ -64,6 +64,8 @@ void HeaderParser::add(std::string_view name, std::string_view value) {
     has_origin_ = true;
   } else if (name == "hasleader") {
     metadata_.requires_leader = value == "true";
+  } else if (name == "client-api-version") {
+    metadata_.client_api_version = value.substr(0, 8);
   } else if (name == "token" || name == "authorization") {
     metadata_.authorization = value;
   }

@@ -161,6 +161,23 @@ void add_grpc_calls(metrics::TextWriter& out, const MetricsInput& input) {
   }
 }
 
+void add_client_requests(metrics::TextWriter& out, const MetricsInput& input) {
+  out.counter("etcd_server_client_requests_total", "Calls of the etcd API, by client version.");
+  for (std::size_t version = 0; version < grpc::client_api_versions.size(); ++version) {
+    for (const bool is_streaming : {true, false}) {
+      std::uint64_t count = 0;
+      for (std::size_t index = 0; index < input.calls.size(); ++index) {
+        if (etcd::all_methods()[index].is_streaming == is_streaming) {
+          count += input.calls[index].started_by_version[version];
+        }
+      }
+      out.sample({{"client_api_version", grpc::client_api_versions[version]},
+                  {"type", is_streaming ? "stream" : "unary"}},
+                 count);
+    }
+  }
+}
+
 }  // namespace
 
 void add_etcd_metrics(metrics::TextWriter& out, const MetricsInput& input) {
@@ -168,6 +185,7 @@ void add_etcd_metrics(metrics::TextWriter& out, const MetricsInput& input) {
   add_etcd_storage(out, input);
   add_etcd_peers(out, input);
   add_grpc_calls(out, input);
+  add_client_requests(out, input);
 }
 
 }  // namespace graftd::node

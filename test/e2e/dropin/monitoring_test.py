@@ -25,6 +25,8 @@ class Monitoring(unittest.TestCase):
             member.etcdctl("get", "a", "--rev=99")
             put = {"grpc_method": "Put", "grpc_service": "etcdserverpb.KV", "grpc_type": "unary"}
             self.assertEqual(total(member, "grpc_server_started_total", **put), 2)
+            self.assertEqual(total(member, "etcd_server_client_requests_total", type="unary"), 3)
+            self.assertEqual(total(member, "etcd_server_client_requests_total", client_api_version="unknown"), 1)
             self.assertEqual(total(member, "grpc_server_handled_total", grpc_code="OK", **put), 2)
             self.assertEqual(total(member, "grpc_server_handled_total", grpc_code="OutOfRange"), 1)
             self.assertEqual(total(member, "grpc_server_handling_seconds_bucket", le="10", **put), 2)
