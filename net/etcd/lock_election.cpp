@@ -319,12 +319,16 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
   std::shared_ptr<Waiter> waiter_;
 };
 
-// Executes `operation` only if the key `leader` still exists with its create revision.
-template <class ProtoResponse>
+// Executes `operation` only if the leader key of `request` still exists with its create revision.
+template <class ProtoRequest, class ProtoResponse>
 void submit_if_leader(ServiceContext& context,
-                      const pb::LeaderKey& leader,
+                      const ProtoRequest& request,
                       kv::Operation operation,
                       const Responder<ProtoResponse>& respond) {
+  if (!request.has_leader()) {
+    return respond(grpc::Status{grpc::StatusCode::unknown, R"("leader" field must be provided)"});
+  }
+  const pb::LeaderKey& leader = request.leader();
   kv::Txn txn;
   txn.comparisons.push_back(
       create_revision_equals(leader.key(), static_cast<std::uint64_t>(leader.rev())));
@@ -451,7 +455,7 @@ void handle_proclaim(ServiceContext& context,
                      const Responder<pb::ProclaimResponse>& respond) {
   submit_if_leader(
       context,
-      request.leader(),
+      request,
       kv::UpdateOp{.key = request.leader().key(), .value = request.value(), .lease = {}},
       respond);
 }
@@ -481,7 +485,7 @@ void handle_resign(ServiceContext& context,
                    const pb::ResignRequest& request,
                    const Responder<pb::ResignResponse>& respond) {
   submit_if_leader(context,
-                   request.leader(),
+                   request,
                    kv::DeleteRangeOp{.range = kv::single_key_range(request.leader().key())},
                    respond);
 }

@@ -55,11 +55,8 @@ void ResultHandler::read_page(kv::RangeRequest request, PageCallback on_page) {
   }
   const auto on_response = [this,
                             on_page = std::move(on_page)](const replica::ClientResponse& result) {
-    const auto* error = std::get_if<kv::Error>(&result.body);
     if (const auto* page = std::get_if<kv::RangeResponse>(&result.body)) {
       on_page(page->result);
-    } else if (error != nullptr && error->code == kv::ErrorCode::unavailable) {
-      fail({grpc::StatusCode::unavailable, "graftd: " + error->message});
     } else {
       fail(to_grpc_status(result.body));
     }

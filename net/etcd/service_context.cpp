@@ -97,9 +97,14 @@ grpc::Status to_grpc_status(const kv::Error& error) {
     case kv::ErrorCode::busy:
       return etcd_error(grpc::StatusCode::resource_exhausted, "too many requests");
     case kv::ErrorCode::not_leader:
+      return etcd_error(grpc::StatusCode::unavailable,
+                        "request timed out, possibly due to previous leader failure");
     case kv::ErrorCode::no_quorum:
+      // etcd reports "no leader" only for a request that it rejects without waiting.
+      return etcd_error(grpc::StatusCode::unavailable,
+                        error.message.starts_with("timed out") ? "request timed out" : "no leader");
     case kv::ErrorCode::unavailable:
-      return etcd_error(grpc::StatusCode::unavailable, "no leader");
+      return {grpc::StatusCode::unavailable, "graftd: " + error.message};
     case kv::ErrorCode::no_space:
     case kv::ErrorCode::quota_exceeded:
       return etcd_error(grpc::StatusCode::resource_exhausted, "mvcc: database space exceeded");

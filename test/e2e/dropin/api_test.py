@@ -40,6 +40,17 @@ class Api(unittest.TestCase):
         response = self.enterContext(connection.getresponse())
         return (json.loads(line)["result"] for line in response)
 
+    def test_a_request_that_waits_for_a_quorum_in_vain_times_out(self):
+        port, _ = self.start(2)
+        self.cluster.members[1].kill()
+        error = call(port, "kv/range", key=b64("k"))
+        self.assertEqual((error["code"], error["message"]), (14, "etcdserver: request timed out"))
+
+    def test_proclaim_and_resign_require_the_leader_key(self):
+        port, = self.start(1)
+        for path in ("election/proclaim", "election/resign"):
+            self.assertEqual(call(port, path)["message"], '"leader" field must be provided')
+
     def test_the_hash_of_a_revision_is_the_same_on_all_members_until_it_is_compacted(self):
         ports = self.start(3)
         hashes = {}
