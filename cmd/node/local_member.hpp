@@ -53,6 +53,9 @@ class LocalMember {
   // it about once a second with the replica's current status.
   void check_removal(const kv::StatusResponse& status);
 
+  // See RemovalDetector::on_link_rejected().
+  void on_link_rejected(const NodeId& peer) { removal_detector_.on_link_rejected(peer); }
+
   // Submits a request to update this node's addresses and quota if the cluster configuration
   // lists different ones. That happens when a node runs on an old copy of its data directory. Does
   // nothing until the replica has caught up. Call it about once a second.

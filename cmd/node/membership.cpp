@@ -39,6 +39,8 @@ constexpr std::int64_t leader_contact_ms_max = 1000;
 // The member that responds may be a deposed leader, or may report a change that is later rolled
 // back. A real removal is still reported by the next query.
 constexpr int confirmations_required = 2;
+// A rejected handshake is reported only once, and a single query for its cause may time out.
+constexpr int forced_cluster_checks = 3;
 
 std::string string_field(const json::object& object, std::string_view name) {
   const json::value* found = object.if_contains(name);
@@ -401,7 +403,8 @@ RemovalDetector::RemovalDetector(boost::asio::io_context& loop,
     : options_(options),
       identity_(std::move(identity)),
       on_removed_(std::move(on_removed)),
-      query_(loop) {}
+      query_(loop),
+      forced_cluster_query_(loop) {}
 
 void RemovalDetector::set_members(const Configuration& members) {
   members_ = members;
@@ -413,6 +416,7 @@ void RemovalDetector::on_tick(const kv::StatusResponse& status, bool is_committe
     report_removal("according to its own log");
     return;
   }
+  look_for_forced_cluster();
   const bool has_leader_contact = status.leader && status.leader_contact_ms >= 0 &&
                                   status.leader_contact_ms <= leader_contact_ms_max;
   confirmations_ = has_leader_contact ? 0 : confirmations_;
@@ -426,6 +430,35 @@ void RemovalDetector::on_tick(const kv::StatusResponse& status, bool is_committe
     ticks_without_leader_ = 0;
     query_members();
   }
+}
+
+void RemovalDetector::on_link_rejected(const NodeId& peer) {
+  if (options_.initial_cluster && members_.contains(peer)) {
+    forced_cluster_checks_left_ = forced_cluster_checks;
+    look_for_forced_cluster();
+  }
+}
+
+// Only --force-new-cluster moves a data directory to another cluster. Cluster IDs sort by creation
+// time, which rules out a copy of the directory from before this node's own cluster was forced.
+void RemovalDetector::look_for_forced_cluster() {
+  if (forced_cluster_checks_left_ == 0 || forced_cluster_query_.running()) {
+    return;
+  }
+  --forced_cluster_checks_left_;
+  const auto query = [this, others = other_peer_addresses(members_, identity_.node)](
+                         const std::atomic<bool>& /*canceled*/) {
+    return query_peers(options_, others);
+  };
+  forced_cluster_query_.start_if_idle(query, [this](const PeerSurvey& survey) {
+    for (const PeerReport& report : survey.reports) {
+      const Member* member = members_.find(report.node);
+      if (member != nullptr && member->storage_id == report.storage_id &&
+          identity_.cluster < report.cluster) {
+        report_removal(report.node.text + " has replaced that cluster with --force-new-cluster");
+      }
+    }
+  });
 }
 
 void RemovalDetector::query_members() {

@@ -123,8 +123,14 @@ class RemovalDetector {
   // second. `is_committed` says whether the replica's latest configuration is committed.
   void on_tick(const kv::StatusResponse& status, bool is_committed);
 
+  // Call this when a handshake with `peer` was rejected. With Options::initial_cluster, the
+  // detector then checks whether a member was restarted with --force-new-cluster. As in etcd, that
+  // removes all other members, which would otherwise go on accepting writes as a second cluster.
+  void on_link_rejected(const NodeId& peer);
+
  private:
   void query_members();
+  void look_for_forced_cluster();
   void report_removal(const std::string& evidence);
 
   const Options& options_;
@@ -136,7 +142,9 @@ class RemovalDetector {
   bool reported_ = false;
   int ticks_without_leader_ = 0;
   int confirmations_ = 0;  // Consecutive queries that did not list this node.
+  int forced_cluster_checks_left_ = 0;
   BackgroundTask query_;
+  BackgroundTask forced_cluster_query_;
 };
 
 }  // namespace graftd::node

@@ -342,6 +342,7 @@ void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::
     case peers::LinkState::rejected:
       logging::log_persistent_warning("peer connection rejected",
                                       {{"peer", peer.text}, {"error", reason}});
+      member_.on_link_rejected(peer);
       [[fallthrough]];
     case peers::LinkState::unreachable:
       emit(event::PeerConnection{

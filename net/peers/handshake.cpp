@@ -205,9 +205,9 @@ std::optional<HandshakeError> validate_hello(const Hello& hello,
   if (hello.cluster != self_identity.cluster && hello.to == self_identity.node &&
       !self_identity.cluster.text.empty()) {
     return HandshakeError{fmt::format(
-        "{} belongs to cluster {}, but {} to cluster {}, and both keep running; if {} merely "
-        "reuses the address of a member of the other cluster, give it another -raddr; if it is "
-        "that member, start it with -join and a new, empty data directory",
+        "{} belongs to cluster {}, but {} to cluster {}; these are separate clusters: if one was "
+        "restored or forced, stop the members of the other; if {} only reuses a member's address, "
+        "give it another one; if it has lost its data, add it again with an empty data directory",
         hello.node.text,
         hello.cluster.text,
         self_identity.node.text,

@@ -106,7 +106,7 @@ class NonMembers(unittest.TestCase):
             cluster.wait_leader()
             self.assertTrue(send_handshake(node, non_member_hello(node)))
             self.assertEqual(node.get("a").json(), {"a": "1"})
-            wait_until("the warning about the other cluster", lambda: "and both keep running" in node.stderr())
+            wait_until("the warning about the other cluster", lambda: "are separate clusters" in node.stderr())
             self.assertNotIn("delete", node.stderr())
 
     def test_addresses_from_a_non_member_do_not_redirect_peer_connections(self):
@@ -182,7 +182,7 @@ class WipedBootstrapNode(unittest.TestCase):
             self.assertEqual(bootstrap_node.get("mine").json(), {"mine": "1"})
             bootstrap_node.terminate()
             bootstrap_node.start()
-            wait_until("a handshake from the old cluster", lambda: "and both keep running" in bootstrap_node.stderr())
+            wait_until("a handshake from the old cluster", lambda: "are separate clusters" in bootstrap_node.stderr())
             time.sleep(1.5)  # The old members reconnect twice a second.
             self.assertEqual(len(cluster.alive()), 3)
 

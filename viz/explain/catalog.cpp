@@ -94,7 +94,7 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
 
     // Identity and addresses.
     {"cluster id mismatch", Signal::foreign_cluster},
-    {"belongs to another cluster|but has bootstrapped a new one|and both keep running",
+    {"belongs to another cluster|but has bootstrapped a new one|are separate clusters",
      Signal::foreign_cluster},
     {"permanently removed from the cluster|data-dir used by this member must be removed",
      Signal::self_removed},

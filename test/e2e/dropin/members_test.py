@@ -216,6 +216,16 @@ class Changing(MembersTestCase):
             self.assert_exits(third.start(), 1, "has already been bootstrapped")
             self.assert_rejected(first, "unhealthy cluster", "member", "add", "x", "--peer-urls=http://127.0.0.1:1")
 
+    def test_the_old_members_exit_when_they_reach_a_forced_cluster(self):
+        with EtcdCluster(5) as cluster:
+            survivor, stopped, *majority = cluster.start().members
+            survivor.output("put", "k", "v")
+            survivor.kill(), stopped.kill()
+            survivor.start("--force-new-cluster").wait_ready()
+            for member in (*majority, stopped.start()):
+                self.assert_exits(member, 0, "m0 has replaced that cluster with --force-new-cluster")
+            self.assertEqual(value_on(add(stopped, survivor).start().wait_ready()), "v")
+
     def test_update_keeps_the_id_and_force_new_cluster_recovers_from_a_lost_quorum(self):
         with EtcdCluster(2) as cluster:
             first, second = cluster.start().members

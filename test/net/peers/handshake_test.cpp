@@ -168,10 +168,11 @@ TEST_CASE("M16: only votes and acknowledgments must come from the member's stora
 TEST_CASE("M15: the reason for rejecting a hello names both sides") {
   raft::Identity other_cluster = node1;
   other_cluster.cluster = {"B"};
-  CHECK(hello_result(other_cluster, {"node0"}) ==
-        "node1 belongs to cluster B, but node0 to cluster A, and both keep running; if node0 "
-        "merely reuses the address of a member of the other cluster, give it another -raddr; if it "
-        "is that member, start it with -join and a new, empty data directory");
+  CHECK(
+      hello_result(other_cluster, {"node0"}) ==
+      "node1 belongs to cluster B, but node0 to cluster A; these are separate clusters: if one was "
+      "restored or forced, stop the members of the other; if node0 only reuses a member's address, "
+      "give it another one; if it has lost its data, add it again with an empty data directory");
   CHECK(hello_result(other_cluster, {"node2"}) ==
         "node1 belongs to cluster B, but node0 to cluster A; check the addresses");
   CHECK(hello_result(node1, {"node2"}) == "node1 expected node2, but found node0 at its address");
