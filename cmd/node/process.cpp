@@ -8,11 +8,16 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 
+#include <algorithm>
 #include <atomic>
+#include <chrono>
+#include <list>
 #include <optional>
 #include <thread>
 #include <utility>
+#include <variant>
 
 namespace graftd::node {
 
@@ -53,6 +58,18 @@ http::Response starting_response() {
       503, "unavailable", starting_error().message, {.leader = {}, .retryable = true});
 }
 
+// The longest time for which a request waits for the node to start.
+constexpr Duration startup_wait_max = std::chrono::seconds(5);
+
+// A request that has arrived before the store is open.
+struct EarlyRequest {
+  kv::Request request;
+  Instant deadline;
+  auth::RequestOrigin origin;
+  InFlightRequests::ResponseCallback done;
+  asio::steady_timer timer;
+};
+
 }  // namespace
 
 // Owns what exists before the store is open, mainly the event loop and the client port, and
@@ -64,7 +81,10 @@ class Process::Impl {
 
   RunResult run(const std::function<OpenedStore()>& open) {
     node_.emplace(
-        options_, reject_requests_during(open), loop_, client_server_, requests_, liveness_);
+        options_, answer_requests_during(open), loop_, client_server_, requests_, liveness_);
+    for (EarlyRequest& early : early_requests_) {
+      early.timer.cancel();
+    }
     loop_.run();
     RunResult result = node_->result();
     if (result.rejoin_endpoints.empty()) {
@@ -74,7 +94,8 @@ class Process::Impl {
   }
 
  private:
-  OpenedStore reject_requests_during(const std::function<OpenedStore()>& open);
+  OpenedStore answer_requests_during(const std::function<OpenedStore()>& open);
+  void wait_for_node(EarlyRequest request);
   HttpCallbacks http_callbacks();
   void audit(const auth::AuditRecord& record);
 
@@ -83,13 +104,14 @@ class Process::Impl {
   std::atomic<bool> opening_ = true;  // For the HTTP threads, which must not read node_.
   asio::io_context loop_{1};
   InFlightRequests requests_;
+  std::list<EarlyRequest> early_requests_;  // Limited by the client budget.
   ClientServer client_server_;
   std::optional<RunningNode> node_;
 };
 
-// Calls `open` while a temporary thread runs the loop and rejects client requests. A request that
-// waited instead would be executed long after its client had given up.
-OpenedStore Process::Impl::reject_requests_during(const std::function<OpenedStore()>& open) {
+// Calls `open` while a temporary thread runs the loop and answers client requests. A request that
+// waited in its socket instead would be executed long after its client had given up.
+OpenedStore Process::Impl::answer_requests_during(const std::function<OpenedStore()>& open) {
   client_server_.start();
   OpenedStore opened = [&] {
     const TemporaryLoopThread thread(loop_);
@@ -98,6 +120,23 @@ OpenedStore Process::Impl::reject_requests_during(const std::function<OpenedStor
   liveness_.last_tick = instant_now();
   opening_ = false;
   return opened;
+}
+
+// Submits `request` if the node starts in time, and rejects it otherwise.
+void Process::Impl::wait_for_node(EarlyRequest request) {
+  const auto early = early_requests_.insert(early_requests_.end(), std::move(request));
+  early->timer.expires_after(std::min<Duration>(early->deadline - instant_now(), startup_wait_max));
+  early->timer.async_wait([this, early](boost::system::error_code /*canceled*/) {
+    if (node_ && instant_now() < early->deadline) {
+      node_->submit(std::move(early->request),
+                    early->deadline,
+                    std::move(early->origin),
+                    std::move(early->done));
+    } else {
+      early->done({{}, starting_error(), {}, {}, {}});
+    }
+    early_requests_.erase(early);
+  });
 }
 
 HttpCallbacks Process::Impl::http_callbacks() {
@@ -109,10 +148,21 @@ HttpCallbacks Process::Impl::http_callbacks() {
                  Instant deadline,
                  auth::RequestOrigin&& origin,
                  InFlightRequests::ResponseCallback&& done) {
-            if (!node_) {
+            if (node_) {
+              return node_->submit(
+                  std::move(request), deadline, std::move(origin), std::move(done));
+            }
+            // Scripts for etcd write as soon as the port is open, and do not retry.
+            const bool is_probe =
+                std::holds_alternative<kv::StatusRequest>(request) && origin.account == nullptr;
+            if (!options_.initial_cluster || is_probe) {
               return done({{}, starting_error(), {}, {}, {}});
             }
-            node_->submit(std::move(request), deadline, std::move(origin), std::move(done));
+            wait_for_node({std::move(request),
+                           deadline,
+                           std::move(origin),
+                           std::move(done),
+                           asio::steady_timer(loop_)});
           },
       .chaos = {},
       .metrics =

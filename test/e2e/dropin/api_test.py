@@ -5,6 +5,7 @@ import hashlib
 import http.client
 import json
 import os
+import signal
 import unittest
 
 from dropin.etcd_cluster import EtcdCluster
@@ -39,6 +40,38 @@ class Api(unittest.TestCase):
         connection.request("POST", "/v3/" + path, json.dumps(body))
         response = self.enterContext(connection.getresponse())
         return (json.loads(line)["result"] for line in response)
+
+    def test_a_request_waits_for_a_starting_member_but_not_beyond_its_timeout(self):
+        first, second = self.enterContext(EtcdCluster(2)).members
+        first.start().wait_ready("/livez")
+        self.assertIn("this node is starting", put(first.client_port, "expired")["message"])
+        connection = http.client.HTTPConnection("127.0.0.1", first.client_port, timeout=DEADLINE_S)
+        self.addCleanup(connection.close)
+        connection.request("POST", "/v3/kv/put", json.dumps({"key": b64("early")}))
+        self.assertEqual(first.probe("/readyz").status, 503)
+        second.start()
+        self.assertEqual(connection.getresponse().status, 200)
+        self.assertEqual(first.output("get", "", "--prefix", "--keys-only").split(), ["early"])
+
+    def test_a_request_that_waits_for_a_starting_member_needs_credentials(self):
+        self.start(1)
+        first = self.cluster.members[0]
+        first.output("put", "k", "secret")
+        second = self.cluster.new_member()
+        first.output("user", "add", "root:password")
+        first.output("auth", "enable")
+        first.output("--user=root:password", "member", "add", second.name, f"--peer-urls={second.peer_url}")
+        first.process.send_signal(signal.SIGSTOP)
+        second.start().wait_ready("/livez")
+        connections = []
+        for path, options in (("put", {}), ("range", {}), ("range", {"serializable": True})):
+            connections.append(http.client.HTTPConnection("127.0.0.1", second.client_port, timeout=DEADLINE_S))
+            self.addCleanup(connections[-1].close)
+            connections[-1].request("POST", "/v3/kv/" + path, json.dumps({"key": b64("k"), **options}))
+        first.process.send_signal(signal.SIGCONT)
+        for connection in connections:
+            self.assertNotIn("kvs", json.load(connection.getresponse()))
+        self.assertEqual(second.wait_ready().output("--user=root:password", "get", "k"), "k\nsecret\n")
 
     def test_a_request_that_waits_for_a_quorum_in_vain_times_out(self):
         port, _ = self.start(2)
