@@ -2,6 +2,7 @@
 
 #include <openssl/evp.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
@@ -37,6 +38,20 @@ std::optional<std::string> decode_base64(std::string_view text) {
   const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
   bytes.erase(bytes.size() - padding);
   return encode_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
+}
+
+std::optional<std::string> decode_lenient_base64(std::string_view text) {
+  if (std::optional<std::string> bytes = decode_base64(text)) {
+    return bytes;
+  }
+  std::string canonical(text);
+  std::erase_if(canonical, [](char c) { return c == '\r' || c == '\n'; });
+  std::ranges::replace(canonical, '-', '+');
+  std::ranges::replace(canonical, '_', '/');
+  if (!canonical.ends_with('=')) {
+    canonical.resize((canonical.size() + group_digits - 1) / group_digits * group_digits, '=');
+  }
+  return decode_base64(canonical);
 }
 
 }  // namespace graftd::net

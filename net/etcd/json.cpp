@@ -154,7 +154,8 @@ class FieldSetter {
     if (!is_bytes && text.size() > text_field_bytes_max) {
       return request_too_large_error();
     }
-    std::optional<std::string> content = is_bytes ? net::decode_base64(text) : std::string(text);
+    std::optional<std::string> content =
+        is_bytes ? net::decode_lenient_base64(text) : std::string(text);
     if (!content) {
       return invalid_json_error("invalid request: a bytes field is not valid base64");
     }

@@ -317,7 +317,7 @@ TEST_CASE("a body is split into JSON objects, and the first invalid one is repor
       {"/kv/range", R"({"key":)", "400 invalid JSON: incomplete JSON"},
       {"/kv/range", deep, "400 invalid JSON: too deep"},
       {"/kv/range", valid + "x", "400 the body is not a JSON object"},
-      {"/kv/range", R"({"key":"YQ"}{)", "400 invalid request: a bytes field is not valid base64"},
+      {"/kv/range", R"({"key":"Y!"}{)", "400 invalid request: a bytes field is not valid base64"},
       {"/lease/keepalive", R"({"ID":"7"} {"ID"})", "400 invalid JSON: syntax error"}};
   for (const std::array<std::string, 3>& row : rows) {
     CAPTURE(row[1]);

@@ -152,6 +152,14 @@ TEST_CASE("an error about a JSON value names the field and does not quote the va
             .starts_with("invalid request: the field"));
 }
 
+TEST_CASE("the gateway accepts base64 without padding and with the URL-safe alphabet") {
+  CHECK(reencode_json("/kv/put", R"({"key":"YQ","value":"-_8"})") ==
+        R"({"key":"YQ==","value":"+/8="})");
+  for (const char* text : {"Y", "YQ=", "Y Q", "YQ==YQ"}) {
+    CHECK_FALSE(net::decode_lenient_base64(text));
+  }
+}
+
 TEST_CASE("only padded standard base64 is decoded") {
   CHECK(net::decode_base64("") == "");
   CHECK(net::decode_base64("YWI=") == "ab");
