@@ -32,6 +32,20 @@ std::string etcdctl_flags(const Options& options) {
   return flags;
 }
 
+// A directory has the data of both servers after a return to etcd, or after etcd was started on it
+// by mistake. Only the operator knows which data is current.
+std::string choice_between_stores(const std::string& directory) {
+  std::error_code ignored;
+  if (!std::filesystem::exists(directory + "/raft.db", ignored)) {
+    return "";
+  }
+  return fmt::format(
+      "The directory also contains graftd's data. To continue with graftd's data, move {0}/member\n"
+      "out of the directory. To migrate etcd's data instead, first set graftd's files aside:\n"
+      "    find {0}/ -maxdepth 1 -type f -exec mv -t \"$(mktemp -d {0}/graftd.XXXX)\" {{}} +\n",
+      cli::shell_quote(directory));
+}
+
 }  // namespace
 
 bool has_etcd_data(const std::string& directory) {
@@ -59,7 +73,7 @@ std::string migration_steps(const Options& options) {
            "see the steps.";
   }
   const bool has_etcd_flags = options.initial_cluster.has_value();
-  return fmt::format(
+  const std::string steps = fmt::format(
       "1. Run etcd again, stop the applications that write, and save one snapshot, adding the\n"
       "   endpoint and credentials that etcdctl needs. If etcd had one member and was stopped\n"
       "   cleanly, a copy of {0}/member/snap/db serves as the snapshot.\n"
@@ -76,6 +90,7 @@ std::string migration_steps(const Options& options) {
       cli::shell_quote(options.id.text.empty() ? "NAME" : options.id.text),
       has_etcd_flags ? "Start graftd on all members, with their unchanged flags"
                      : "Start that node, and let the others join it with empty data directories");
+  return choice_between_stores(options.data_directory) + steps;
 }
 
 }  // namespace graftd::node

@@ -146,3 +146,9 @@ class DataOfEtcd(unittest.TestCase):
             self.assertEqual(len(cluster.members[0].json("member", "list")["members"]), 3)
             cluster.members[0].kill()
             wait_until("a write without m0", lambda: cluster.members[1].etcdctl("put", "k", "v").returncode == 0)
+            for member in cluster.members:  # Return to etcd's data, and migrate it again.
+                member.kill()
+                os.rename(f"{member.directory}/member.etcd", f"{member.directory}/member")
+                set_aside, _, *restore = printed_commands(member)
+                run("\n".join([set_aside, *restore]))
+            self.assertEqual(cluster.start().members[0].output("get", "k"), "k\nfrom etcd\n")
