@@ -21,6 +21,11 @@ namespace {
 // command line and the environment.
 Settings resolve_settings(Settings settings) {
   if (!settings.operands.empty()) {
+    if (const std::string& name = settings.operands.front();
+        name == "gateway" || name == "grpc-proxy") {
+      throw cli::UsageError(fmt::format(
+          "graftd has no {} command; keep etcd's binary for it, or use a load balancer", name));
+    }
     throw cli::UsageError(
         fmt::format("\"{}\" is not a valid flag; etcd takes no operands, and a boolean flag takes "
                     "its value after '='",

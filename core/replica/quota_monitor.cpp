@@ -26,7 +26,7 @@ void QuotaMonitor::advance(StepContext& ctx) {
     log(ctx,
         "warn",
         "store has reached 80% of its quota",
-        "delete keys, shorten -auto-compaction, or raise -quota-bytes on every member");
+        "delete keys, compact the history, or raise the quota on every member");
   }
   log_forced_compaction(ctx);
   if (status.alarms != previous_.alarms) {
@@ -46,7 +46,8 @@ void QuotaMonitor::log_alarm_changes(StepContext& ctx,
     log(ctx,
         "error",
         "NOSPACE alarm raised; puts are rejected until it is disarmed",
-        "if the store is full, compact it or raise the quota; then run etcdctl alarm disarm");
+        "if the store is full, compact it or raise the quota on every member (a stopped member's "
+        "quota applies until it is restarted or removed); then run etcdctl alarm disarm");
   } else if (after.has_automatic() && !before.has_automatic()) {
     log(ctx,
         "error",
