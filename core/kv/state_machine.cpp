@@ -98,6 +98,7 @@ TxnError StateMachine::set_auth(const AuthRecord& record) {
     return TxnError::auth_changed;
   }
   auth_ = record;
+  auth_digest_ = auth_.digest();
   has_unsaved_auth_ = true;
   return TxnError::none;
 }
@@ -243,6 +244,7 @@ bool StateMachine::load_auth(AuthRecord record) {
     return false;
   }
   auth_ = std::move(record);
+  auth_digest_ = auth_.digest();
   return true;
 }
 

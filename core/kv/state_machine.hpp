@@ -239,7 +239,7 @@ class StateMachine {
   // Returns a hash of the current keys, leases, users and revision; the history is not
   // included. It is a sum over the keys, so each write updates it incrementally.
   Digest digest() const {
-    return {digest_ + leases_.digest().value + auth_.digest().value + digest_of(revisions()).value};
+    return {digest_ + leases_.digest().value + auth_digest_.value + digest_of(revisions()).value};
   }
 
   // Returns the part of the store's hash, digest(), that covers the revision: a hash of
@@ -365,6 +365,7 @@ class StateMachine {
   History history_;
   Leases leases_;
   AuthRecord auth_;
+  Digest auth_digest_;  // Cached, because the record may have megabytes.
   bool has_unsaved_auth_ = false;
   Quota quota_;
   std::deque<KeyVersion> unsaved_;

@@ -23,7 +23,6 @@ bool may_use(const Lease& lease, const AuthGuard& guard) {
 bool is_allowed_during_corrupt_alarm(const Operation* operation) {
   const auto* revoke = std::get_if<RevokeLeaseOp>(operation);
   return std::holds_alternative<RangeOp>(*operation) ||
-
          (revoke != nullptr && revoke->as_of != Index{});
 }
 
