@@ -22,8 +22,6 @@ constexpr std::string_view own_storage = "graftd has its own storage engine";
 constexpr std::string_view own_checks = "graftd has its own corruption checks, which are always on";
 constexpr std::string_view not_tunable = "this behavior is not configurable in graftd";
 constexpr std::string_view own_connections = "graftd has its own connection limits and timeouts";
-constexpr std::string_view own_tokens =
-    "graftd issues its own tokens, which expire after 12 hours without use";
 constexpr std::string_view internal_gateway = "graftd's JSON gateway needs no client certificate";
 constexpr std::string_view stderr_only = "graftd logs to standard error, at --log-level";
 constexpr std::string_view no_tracing = "graftd has neither pprof nor OpenTelemetry tracing";
@@ -124,6 +122,16 @@ constexpr Flag rows[] = {
     {"cipher-suites", text, honored, "cipher suites for TLS 1.2"},
     {"tls-min-version", text, honored, "TLS1.2 or TLS1.3", "TLS1.2"},
     {"tls-max-version", text, honored, "TLS1.2 or TLS1.3", "TLS1.3"},
+    {"auth-token",
+     text,
+     honored,
+     "simple or jwt; only the option ttl of jwt has an effect",
+     "simple"},
+    {"auth-token-ttl",
+     integer,
+     honored,
+     "seconds until an unused token expires; 0 means 12 hours",
+     "0"},
     {"metrics", text, honored, "basic, or extensive to add gRPC histograms", "basic"},
     {"log-level", text, honored, "debug, info, warn, error, panic or fatal", "info"},
     {"log-format", text, honored, "json or console", "json"},
@@ -175,8 +183,6 @@ constexpr Flag rows[] = {
     {"grpc-keepalive-timeout", duration, ignored, own_connections},
     {"raft-read-timeout", duration, ignored, own_connections},
     {"raft-write-timeout", duration, ignored, own_connections},
-    {"auth-token", text, ignored, own_tokens},
-    {"auth-token-ttl", integer, ignored, own_tokens},
     {"cors", text, ignored, "graftd rejects all requests from the pages of other sites"},
     {"client-cert-file", text, ignored, internal_gateway},
     {"client-key-file", text, ignored, internal_gateway},

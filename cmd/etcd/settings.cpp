@@ -41,15 +41,6 @@ std::int64_t parse_integer(const std::string& origin, const std::string& text) {
   return value;
 }
 
-Duration parse_go_duration(const std::string& origin, const std::string& text) {
-  const auto parsed = parse_duration(text == "0" ? "0s" : text);
-  const auto* value = std::get_if<std::chrono::nanoseconds>(&parsed);
-  if (value == nullptr) {
-    throw cli::UsageError(fmt::format("{}: \"{}\" is not a duration such as 5s", origin, text));
-  }
-  return std::chrono::ceil<Duration>(*value);
-}
-
 }  // namespace
 
 void Settings::set(const Flag& flag, const std::string& value, const std::string& origin) {
@@ -92,6 +83,15 @@ std::vector<std::string> Settings::urls(const std::string& name) const {
   const std::vector<std::string> items = cli::split_list(text(name));
   const std::set<std::string> unique(items.begin(), items.end());
   return {unique.begin(), unique.end()};
+}
+
+Duration parse_go_duration(const std::string& origin, const std::string& text) {
+  const auto parsed = parse_duration(text == "0" ? "0s" : text);
+  const auto* value = std::get_if<std::chrono::nanoseconds>(&parsed);
+  if (value == nullptr) {
+    throw cli::UsageError(fmt::format("{}: \"{}\" is not a duration such as 5s", origin, text));
+  }
+  return std::chrono::ceil<Duration>(*value);
 }
 
 net::ListenAddress parse_url(const std::string& origin, const std::string& url) {

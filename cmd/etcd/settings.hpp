@@ -42,6 +42,9 @@ class Settings {
   std::map<std::string, std::string> values_;
 };
 
+// Parses a duration in Go's notation. Throws a cli::UsageError that begins with `origin`.
+Duration parse_go_duration(const std::string& origin, const std::string& text);
+
 // Parses a URL as etcd accepts it: http or https with a host and a port, or unix or unixs with a
 // path. Otherwise throws a cli::UsageError that begins with `origin`.
 net::ListenAddress parse_url(const std::string& origin, const std::string& url);

@@ -34,13 +34,6 @@ void reject_refused_flags(const Settings& settings) {
       throw cli::UsageError(fmt::format("--{} is not supported: {}", name, flag.help));
     }
   }
-  constexpr std::int64_t token_ttl_default = 300;
-  if (settings.has("auth-token-ttl") && settings.integer("auth-token-ttl") > 0 &&
-      settings.integer("auth-token-ttl") < token_ttl_default) {
-    throw cli::UsageError(
-        fmt::format("--auth-token-ttl cannot shorten the life of tokens: {}; remove the flag",
-                    find_flag("auth-token-ttl")->help));
-  }
 }
 
 void set_identity(const Settings& settings, node::Options& options) {
@@ -218,9 +211,33 @@ bool any_uses_tls(const Listeners& listeners) {
   return !std::ranges::all_of(listeners, &net::ListenAddress::plaintext);
 }
 
+// The Bitnami chart asks for JWT by default. Clients treat tokens as opaque, so graftd's own serve.
+void set_login_ttl(const Settings& settings, node::Options& options) {
+  const std::vector<std::string> items = cli::split_list(settings.text("auth-token"));
+  if (items.empty() || (items.front() != "simple" && items.front() != "jwt")) {
+    throw cli::UsageError("--auth-token has an unknown type; begin its value with simple or jwt");
+  }
+  if (items.front() == "jwt") {
+    options.login_ttl = 5min;
+    for (const std::string& item : items) {
+      if (item.starts_with("ttl=")) {
+        options.login_ttl = parse_go_duration("--auth-token", item.substr(item.find('=') + 1));
+      }
+    }
+    options.warnings.emplace_back(
+        "--auth-token: graftd issues its own tokens instead of JWTs, and counts the ttl from a "
+        "token's last use");
+  } else if (const std::chrono::seconds ttl{settings.integer("auth-token-ttl")}; ttl > 0s) {
+    options.login_ttl = std::min<std::chrono::seconds>(ttl, auth::login_ttl_max);
+  }
+  options.login_ttl =
+      std::clamp<Duration>(options.login_ttl, auth::login_ttl_min, auth::login_ttl_max);
+}
+
 void set_access(const Settings& settings, node::Options& options) {
   require_one_peer_scheme(settings, options);
   options.access_rules = auth::AccessRules::etcd;
+  set_login_ttl(settings, options);
   options.allowed_hosts = {"*"};  // The default of --host-whitelist.
   node::parse_tls_flags({.value_of = [&](const std::string& name) { return settings.text(name); },
                          .auto_tls = settings.boolean("auto-tls"),

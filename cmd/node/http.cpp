@@ -98,7 +98,8 @@ auth::AccessPolicy access_policy_of(const Options& options) {
                                                  : auth::TlsMode::required,
           .rules = options.access_rules,
           .certificates_name_users =
-              options.access_rules == auth::AccessRules::graftd || options.client_cert_auth};
+              options.access_rules == auth::AccessRules::graftd || options.client_cert_auth,
+          .login_ttl = options.login_ttl};
 }
 
 std::shared_ptr<net::ClientBudget> make_client_budget(const Options& options,

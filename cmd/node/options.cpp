@@ -132,6 +132,7 @@ constexpr TextFlag text_flags[] = {
     {"cipher-suites",
      "NAME,...",
      "the IANA names of the cipher suites for TLS 1.2 (default: ECDHE with AES-GCM or ChaCha20)"},
+    {"login-ttl", "TIME", "expire a login token that is not used for TIME (default 12h)"},
     {"access-rules",
      "graftd|etcd",
      "graftd, or etcd: every client that can connect has full access until `etcdctl auth enable`, "
@@ -574,6 +575,12 @@ void set_certs(const Flags& flags, const cli::Environment& environment, Options&
       {.value_of = value_of, .auto_tls = flags.auto_tls, .peer_auto_tls = flags.peer_auto_tls},
       options);
   options.checks_peer_address = !flags.skips_peer_address_check;
+  if (const std::string* text = flags.find("login-ttl")) {
+    options.login_ttl = cli::parse_duration_flag("-login-ttl", *text);
+    if (options.login_ttl < auth::login_ttl_min || options.login_ttl > auth::login_ttl_max) {
+      throw cli::UsageError(fmt::format("-login-ttl: {} is not between 1s and 8760h", *text));
+    }
+  }
   if (const std::string* text = flags.find("access-rules")) {
     options.access_rules = cli::parse_choice<auth::AccessRules>(
         "-access-rules",

@@ -106,6 +106,7 @@ struct Options {
   std::shared_ptr<tls::Certificates> certificates;
   std::shared_ptr<tls::Certificates> peer_certificates;
   auth::AccessRules access_rules = auth::AccessRules::graftd;
+  Duration login_ttl = auth::login_ttl_default;  // How long an unused login token stays valid.
 
   // Client addresses of members to join through. If empty, the node resumes its stored cluster,
   // uses `peers`, or bootstraps a new cluster.

@@ -97,8 +97,8 @@ std::optional<IssuedToken> find_shared_token(Authorizer& authorizer, const std::
   const std::string bearer_token = authorizer.service().shared_login_token(user);
   const auto& tokens = authorizer.current_state().state.tokens;
   const auto found = tokens.find(bearer_token.substr(0, bearer_token.find('.')));
-  if (found == tokens.end() ||
-      found->second.is_expired(authorizer.callbacks().wall_now() + login_token_ttl / 2)) {
+  if (found == tokens.end() || found->second.is_expired(authorizer.callbacks().wall_now() +
+                                                        authorizer.service().login_ttl() / 2)) {
     return std::nullopt;
   }
   return IssuedToken{found->first, bearer_token, found->second};
@@ -138,7 +138,9 @@ void issue_login_token(const AuthOperation& op,
         {kv::ErrorCode::busy, "this user logs in too often; reuse a token, or wait a second"}));
   }
   issue_token(op,
-              {.user = login.user, .expires_at = now + login_token_ttl, .from_login = true},
+              {.user = login.user,
+               .expires_at = now + authorizer.service().login_ttl(),
+               .from_login = true},
               check_password_unchanged,
               [&authorizer, is_shared, done = std::move(done)](const IssuedToken& token) {
                 if (is_shared) {

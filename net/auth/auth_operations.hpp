@@ -79,9 +79,9 @@ struct LoginRequest {
 };
 
 // Verifies the password in `login` and passes a token to `done`. A new token expires after
-// login_token_ttl unless it is used. An earlier token may be returned (see LoginRequest). Calls
-// `op.fail` with `unauthenticated` if the user name or password is wrong, and with `conflict` if
-// authentication is disabled. Other errors, such as `busy`, also go to `op.fail`.
+// AuthService::login_ttl() unless it is used. An earlier token may be returned (see LoginRequest).
+// Calls `op.fail` with `unauthenticated` if the user name or password is wrong, and with `conflict`
+// if authentication is disabled. Other errors, such as `busy`, also go to `op.fail`.
 void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done);
 
 }  // namespace graftd::auth

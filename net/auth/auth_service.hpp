@@ -42,6 +42,7 @@ struct AccessPolicy {
   AccessRules rules = AccessRules::graftd;
   // If false, a client certificate only admits the connection, and the client must log in.
   bool certificates_name_users = true;
+  Duration login_ttl = login_ttl_default;
 };
 
 // The authentication resources that all threads of a node share: the current auth state, the worker
@@ -62,6 +63,9 @@ class AuthService {
 
   // Returns whether TLS is disabled, optional or required on this node.
   TlsMode tls_mode() const { return policy_.tls_mode; }
+
+  // Returns how long a login token is valid after it was issued or last extended.
+  Duration login_ttl() const { return policy_.login_ttl; }
 
   AccessRules rules() const { return policy_.rules; }
 

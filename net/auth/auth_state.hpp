@@ -47,11 +47,6 @@ struct User {
   bool operator==(const User&) const = default;
 };
 
-// How long a login token is valid after it was issued or last extended.
-constexpr Duration login_token_ttl = std::chrono::hours(12);
-// A login token that is in use is extended once this gains at least so much time, because each
-// extension is a replicated write.
-constexpr Duration login_extension_min = std::chrono::hours(1);
 // How long an expired login token stays in the auth state. The streams that were opened with a
 // login token continue until the token is removed, and they postpone this removal.
 constexpr Duration expired_login_retention = std::chrono::days(7);

@@ -13,8 +13,10 @@ kv::Error too_many_attempts_error() {
   return {kv::ErrorCode::busy, "too many authentication attempts are pending; try again later"};
 }
 
-bool is_worth_extending(const AccessToken& token, WallInstant new_expiry) {
-  return token.from_login && token.is_expired(new_expiry - login_extension_min);
+// Each extension is a replicated write, so it must gain an hour or a twelfth of the `ttl`.
+bool is_worth_extending(const AccessToken& token, WallInstant new_expiry, Duration ttl) {
+  return token.from_login &&
+         token.is_expired(new_expiry - std::min<Duration>(ttl / 12, std::chrono::hours(1)));
 }
 
 // The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
@@ -160,8 +162,8 @@ void Authorizer::record_token_use(const std::string& id,
                                   const AccessToken& token,
                                   WallInstant now) {
   const WallInstant new_expiry =
-      token.is_expired(now) ? now - std::chrono::days(1) : now + login_token_ttl;
-  if (is_worth_extending(token, new_expiry)) {
+      token.is_expired(now) ? now - std::chrono::days(1) : now + service_.login_ttl();
+  if (is_worth_extending(token, new_expiry, service_.login_ttl())) {
     WallInstant& pending = pending_extensions_[id];
     pending = std::max(pending, new_expiry);
     start_extension();
@@ -170,7 +172,8 @@ void Authorizer::record_token_use(const std::string& id,
 
 void Authorizer::on_tick() {
   const WallInstant now = callbacks_.wall_now();
-  if (std::chrono::abs(now - streams_scanned_at_) >= stream_scan_interval) {
+  if (std::chrono::abs(now - streams_scanned_at_) >=
+      std::min(stream_scan_interval, service_.login_ttl() / 4)) {
     streams_scanned_at_ = now;
     for (const std::weak_ptr<AuthContext>& stream : streams_) {
       if (const std::shared_ptr<AuthContext> auth_context = stream.lock()) {
@@ -200,7 +203,8 @@ void Authorizer::write_extensions() {
   const std::shared_ptr<const ActiveAuthState> before = service_.current_state();
   std::erase_if(pending_extensions_, [&](const auto& entry) {
     const auto token = before->state.tokens.find(entry.first);
-    return token == before->state.tokens.end() || !is_worth_extending(token->second, entry.second);
+    return token == before->state.tokens.end() ||
+           !is_worth_extending(token->second, entry.second, service_.login_ttl());
   });
   if (pending_extensions_.empty()) {
     return;

@@ -80,7 +80,8 @@ class Authorizer {
   static constexpr std::size_t waiting_refreshes_max = 4096;
   // The minimum time between two writes that extend login tokens.
   static constexpr Duration extension_interval = std::chrono::seconds(1);
-  // How often, by the wall clock, open streams count as a use of their login tokens.
+  // How often, by the wall clock, open streams count as a use of their login tokens. A short
+  // login TTL shortens the interval.
   static constexpr Duration stream_scan_interval = std::chrono::minutes(10);
 
   // Creates the authorizer for one thread. `service` must outlive it.

@@ -87,6 +87,13 @@ TEST_CASE("a variable sets a flag, unless it is empty or the flag is given") {
   CHECK_THROWS_AS(options_of({"--name=a"}, {{"ETCD_NAME", "a"}}), cli::UsageError);
 }
 
+TEST_CASE("the token flags set the lifetime of logins") {
+  CHECK(options_of({}).login_ttl == 12h);
+  CHECK(options_of({"--auth-token-ttl=10"}).login_ttl == 10s);
+  CHECK(options_of({"--auth-token=jwt,priv-key=k"}).login_ttl == 5min);
+  CHECK(options_of({"--auth-token=jwt,priv-key=k,ttl=10m"}).login_ttl == 10min);
+}
+
 TEST_CASE("unsafe and invalid settings are refused") {
   for (const std::string word : {"--cipher-suites=ALL",
                                  "--tls-max-version=TLS1.1",
@@ -96,7 +103,8 @@ TEST_CASE("unsafe and invalid settings are refused") {
                                  "--wal-dir=w",
                                  "--proxy=on",
                                  "--discovery-srv=a",
-                                 "--auth-token-ttl=10",
+                                 "--auth-token=saml",
+                                 "--auth-token=jwt,ttl=soon",
                                  "--client-cert-auth",
                                  "--peer-client-cert-auth",
                                  "--listen-client-urls=https://127.0.0.1:1",

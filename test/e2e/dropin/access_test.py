@@ -3,6 +3,7 @@
 import base64
 import json
 import os
+import time
 import unittest
 
 from dropin.etcd_cluster import EtcdCluster, require_program
@@ -53,6 +54,18 @@ class AccessRules(unittest.TestCase):
         for command, expected in AFTER_SETUP:
             result = member.etcdctl(*command.split())
             self.assertIn(expected, result.stdout + result.stderr, command)
+
+    def test_only_an_unused_token_expires_after_the_ttl(self):
+        with EtcdCluster(1, ["--auth-token=jwt,ttl=6s"]) as cluster:
+            cluster.etcdctl_flags = [f"--dial-timeout={DEADLINE_S}s"]
+            member = cluster.start().members[0]
+            enable_authentication(member)
+            unused, used = log_in(member, "ann+1", "a"), log_in(member, "root", "r")
+            end = time.monotonic() + 6.5
+            while time.monotonic() < end:
+                self.assertEqual(call(member, "kv/range", used, key="YQ==").status, 200)
+                time.sleep(0.1)
+            self.assertIn("invalid auth token", call(member, "kv/range", unused, key="YQ==").json()["message"])
 
     def test_authentication_without_tls_covers_both_apis_and_open_watches(self):
         with EtcdCluster(1) as cluster:

@@ -395,7 +395,7 @@ TEST_CASE_FIXTURE(AuthFixture, "a login token in use is extended with at most on
   CHECK(std::ranges::count_if(requests, [](const kv::Request& request) {
           return std::holds_alternative<kv::SetAuthRequest>(request);
         }) <= 2 + 24);
-  advance(login_token_ttl);
+  advance(login_ttl_default);
   CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"shop/a"}),
                   kv::ErrorCode::unauthenticated));
 }
