@@ -101,7 +101,10 @@ void Authorizer::start_shared_refresh() {
     return;
   }
   is_refreshing_ = true;
-  refresh_state(callbacks_.now() + refresh_timeout,
+  // Every request waits for this read until the node has started, so it gets a request's timeout.
+  constexpr Duration startup_timeout = std::chrono::seconds(5);
+  const bool is_starting = service_.has_etcd_rules() && !service_.has_caught_up();
+  refresh_state(callbacks_.now() + (is_starting ? startup_timeout : refresh_timeout),
                 [this, waiters = waiting_refreshes_.pop_all()](const AuthResult& failure) {
                   for (const AuthCallback& waiter : waiters) {
                     waiter(failure);
