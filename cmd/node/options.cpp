@@ -578,7 +578,7 @@ void set_certs(const Flags& flags, const cli::Environment& environment, Options&
   if (const std::string* text = flags.find("login-ttl")) {
     options.login_ttl = cli::parse_duration_flag("-login-ttl", *text);
     if (options.login_ttl < auth::login_ttl_min || options.login_ttl > auth::login_ttl_max) {
-      throw cli::UsageError(fmt::format("-login-ttl: {} is not between 1s and 8760h", *text));
+      throw cli::UsageError(fmt::format("-login-ttl: {} is not between 5s and 8760h", *text));
     }
   }
   if (const std::string* text = flags.find("access-rules")) {

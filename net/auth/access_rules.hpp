@@ -7,7 +7,7 @@ namespace graftd::auth {
 
 // The default and the range of the time for which an unused login token stays valid.
 constexpr std::chrono::hours login_ttl_default{12};
-constexpr std::chrono::seconds login_ttl_min{1};
+constexpr std::chrono::seconds login_ttl_min{5};  // A token is extended at most once a second.
 constexpr std::chrono::days login_ttl_max{365};
 
 // The rules by which a node admits clients, on the HTTP API and the etcd API alike. Users, roles

@@ -13,10 +13,10 @@ kv::Error too_many_attempts_error() {
   return {kv::ErrorCode::busy, "too many authentication attempts are pending; try again later"};
 }
 
-// Each extension is a replicated write, so it must gain an hour or a twelfth of the `ttl`.
+// Each extension is a replicated write, so it must gain an hour or a third of the `ttl`.
 bool is_worth_extending(const AccessToken& token, WallInstant new_expiry, Duration ttl) {
   return token.from_login &&
-         token.is_expired(new_expiry - std::min<Duration>(ttl / 12, std::chrono::hours(1)));
+         token.is_expired(new_expiry - std::min<Duration>(ttl / 3, std::chrono::hours(1)));
 }
 
 // The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
