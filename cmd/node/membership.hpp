@@ -125,7 +125,7 @@ class RemovalDetector {
 
   // Call this when a handshake with `peer` was rejected. With Options::initial_cluster, the
   // detector then checks whether a member was restarted with --force-new-cluster. As in etcd, that
-  // removes all other members, which would otherwise go on accepting writes as a second cluster.
+  // removes all other members, which would otherwise keep accepting writes as a second cluster.
   void on_link_rejected(const NodeId& peer);
 
  private:

@@ -8,8 +8,8 @@ namespace graftd::raft {
 
 // Tracks the commit index that the leader reported a short while ago. A healthy follower has
 // applied that index by now, even under constant writes, so it serves to decide whether the
-// follower is caught up. It is used only for status reports and load balancer checks, never by the
-// protocol.
+// follower is caught up. Status reports, probes and the first authorization after a start use it;
+// the protocol does not.
 class LeaderCommitTracker {
  public:
   // Records `commit`, the leader's commit index, as a sample for recent_commit(). Call it for every

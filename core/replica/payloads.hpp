@@ -25,7 +25,7 @@ struct GuardedRequest {
 
 // The decoded payload of a raft::InstallSnapshotRequest: one chunk of a snapshot.
 struct ChunkPayload {
-  std::vector<kv::StateRecord> records{};          // Sessions and leases.
+  std::vector<kv::StateRecord> records{};          // Sessions, leases and users.
   std::vector<kv::KeyValue> kvs{};                 // Keys as they were before the history begins.
   std::optional<kv::SnapshotMetadata> metadata{};  // Present in the last chunk only.
   std::vector<kv::KeyVersion> changes{};  // The next part of the history; loaded after `kvs`.
