@@ -1,6 +1,7 @@
 """Tests etcd's access rules on both APIs, and the import of etcd's users."""
 
 import base64
+import contextlib
 import json
 import os
 import time
@@ -54,6 +55,20 @@ class AccessRules(unittest.TestCase):
         for command, expected in AFTER_SETUP:
             result = member.etcdctl(*command.split())
             self.assertIn(expected, result.stdout + result.stderr, command)
+
+    def test_a_status_request_that_arrives_during_a_restart_needs_credentials(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.start().members[0]
+            for number in range(20):  # Loading these values keeps the request waiting.
+                member.output("put", f"k{number}", stdin="x" * 1000000)
+            enable_authentication(member)
+            member.terminate()
+            member.start()
+
+            def first_response():
+                with contextlib.suppress(ConnectionRefusedError):
+                    return call(member, "maintenance/status").json()
+            self.assertNotIn("dbSize", wait_until("the client port", first_response, DEADLINE_S, 0.001))
 
     def test_only_an_unused_token_expires_after_the_ttl(self):
         with EtcdCluster(1, ["--auth-token=jwt,ttl=6s"]) as cluster:
