@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import sqlite3
 import unittest
@@ -110,7 +111,8 @@ class DataInEvents(unittest.TestCase):
             self.assertEqual(node.put("private-key", "private-value").status, 200)
             self.assertEqual(node.get("private-key").status, 200)
             user = json.dumps({"roles": ["observe"], "password": "private-password"})
-            self.assertEqual(node.request("PUT", "/v1/users/ann", user).status, 200)
+            for name in ("ann", "bob"):  # The second change reads the first hash.
+                self.assertEqual(node.request("PUT", "/v1/users/" + name, user).status, 200)
             observed = "".join(node.request("GET", path).body.decode() for path in ("/v1/status", "/metrics"))
             node.terminate()
             return observed + read_events(node) + node.stderr()
@@ -123,9 +125,9 @@ class DataInEvents(unittest.TestCase):
         self.assertIn("private-key", text)
         self.assertIn("private-value", text)
         self.assertNotIn("private-password", text)
-        events = [json.loads(line) for line in text.splitlines() if '"type":"txn.apply"' in line]
-        reserved = [key for event in events for key in event["d"]["keys"] if "key" not in key]
-        self.assertEqual({key.get("val", "") for key in reserved}, {""})
+        self.assertIn('"get-auth"', text)
+        self.assertIn('"set-auth"', text)
+        self.assertEqual(set(re.findall(r'"val":"([^"]+)', text)), {"private-value"})
 
 
 if __name__ == "__main__":
