@@ -283,7 +283,7 @@ class ClusterEntry {
       log_wait(to_string(report.address) + " has no leader");
       return false;
     }
-    listener_.reset();  // It would reject the members, which dial this node once it is added.
+    listener_.reset();  // The listener would reject the members that dial this node next.
     prepare_empty_log(report);
     kv::JoinRequest join = make_own_join_request(options_, newcomer().storage_id);
     join.member_id = admission.member_id;

@@ -34,7 +34,7 @@ struct LegacySettings {
 
 // etcd's --initial-cluster settings, which matter only until the node has become a member.
 struct InitialCluster {
-  std::map<NodeId, std::vector<std::string>> peer_urls;  // Of all members, including this one.
+  std::map<NodeId, std::vector<std::string>> peer_urls;  // The map includes this member.
   std::string token;    // Initial members with different tokens do not form a cluster.
   bool exists = false;  // The node joins a running cluster, and never bootstraps an empty one.
   // Peer addresses at which the cluster may also be found; see restored_members.hpp.
@@ -173,7 +173,7 @@ constexpr std::uint64_t etcd_txn_ops_ceiling = 20'000;
 // `count`, and raises the replica's limit to match. Requires: `count` <= etcd_txn_ops_ceiling.
 void set_etcd_txn_ops_max(Options& options, std::uint64_t count);
 
-// The same for the name of an etcd member, which may have up to 253 bytes other than control
+// Validates the name of an etcd member, which may have up to 253 bytes other than control
 // characters. The error message begins with `flag`.
 void validate_etcd_name(const std::string& flag, const std::string& name);
 

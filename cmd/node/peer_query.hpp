@@ -44,7 +44,7 @@ struct PeerReport {
   bool is_current = false;    // The node has a live leader and has caught up.
   bool is_leader = false;
   Index last_index{};
-  Term entry_term{};             // Of the entry at PeerQuery::entry_index; 0 if the log lacks it.
+  Term entry_term{};             // The term at PeerQuery::entry_index; 0 if there is no entry.
   bool has_joined = false;       // PeerQuery::join is committed.
   std::string join_rejection{};  // Why the cluster rejected it; empty if a retry may help.
 

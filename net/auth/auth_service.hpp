@@ -38,7 +38,7 @@ enum class TlsMode : std::uint8_t { disabled, optional, required };
 
 // The settings of a node that determine which clients it admits.
 struct AccessPolicy {
-  TlsMode tls_mode = TlsMode::disabled;  // Of the client port.
+  TlsMode tls_mode = TlsMode::disabled;  // The mode of the client port.
   AccessRules rules = AccessRules::graftd;
   // If false, a client certificate only admits the connection, and the client must log in.
   bool certificates_name_users = true;

@@ -56,7 +56,7 @@ struct MethodCounters {
   std::array<net::Counter, client_api_versions.size()> started;  // By client version.
   std::array<net::Counter, status_code_names.size()> handled;    // By status code.
   net::Histogram durations{call_bounds_us};
-  net::Counter received_bytes;  // Of uncompressed messages, like sent_bytes.
+  net::Counter received_bytes;  // Both byte counters measure uncompressed messages.
   net::Counter sent_bytes;
 };
 

@@ -204,7 +204,7 @@ void Connection::on_header(std::string_view name, std::string_view value) {
   }
   if (header_bytes_ > limits_.header_bytes_max) {
     if (name == "content-type") {
-      header_parser_.add(name, value);  // It determines the form of the error.
+      header_parser_.add(name, value);  // This header determines the form of the error.
     }
     return http_header_.set_truncated();
   }

@@ -43,7 +43,7 @@ class Http2Transport {
 // streamed or deferred response. Use it only on the server's thread.
 class Http2Request final : public ExchangeOwner, public std::enable_shared_from_this<Http2Request> {
  public:
-  // What the request waits for. A method that is named here requires its phase.
+  // The phases of a request. A method that is named here requires its phase.
   enum class Phase : std::uint8_t {
     authenticating,  // The Authenticator.
     admitted,        // start_body().
@@ -111,7 +111,7 @@ class Http2Request final : public ExchangeOwner, public std::enable_shared_from_
 
   Phase phase_ = Phase::authenticating;
   const SteadyClock::time_point started_at_ = SteadyClock::now();
-  SteadyClock::time_point deadline_ = SteadyClock::time_point::max();  // Of the current phase.
+  SteadyClock::time_point deadline_ = SteadyClock::time_point::max();  // Each phase sets it.
   SteadyClock::time_point request_deadline_;  // For receiving the whole request.
   bool is_priority_ = false;
   bool is_head_request_ = false;

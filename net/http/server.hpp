@@ -237,7 +237,7 @@ class Server {
   // port that is bound. Throws std::runtime_error with a message for the operator on failure. May
   // block on a DNS lookup, so call it before the loop runs.
   std::uint16_t listen(const net::ListenAddress& address);
-  // The same for a TCP address. An empty host means 0.0.0.0, and port 0 picks a free port.
+  // Listens on a TCP address. An empty host means 0.0.0.0, and port 0 picks a free port.
   void listen(const std::string& host, std::uint16_t port);
   // Starts accepting connections from the socket that the latest listen() of `primary` has opened.
   // Each connection goes to whichever server accepts it first. Throws std::runtime_error on

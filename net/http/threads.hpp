@@ -63,7 +63,7 @@ class ServerPool {
   // Makes all servers accept connections on `address` too, and returns the port that is bound. May
   // block on a DNS lookup, and throws std::runtime_error on failure. Call it before start().
   std::uint16_t listen(const net::ListenAddress& address);
-  // The same for a TCP address; port 0 picks a free port.
+  // Listens on a TCP address; port 0 picks a free port.
   void listen(const std::string& host, std::uint16_t port);
   // Returns the port of the first address. Requires: listen() has succeeded.
   std::uint16_t port() const;

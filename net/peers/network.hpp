@@ -141,7 +141,7 @@ class Network {
   // Starts accepting peer connections on `host` and `port` (0 selects a free port). Throws
   // std::runtime_error with a message for the operator if the address cannot be used.
   void listen(const std::string& host, std::uint16_t port);
-  // The same for several TCP addresses. All of them use TLS if this server has certificates.
+  // Listens on several TCP addresses. All of them use TLS if this server has certificates.
   void listen(const std::vector<net::ListenAddress>& addresses);
   // Returns the port on which this server accepts peers. Requires: listen() has succeeded.
   std::uint16_t port() const;

@@ -23,7 +23,7 @@ struct Traffic {
   net::Histogram::Snapshot round_trips{.bounds_us = round_trip_bounds_us};  // Of probes.
 };
 
-// What probes and messages have shown about the link to one member.
+// The state of the link to one member, measured by probes and messages.
 struct LinkHealth {
   // When the latest probe or message arrived. Until then, when the first probe was due.
   Instant last_contact;

@@ -25,7 +25,7 @@ inline constexpr std::int64_t pause_window_us = 60'000'000;
 // The most peers in a report.
 inline constexpr std::size_t report_peers_max = 32;
 
-// What a member has measured about another member.
+// One member's measurements of another member.
 struct PeerMetrics {
   std::string id;
   std::int64_t silent_us = 0;            // The time since anything arrived from the peer.
