@@ -107,7 +107,7 @@ class BootstrapMachine {
     // The number of voters in that configuration. Read only in the state awaiting_quorum.
     std::size_t voters = 0;
     // Whether the store contains keys. Read only in the state awaiting_quorum.
-    bool has_keys = false;
+    bool has_keys = false;  // Users count as keys here.
     // Whether the configuration itself shows that the wait is over (formation.hpp).
     bool is_established = false;
   };
