@@ -579,10 +579,16 @@ HelloResponse Network::Impl::handle_hello(const Hello& hello) {
 // Addresses are also taken from a member other than the expected one, because two members may have
 // swapped addresses.
 void Network::Impl::on_hello_response(const NodeId& peer, const HelloResponse& response) {
-  if (response.cluster == identity.cluster) {
-    update_addresses(response.addresses, response.node);
+  if (response.cluster != identity.cluster) {
+    return;
   }
-  if (response.accepted() && response.node == peer && callbacks.on_handshake) {
+  update_addresses(response.addresses, response.node);
+  // The link tries its addresses in turn, so responses from other servers alternate with the
+  // peer's. They must not restart the time for which the peer has been rejecting this server.
+  if (response.node != peer) {
+    return;
+  }
+  if (response.accepted() && callbacks.on_handshake) {
     callbacks.on_handshake(to_peer_handshake(response));
   }
   if (response.status == HelloStatus::superseded) {

@@ -53,6 +53,7 @@ void OutboundLink::set_target(std::vector<std::string> addresses, StorageId stor
   }
   failed_attempts_ = 0;
   failures_.clear();
+  was_rejected_ = false;
   redial_delay_ = Duration::zero();
   dial();
 }
@@ -280,6 +281,7 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   connected_address_ = address();
   failed_attempts_ = 0;
   failures_.clear();
+  was_rejected_ = false;
   stream_->set_payload_bytes_max(limits_.message_bytes_max);
   handlers_.on_hello_response(*response);
   if (state_ != State::up) {
@@ -324,11 +326,12 @@ void OutboundLink::fail(std::string reason, bool rejected) {
   }
   failures_ += (failures_.empty() ? "" : "; ") +
                (rejected ? reason : fmt::format("{}: {}", address(), reason));
+  was_rejected_ = was_rejected_ || rejected;
   const bool is_last = ++failed_attempts_ % addresses_.size() == 0;
   schedule_redial();
   drop_queue("down");
   if (is_last) {
-    handlers_.on_failure(rejected, std::exchange(failures_, {}));
+    handlers_.on_failure(std::exchange(was_rejected_, false), std::exchange(failures_, {}));
   }
 }
 

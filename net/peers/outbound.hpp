@@ -40,8 +40,8 @@ struct OutboundHandlers {
   std::function<void()> on_up;
   // Called when an established connection breaks. The link redials on its own.
   std::function<void(const std::string& reason)> on_broken;
-  // Called each time all of the peer's addresses have failed. `rejected` is true if the last
-  // attempt was rejected in the TLS or peer handshake; `reason` lists all failures.
+  // Called each time all of the peer's addresses have failed. `rejected` is true if any of these
+  // attempts was rejected in the TLS or peer handshake; `reason` lists all failures.
   std::function<void(bool rejected, std::string reason)> on_failure;
   // Reports an outgoing message that was dropped as "closed", "too-long", "queue-full" or "down".
   std::function<void(const raft::Message&, std::string reason)> on_drop;
@@ -141,6 +141,7 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   std::vector<std::string> addresses_;
   std::size_t failed_attempts_ = 0;  // Since the last successful handshake.
   std::string failures_;             // The errors of the current round through addresses_.
+  bool was_rejected_ = false;        // Whether an attempt of that round was rejected.
   std::string connected_address_;    // The address of the last successful handshake.
   StorageId expected_storage_id_;    // From the configuration.
   StorageId peer_storage_id_;        // From the peer's HelloResponse.

@@ -77,7 +77,8 @@ struct TestPeer {
                      [this](const raft::Message& message, const std::string& reason) {
                        dropped.emplace_back(message.id.number, reason);
                      },
-                 .on_fault = [this](const event::Body& body) { fault_events.push_back(body); }}) {
+                 .on_fault = [this](const event::Body& body) { fault_events.push_back(body); },
+                 .on_superseded = [this](const std::string&) { is_superseded = true; }}) {
     network.listen("127.0.0.1", port);
   }
 
@@ -125,6 +126,7 @@ struct TestPeer {
   std::vector<std::string> link_events;  // Each is "PEER STATE" or "PEER STATE: REASON".
   std::vector<std::pair<std::uint64_t, std::string>> dropped;  // Message number and drop reason.
   std::vector<event::Body> fault_events;  // The FaultBegin and FaultEnd events.
+  bool is_superseded = false;
   // Optional; runs for each received message.
   std::function<void(const raft::Message&)> on_message;
   peers::Network network;

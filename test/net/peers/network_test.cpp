@@ -379,6 +379,46 @@ TEST_CASE("a peer that reconnects is dialed immediately, regardless of the redia
       run_until(loop, [&] { return b->saw_link_event("node0 down: the peer closed the stream"); }));
 }
 
+TEST_CASE("a process is superseded even if another server responds at the peer's second address") {
+  boost::asio::io_context loop;
+  Limits limits = fast_limits();
+  limits.superseded_after = 100ms;
+  raft::Identity namesake_identity = peer_identity(0);
+  namesake_identity.cluster = {"B"};
+  TestPeer peer(loop, peer_identity(0), limits);
+  TestPeer namesake(loop, namesake_identity, limits);
+  TestPeer clone(loop, peer_identity(1, 2), limits);
+  connect_all({&peer, &clone});
+  REQUIRE(run_until(loop, [&] { return peer.saw_link_event("node1 up"); }));
+
+  std::uint16_t second_port = 0;
+  SUBCASE("another member") { second_port = clone.network.port(); }
+  SUBCASE("a server with the peer's ID in another cluster") {
+    second_port = namesake.network.port();
+  }
+  TestPeer original(loop, peer_identity(1, 1), limits);
+  Configuration configuration = make_configuration({&peer});
+  configuration.members[node_id(0)].peer_urls = {"http://127.0.0.1:" + std::to_string(second_port)};
+  original.network.set_configuration(configuration);
+  CHECK(run_until(loop, [&] { return original.is_superseded; }));
+  CHECK(!clone.is_superseded);
+}
+
+TEST_CASE("a rejection is reported as such even if the peer's last address is unreachable") {
+  boost::asio::io_context loop;
+  raft::Identity foreign = peer_identity(1);
+  foreign.cluster = {"B"};
+  TestPeer a(loop, peer_identity(0), fast_limits());
+  TestPeer b(loop, foreign, fast_limits());
+  Configuration configuration = make_configuration({&b});
+  configuration.members[node_id(1)].peer_urls = {"http://127.0.0.1:1"};
+  a.network.set_configuration(configuration);
+  REQUIRE(run_until(loop, [&] { return !a.link_events.empty(); }));
+  CHECK(a.saw_link_event("node1 refused: node0 belongs to cluster A"));
+  b.network.close();
+  CHECK(run_until(loop, [&] { return a.saw_link_event("node1 unreachable"); }));
+}
+
 TEST_CASE("host names are resolved, and an invalid address is reported") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
