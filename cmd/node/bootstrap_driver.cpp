@@ -163,7 +163,7 @@ BootstrapMachine::View BootstrapDriver::view() const {
   if (machine_.state() == BootstrapMachine::State::awaiting_quorum) {
     result.voters = replica_.configuration().voters().size();
     // The keys of a restored initial member do not show that its cluster has served clients.
-    result.has_keys = !options_.initial_cluster && (replica_.status(instant_now()).keys > 0 ||
+    result.has_data = !options_.initial_cluster && (replica_.status(instant_now()).keys > 0 ||
                                                     replica_.auth().revision != Revision{});
     result.is_established = options_.initial_cluster && result.committed && result.members > 1 &&
                             !replica_.configuration().awaits_voters();

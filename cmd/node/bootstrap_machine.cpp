@@ -108,7 +108,7 @@ void BootstrapMachine::check_quorum(const View& view) {
   // Voters are added one at a time, so an uncommitted change can undo at most one of them.
   const std::size_t needed = quorum() + (view.committed ? 0 : 1);
   if (state_ == State::awaiting_quorum &&
-      (view.voters >= needed || view.has_keys || view.is_established)) {
+      (view.voters >= needed || view.has_data || view.is_established)) {
     state_ = serving_state();
   }
 }

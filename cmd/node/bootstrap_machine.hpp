@@ -19,7 +19,7 @@
 //                        | awaiting_quorum |----------------------------------------------+
 //                        +-----------------+                                              |
 //                           |           |   a majority of -peers are voters,              |
-//              another node |           |   or the store has keys                         |
+//              another node |           |   or the store has data                         |
 //              bootstrapped v           v                                                 v
 //                    +--------+     +--------------+  another cluster lists this    +---------+
 //                    | joined |     | bootstrapped |------------------------------->| leaving |
@@ -106,8 +106,8 @@ class BootstrapMachine {
     bool committed = true;    // Whether that configuration is committed.
     // The number of voters in that configuration. Read only in the state awaiting_quorum.
     std::size_t voters = 0;
-    // Whether the store contains keys. Read only in the state awaiting_quorum.
-    bool has_keys = false;  // Users count as keys here.
+    // Whether the store contains keys or users. Read only in the state awaiting_quorum.
+    bool has_data = false;
     // Whether the configuration itself shows that the wait is over (formation.hpp).
     bool is_established = false;
   };
@@ -145,7 +145,7 @@ class BootstrapMachine {
   // Returns the next periodic action for a new cluster started with -peers. While the cluster
   // awaits its initial quorum, returns search_peers (look for another cluster to join) if the
   // configuration is known and committed. The wait ends once a majority of -peers are voters or the
-  // store has keys. It then returns remove_quorum_marker (delete the file that records the wait)
+  // store has data. It then returns remove_quorum_marker (delete the file that records the wait)
   // until on_quorum_marker_removed() is called. Otherwise returns none. Call it about once a
   // second.
   Action on_tick(const View& view);

@@ -82,7 +82,7 @@ TEST_CASE("the wait ends with a majority of voters that cannot be undone, or wit
   CHECK(state_after(first_of_peers, uncommitted(4)) == State::bootstrapped);
   CHECK(state_after(first_of_peers, voters(3)) == State::bootstrapped);
   CHECK(state_after(second_of_peers, voters(3)) == State::joined);
-  CHECK(state_after(second_of_peers, {.members = 1, .voters = 1, .has_keys = true}) ==
+  CHECK(state_after(second_of_peers, {.members = 1, .voters = 1, .has_data = true}) ==
         State::joined);
 }
 
