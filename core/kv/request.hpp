@@ -418,7 +418,7 @@ enum class ErrorCode : std::uint8_t {
   conflict,         // The request conflicts with the current state or its session.
   busy,             // The member is overloaded; retry later.
   not_leader,       // The member that was to execute the request is not the leader.
-  no_quorum,        // No leader or no quorum was available in time.
+  no_quorum,        // The member is known to have no leader or no quorum.
   unavailable,      // A member that the request needs is unreachable or lagging.
   no_space,         // The leader's disk is full and no other member could take over.
   quota_exceeded,   // The store has reached its quota, or the NOSPACE alarm is active.
@@ -429,6 +429,7 @@ enum class ErrorCode : std::uint8_t {
   duplicate_key,    // A branch of a transaction puts a key twice, or puts and deletes it.
   forbidden,        // The caller lacks a permission.
   auth_changed,     // Users or roles changed after authorization; net/auth checks again.
+  quorum_timeout,   // The request timed out while it waited for a leader or a quorum.
   unauthenticated,  // The caller is unknown. Never sent between members.
 };
 

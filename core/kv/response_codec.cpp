@@ -85,7 +85,7 @@ MembersResponse read_members(ByteReader& in) {
 Error read_error(ByteReader& in) {
   Error error;
   const std::uint8_t code = in.byte();
-  if (code > static_cast<std::uint8_t>(ErrorCode::auth_changed)) {
+  if (code > static_cast<std::uint8_t>(ErrorCode::quorum_timeout)) {
     in.fail();
   }
   error.code = static_cast<ErrorCode>(code);

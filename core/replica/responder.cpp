@@ -170,7 +170,7 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
                      "one request, or try again later"};
   }
   if (std::holds_alternative<phase::Reading>(request.phase) && has_leader && !raft_.is_leader()) {
-    return kv::Error{kv::ErrorCode::no_quorum,
+    return kv::Error{kv::ErrorCode::quorum_timeout,
                      "timed out waiting for a quorum to confirm the leader, or for this member to "
                      "catch up with the leader; try another member"};
   }
@@ -179,7 +179,7 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
                      "the leadership transfer timed out; no other server took over"};
   }
   return kv::Error{
-      kv::ErrorCode::no_quorum,
+      kv::ErrorCode::quorum_timeout,
       has_leader
           ? "timed out waiting for a quorum to confirm the leader"
           : "timed out waiting for a leader; check that a majority of the voters is running"};

@@ -188,6 +188,7 @@ HttpErrorInfo to_http_error(kv::ErrorCode code) {
     case kv::ErrorCode::not_leader:
       return {503, "not_leader", true};
     case kv::ErrorCode::no_quorum:
+    case kv::ErrorCode::quorum_timeout:
       return {503, "no_quorum", true};
     case kv::ErrorCode::unavailable:
       return {503, "unavailable", true};

@@ -77,7 +77,7 @@ void Authorizer::refresh_state(Instant deadline, AuthCallback done) {
     } else if (const auto* error = std::get_if<kv::Error>(&response.body)) {
       return done(*error);
     } else {
-      return done(kv::Error{kv::ErrorCode::no_quorum,
+      return done(kv::Error{kv::ErrorCode::quorum_timeout,
                             "timed out waiting for a leader to confirm the current permissions"});
     }
     service_.mark_caught_up();

@@ -100,9 +100,9 @@ grpc::Status to_grpc_status(const kv::Error& error) {
       return etcd_error(grpc::StatusCode::unavailable,
                         "request timed out, possibly due to previous leader failure");
     case kv::ErrorCode::no_quorum:
-      // etcd reports "no leader" only for a request that it rejects without waiting.
-      return etcd_error(grpc::StatusCode::unavailable,
-                        error.message.starts_with("timed out") ? "request timed out" : "no leader");
+      return etcd_error(grpc::StatusCode::unavailable, "no leader");
+    case kv::ErrorCode::quorum_timeout:
+      return etcd_error(grpc::StatusCode::unavailable, "request timed out");
     case kv::ErrorCode::unavailable:
       return {grpc::StatusCode::unavailable, "graftd: " + error.message};
     case kv::ErrorCode::no_space:

@@ -11,8 +11,9 @@ namespace {
 
 bool is_consensus_failure(const kv::Response& response) {
   if (const auto* error = std::get_if<kv::Error>(&response)) {
-    return error->code == kv::ErrorCode::no_quorum || error->code == kv::ErrorCode::not_leader ||
-           error->code == kv::ErrorCode::unavailable;
+    return error->code == kv::ErrorCode::no_quorum ||
+           error->code == kv::ErrorCode::quorum_timeout ||
+           error->code == kv::ErrorCode::not_leader || error->code == kv::ErrorCode::unavailable;
   }
   return std::holds_alternative<kv::UnknownOutcome>(response);
 }

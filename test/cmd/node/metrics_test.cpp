@@ -29,7 +29,7 @@ std::string leader_metrics() {
   RequestStats requests;
   requests.record(RequestKind::write, kv::AppliedResponse{{1}}, std::chrono::milliseconds(3));
   requests.record(
-      RequestKind::write, kv::Error{kv::ErrorCode::no_quorum, ""}, std::chrono::seconds(5));
+      RequestKind::write, kv::Error{kv::ErrorCode::quorum_timeout, ""}, std::chrono::seconds(5));
   requests.record(RequestKind::read, kv::UnknownOutcome{}, std::chrono::seconds(5));
   const net::Histogram syncs;
   const net::ClientBudget budget;

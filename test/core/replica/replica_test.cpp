@@ -66,7 +66,7 @@ TEST_CASE("a request without a leader waits and fails with no_quorum at its dead
   CHECK(server.replica().deadline() <= after_start(std::chrono::seconds(1)).mono);
   const Effects late = server.step(after_start(std::chrono::seconds(1)), Tick{});
   REQUIRE(late.responses.size() == 1);
-  CHECK(std::get<kv::Error>(late.responses[0].body).code == kv::ErrorCode::no_quorum);
+  CHECK(std::get<kv::Error>(late.responses[0].body).code == kv::ErrorCode::quorum_timeout);
 }
 
 TEST_CASE("a server that is in no configuration never campaigns") {

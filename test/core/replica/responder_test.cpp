@@ -31,7 +31,7 @@ TEST_CASE_FIXTURE(
     MemberFixture,
     "K3: a timeout is UnknownOutcome for a proposed write and an error for a queued one") {
   responder.respond_timed_out(ctx, add(kv::DeleteRequest{"k"}), false);
-  CHECK(error_code(response()) == kv::ErrorCode::no_quorum);
+  CHECK(error_code(response()) == kv::ErrorCode::quorum_timeout);
   const PendingId proposed = add(kv::DeleteRequest{"k"});
   pending.set_phase(proposed, phase::Proposed{{5}, {2}});
   responder.respond_timed_out(ctx, proposed, true);

@@ -93,6 +93,7 @@ TEST_CASE("each error has its HTTP status, its code and its retryable flag") {
       {kv::ErrorCode::busy, 429, "busy", true},
       {kv::ErrorCode::not_leader, 503, "not_leader", true},
       {kv::ErrorCode::no_quorum, 503, "no_quorum", true},
+      {kv::ErrorCode::quorum_timeout, 503, "no_quorum", true},
       {kv::ErrorCode::unavailable, 503, "unavailable", true},
       {kv::ErrorCode::no_space, 503, "no_space", true},
   };
