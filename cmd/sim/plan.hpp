@@ -70,6 +70,7 @@ struct ClientPlan {
   bool shared_session = false;        // All clients use the same session.
   std::uint64_t watchers = 0;         // Number of clients that watch keys.
   std::uint64_t lease_holders = 0;    // Number of clients that hold a lease.
+  std::uint64_t auth_clients = 0;     // Number of clients that change the users and roles.
   std::uint64_t clock_drift_ppm = 0;  // Must equal Plan::clock_drift_ppm.
   std::uint64_t mvcc_ppm = 0;         // Transactions and range reads per million operations.
 };

@@ -1,5 +1,6 @@
 #include "cmd/sim/simulation.hpp"
 
+#include "cmd/sim/auth_clients.hpp"
 #include "cmd/sim/check/stream_checker.hpp"
 #include "cmd/sim/clients.hpp"
 #include "cmd/sim/cluster.hpp"
@@ -33,6 +34,7 @@ void check_coverage(const Plan& plan, const Coverage& coverage) {
 
 void check_final_state(const Cluster& cluster,
                        const Clients& clients,
+                       const AuthClients& auth_clients,
                        const LivenessCheck& liveness) {
   const std::vector<Entry> log = liveness.committed_log();
   const Ledger& ledger = cluster.checker.ledger();
@@ -45,6 +47,7 @@ void check_final_state(const Cluster& cluster,
     });
   }
   clients.history().check(log);
+  auth_clients.check(log);
 }
 
 void add_network_stats(Coverage& coverage, const Network::Stats& network) {
@@ -82,6 +85,7 @@ RunResult run(const Plan& plan, const RunOptions& options) {
                   cluster.scheduler,
                   cluster.rng,
                   cluster.coverage);
+  AuthClients auth_clients(cluster);
   StreamChecker stream(plan.seed, options.event_faults);
   EventEmitter event_emitter(cluster.scheduler, [&](const EventLine& line) {
     if (options.on_event_line) {
@@ -105,6 +109,7 @@ RunResult run(const Plan& plan, const RunOptions& options) {
     administrator.grow_cluster();
     nemesis.start();
     clients.start();
+    auth_clients.start();
     cluster.scheduler.run_until(plan.duration);
     nemesis.stop();
     clients.stop();
@@ -115,7 +120,7 @@ RunResult run(const Plan& plan, const RunOptions& options) {
     if (plan.clients.lease_holders > 0) {
       cluster.scheduler.run_until(cluster.scheduler.now() + lease_expiry_wait);
     }
-    check_final_state(cluster, clients, liveness);
+    check_final_state(cluster, clients, auth_clients, liveness);
     check_coverage(plan, cluster.coverage);
   } catch (const InvariantViolation& violation) {
     result.violation = violation.what();

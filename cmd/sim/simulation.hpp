@@ -36,6 +36,7 @@
 //   Network         lossy links that can be cut; Discovery models address changes
 //   Nemesis         the fault injector; Administrator performs the operator actions
 //   Clients         the workload: reads, writes, transactions, watches and leases
+//   AuthClients     an optional workload that changes the replicated users and roles
 //   Coverage        counts the situations that a run has exercised
 //
 // check/ contains the checkers:

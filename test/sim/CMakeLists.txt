@@ -60,6 +60,7 @@ graftd_simulate(sim sim_stream graftd_sim --seeds 1..20 --seconds 60 --stream)
 graftd_simulate(sim sim_timeline graftd_timeline_sim --seeds 1..20)
 graftd_simulate(sim sim_forged_messages graftd_sim --seeds 1..20 --seconds 60 --forged-messages)
 graftd_simulate(sim sim_etcd_membership graftd_sim --seeds 1..30 --seconds 60 --etcd-membership)
+graftd_simulate(sim sim_auth_changes graftd_sim --seeds 1..20 --seconds 60 --auth-changes --storage real)
 graftd_simulate(sim sim_twice graftd_sim --seeds 1001..1020 --seconds 60 --twice)
 graftd_simulate(sim sim_storage_twice graftd_sim --seeds 1001..1020 --seconds 20 --storage real --twice)
 

@@ -52,6 +52,7 @@ struct Arguments {
   bool hashes = false;
   bool forged_messages = false;
   bool etcd_membership = false;
+  bool auth_changes = false;
   bool stream = false;
   bool stream_only = false;
   std::string event_faults = "some";
@@ -86,6 +87,9 @@ std::string format_mode_flags(const Arguments& arguments) {
   std::string flags = arguments.twice ? " --twice" : "";
   if (arguments.etcd_membership) {
     flags += " --etcd-membership";
+  }
+  if (arguments.auth_changes) {
+    flags += " --auth-changes";
   }
   if (arguments.forged_messages) {
     flags += " --forged-messages";
@@ -122,6 +126,7 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
                              : arguments.etcd_membership ? random_etcd_membership_plan
                                                          : random_plan;
   Plan plan = generate_plan(seed, std::chrono::seconds(arguments.seconds));
+  plan.clients.auth_clients = arguments.auth_changes ? 3 : 0;
   if (arguments.stream || arguments.stream_only) {
     // Each server reports the leader that it recognizes. Forged messages can make servers report
     // two leaders for one term, which the stream checker would count as a violation.
@@ -323,6 +328,7 @@ int run_program(int argc, char** argv) {
   app.add_flag("--etcd-membership",
                arguments.etcd_membership,
                "change the membership often, with the requests of etcd's API");
+  app.add_flag("--auth-changes", arguments.auth_changes, "add clients that change users and roles");
   // The stream modes disable forged messages (see run_seed()), which would leave no fault to
   // inject.
   app.add_flag("--forged-messages",
