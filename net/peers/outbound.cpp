@@ -54,6 +54,7 @@ void OutboundLink::set_target(std::vector<std::string> addresses, StorageId stor
   failed_attempts_ = 0;
   failures_.clear();
   was_rejected_ = false;
+  use_plaintext_ = false;
   redial_delay_ = Duration::zero();
   dial();
 }
