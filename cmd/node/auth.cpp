@@ -6,13 +6,21 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
+#include <optional>
+#include <variant>
 
 namespace graftd::node {
 namespace {
 
 bool changes_auth_state(const Entry& entry) {
   return kv::without_guard(entry.payload).starts_with(static_cast<char>(kv::CommandKind::set_auth));
+}
+
+// Requires: changes_auth_state(entry). Returns true for a malformed entry.
+bool has_auth_enabled(const Entry& entry) {
+  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+  return !command ||
+         auth::decode_auth_state(std::get<kv::SetAuth>(*command).record.bytes).auth_enabled;
 }
 
 std::string peer_port_hint(const Options& options) {
@@ -51,20 +59,28 @@ void warn_about_unverified_tls(const Options& options) {
 
 }  // namespace
 
-bool recovers_all_users(const Options& options, const replica::RecoveredState& recovered) {
-  const auto is_unapplied_change = [&recovered](const Entry& entry) {
-    return entry.index > recovered.snapshot.metadata.position.index && changes_auth_state(entry);
-  };
-  // A joining node would otherwise serve the history from before AuthEnable while it catches up.
-  const bool is_joining =
-      recovered.entries.empty() && recovered.snapshot.metadata.position.index == Index{};
-  return options.access_rules == auth::AccessRules::etcd && !is_joining &&
-         std::ranges::none_of(recovered.entries, is_unapplied_change);
+RecoveredUsers classify_recovered_users(const replica::RecoveredState& recovered) {
+  if (recovered.entries.empty() && recovered.snapshot.metadata.position.index == Index{}) {
+    return RecoveredUsers::none;
+  }
+  RecoveredUsers users = RecoveredUsers::complete;
+  for (const Entry& entry : recovered.entries) {
+    if (entry.index > recovered.snapshot.metadata.position.index && changes_auth_state(entry)) {
+      if (has_auth_enabled(entry)) {
+        return RecoveredUsers::outdated_with_auth;
+      }
+      users = RecoveredUsers::outdated;
+    }
+  }
+  return users;
 }
 
-void AuthStateUpdater::start(bool is_complete) {
+// A joining node is not marked as caught up, because it would then serve the history from before
+// AuthEnable while it receives the log.
+void AuthStateUpdater::start(RecoveredUsers users) {
   refresh();
-  if (is_complete) {
+  service_.mark_loaded(users == RecoveredUsers::outdated_with_auth);
+  if (users == RecoveredUsers::complete && service_.has_etcd_rules()) {
     service_.mark_caught_up();
   }
   // Otherwise the node listens on loopback only, or the operator has chosen -insecure.

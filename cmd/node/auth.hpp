@@ -5,9 +5,21 @@
 #include "core/replica/replica.hpp"
 #include "net/auth/auth_service.hpp"
 
+#include <cstdint>
 #include <string>
 
 namespace graftd::node {
+
+// How the users in a starting node's snapshot relate to those that the node had before.
+enum class RecoveredUsers : std::uint8_t {
+  none,      // The node is joining and has neither a snapshot nor a log.
+  outdated,  // Log entries after the snapshot change the users and leave authentication disabled.
+  outdated_with_auth,  // Authentication is enabled in at least one such entry.
+  complete,            // The snapshot contains the last change.
+};
+
+// Examines the snapshot position and the log entries of `recovered`.
+RecoveredUsers classify_recovered_users(const replica::RecoveredState& recovered);
 
 // Keeps the auth service (net/auth) up to date with the replicated users, roles and tokens, and
 // warns the operator about insecure settings. Use it only on the loop's thread.
@@ -23,9 +35,9 @@ class AuthStateUpdater {
   // Writes the audit records that are still being aggregated.
   ~AuthStateUpdater() { service_.flush_audit_log(); }
 
-  // Passes the recovered auth state to the service. If `is_complete` (see recovers_all_users()),
-  // clients are then served without first consulting a leader.
-  void start(bool is_complete);
+  // Passes the recovered auth state to the service. Under etcd's access rules, a node with complete
+  // `users` then serves serializable reads without a quorum, as etcd does.
+  void start(RecoveredUsers users);
 
   // Copies the replica's applied auth state to the auth service, and marks the service as caught up
   // once the replica has recovered. Call it before client responses are sent, so that an auth
@@ -47,11 +59,6 @@ class AuthStateUpdater {
   const replica::Replica& replica_;
   const Options& options_;
 };
-
-// Returns true if the node has etcd's access rules, and no entry after the snapshot of `recovered`
-// changes the auth state. The node then starts with the users that it had before the restart, so it
-// can serve serializable reads without a quorum, as etcd does.
-bool recovers_all_users(const Options& options, const replica::RecoveredState& recovered);
 
 // Writes `record` to the log and returns it as an event for the event stream. Thread-safe.
 event::LogLine log_audit_record(const auth::AuditRecord& record);

@@ -58,9 +58,6 @@ http::Response starting_response() {
       503, "unavailable", starting_error().message, {.leader = {}, .retryable = true});
 }
 
-// The longest time for which a request waits for the node to start.
-constexpr Duration startup_wait_max = std::chrono::seconds(5);
-
 // A request that has arrived before the store is open.
 struct EarlyRequest {
   kv::Request request;
@@ -125,7 +122,8 @@ OpenedStore Process::Impl::answer_requests_during(const std::function<OpenedStor
 // Submits `request` if the node starts in time, and rejects it otherwise.
 void Process::Impl::wait_for_node(EarlyRequest request) {
   const auto early = early_requests_.insert(early_requests_.end(), std::move(request));
-  early->timer.expires_after(std::min<Duration>(early->deadline - instant_now(), startup_wait_max));
+  early->timer.expires_after(
+      std::min<Duration>(early->deadline - instant_now(), auth::Authorizer::startup_timeout));
   early->timer.async_wait([this, early](boost::system::error_code /*canceled*/) {
     if (node_ && instant_now() < early->deadline) {
       node_->submit(std::move(early->request),

@@ -123,7 +123,7 @@ RunningNode::RunningNode(const Options& options,
              make_peer_limits(options_.replica),
              peer_callbacks(),
              options_.peer_certificates),
-      recovered_all_users_(recovers_all_users(options_, opened.recovered)),
+      recovered_users_(classify_recovered_users(opened.recovered)),
       replica_(identity_, options_.replica, std::move(opened.recovered), timestamps_now()),
       operator_log_(identity_.node, make_log_thresholds(options_), logging::log_at),
       stats_({options_, replica_, peers_, client_server, requests, events_, pauses_}),
@@ -154,7 +154,7 @@ RunningNode::RunningNode(const Options& options,
 
 void RunningNode::start(OpenedStore& opened) {
   peers_.listen(options_.raft_listen);
-  auth_.start(recovered_all_users_);
+  auth_.start(recovered_users_);
   member_.connect(std::move(opened.known_members));
   member_.publish(*liveness_.member);
   refresh_members();

@@ -142,7 +142,7 @@ class RunningNode {
   const raft::Identity identity_;
   sinks::EventStream events_;
   peers::Network peers_;
-  const bool recovered_all_users_;  // Computed before the replica takes the recovered log.
+  const RecoveredUsers recovered_users_;  // Computed before the replica takes the recovered log.
   replica::Replica replica_;
   HeapMaintainer heap_{loop_, replica_};
   nodelog::OperatorLog operator_log_;

@@ -130,6 +130,18 @@ void AuthContext::authenticate(AuthCallback done) {
   if (required_ == RequiredPermission::none || is_member_request()) {
     return finish_authentication(done);
   }
+  // Under etcd's rules, the empty auth state of a node that is still loading would allow everyone.
+  const AuthService& service = authorizer_.service();
+  if (service.is_loaded() || !service.has_etcd_rules() || !is_status_route()) {
+    return refresh_and_authenticate(std::move(done));
+  }
+  authorizer_.await_startup(
+      requester(), [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
+        failure ? done(failure) : self->refresh_and_authenticate(done);
+      });
+}
+
+void AuthContext::refresh_and_authenticate(AuthCallback done) {
   // A token that is missing or expired here may have been issued or extended on another member.
   const AccessToken* token = find_token();
   const bool is_doubtful_token =
@@ -165,18 +177,25 @@ Requester AuthContext::requester() const {
       .penalty = client != nullptr ? client->failed_logins() : 0};
 }
 
+bool AuthContext::is_status_route() const {
+  return required_ == RequiredPermission::observe || required_ == RequiredPermission::authenticated;
+}
+
 // The auth state of a node that has just started may predate the enabling of authentication or the
 // revocation of a token. Status routes are exempt, because operators need them most when a node
-// cannot reach a leader.
+// cannot reach a leader, unless the exemption could open them to clients without credentials.
 bool AuthContext::needs_fresh_auth_state() {
-  if (authorizer_.service().has_caught_up()) {
+  const AuthService& service = authorizer_.service();
+  if (service.has_caught_up()) {
     return false;
   }
-  if (authorizer_.current_state().state.auth_enabled || authorizer_.service().has_etcd_rules()) {
-    return required_ != RequiredPermission::observe &&
-           required_ != RequiredPermission::authenticated;
+  if (authorizer_.current_state().state.auth_enabled) {
+    return !is_status_route();
   }
-  return authorizer_.service().tls_mode() == TlsMode::required &&
+  if (service.has_etcd_rules()) {
+    return !is_status_route() || service.may_enable_auth();
+  }
+  return service.tls_mode() == TlsMode::required &&
          !(has_certificate() && required_ == RequiredPermission::observe);
 }
 

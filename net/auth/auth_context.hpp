@@ -93,7 +93,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // this first.
   //
   // `done` receives nullopt on success, `unauthenticated` or `forbidden` on denial, or another
-  // error, such as `busy` or `no_quorum`, if the check could not be made. Denials and allowed
+  // error, such as `busy` or `quorum_timeout`, if the check could not be made. Denials and allowed
   // administrative requests are written to the audit log. `done` runs before this call returns
   // unless the leader must be queried.
   void authenticate(AuthCallback done);
@@ -186,6 +186,10 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
     Revision auth_revision{};  // The revision of the auth state that allowed the request.
   };
 
+  // Returns true if this route is served without a leader even by a node that has not caught up.
+  bool is_status_route() const;
+  // Continues authenticate(), and reads the leader's auth state first if that is necessary.
+  void refresh_and_authenticate(AuthCallback done);
   // Returns true if the node has not caught up and this route needs the leader's auth state.
   bool needs_fresh_auth_state();
   // Returns true if the caller should reload the users and roles through the leader and check

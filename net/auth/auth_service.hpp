@@ -80,7 +80,9 @@ class AuthService {
   bool starts_open() const { return has_etcd_rules() || tls_mode() != TlsMode::required; }
 
   // Returns true if clients must present a certificate or a token. Takes no lock.
-  bool requires_credentials() const { return !starts_open() || is_auth_enabled_; }
+  bool requires_credentials() const {
+    return !starts_open() || may_enable_auth() || is_auth_enabled_;
+  }
 
   // Calls ClientAccount::identify() for the owner of a verified `certificate`, and returns true.
   // Returns false instead if authentication is enabled and the owner is neither a user nor a
@@ -109,6 +111,19 @@ class AuthService {
 
   // Returns an immutable snapshot of the current auth state; never null.
   std::shared_ptr<const ActiveAuthState> current_state() const;
+
+  // Records that this node has read its snapshot and its log. `log_enables_auth` is true if
+  // authentication is enabled in a log entry after the snapshot.
+  void mark_loaded(bool log_enables_auth) {
+    log_enables_auth_ = log_enables_auth;
+    is_loaded_ = true;
+  }
+
+  // Returns true after mark_loaded(). Until then the auth state is empty.
+  bool is_loaded() const { return is_loaded_; }
+
+  // Returns true if authentication is enabled in a recovered log entry that may not be applied yet.
+  bool may_enable_auth() const { return log_enables_auth_ && !has_caught_up_; }
 
   // Records that this node has caught up with a leader since it started. A node starts with the
   // auth state of its last snapshot, which may be outdated. Once it has caught up, its auth state
@@ -151,6 +166,8 @@ class AuthService {
   std::function<void()> on_change_ = [] {};
   std::function<void()> on_tick_ = [] {};
   std::atomic<std::uint64_t> revision_ = 0;
+  std::atomic<bool> is_loaded_ = false;
+  std::atomic<bool> log_enables_auth_ = false;
   std::atomic<bool> has_caught_up_ = false;
   std::atomic<bool> is_auth_enabled_ = false;
 

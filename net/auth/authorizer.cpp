@@ -102,7 +102,6 @@ void Authorizer::start_shared_refresh() {
   }
   is_refreshing_ = true;
   // Every request waits for this read until the node has started, so it gets a request's timeout.
-  constexpr Duration startup_timeout = std::chrono::seconds(5);
   const bool is_starting = service_.has_etcd_rules() && !service_.has_caught_up();
   refresh_state(callbacks_.now() + (is_starting ? startup_timeout : refresh_timeout),
                 [this, waiters = waiting_refreshes_.pop_all()](const AuthResult& failure) {
@@ -112,6 +111,27 @@ void Authorizer::start_shared_refresh() {
                   is_refreshing_ = false;
                   start_shared_refresh();
                 });
+}
+
+// All waiting calls share one local request, to which the node responds once it has started.
+void Authorizer::await_startup(const Requester& requester, AuthCallback done) {
+  const bool is_first = awaiting_startup_.empty();
+  if (const auto dropped = awaiting_startup_.push(requester, std::move(done))) {
+    (*dropped)(too_many_attempts_error());
+  }
+  if (!is_first) {
+    return;
+  }
+  auto on_response = [this](const replica::ClientResponse& response) {
+    const auto* error = std::get_if<kv::Error>(&response.body);
+    for (const AuthCallback& waiter : awaiting_startup_.pop_all()) {
+      waiter(error != nullptr ? AuthResult(*error) : std::nullopt);
+    }
+  };
+  callbacks_.submit(kv::MembersRequest{kv::ReadConsistency::local},
+                    callbacks_.now() + startup_timeout,
+                    {},
+                    on_response);
 }
 
 void Authorizer::write_state(Revision expected_revision,

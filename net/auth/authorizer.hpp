@@ -76,6 +76,8 @@ class Authorizer {
  public:
   // How long try_refresh_state() waits for the leader to confirm the auth state.
   static constexpr Duration refresh_timeout = std::chrono::seconds(1);
+  // How long a request waits for a node with etcd's access rules to start.
+  static constexpr Duration startup_timeout = std::chrono::seconds(5);
   // Maximum number of try_refresh_state() calls that wait for the next read.
   static constexpr std::size_t waiting_refreshes_max = 4096;
   // The minimum time between two writes that extend login tokens.
@@ -129,7 +131,7 @@ class Authorizer {
 
   // Brings this node's copy of the users, roles and tokens up to date with a linearizable read, and
   // then calls AuthService::mark_caught_up(). `done` receives nullopt on success, or an error such
-  // as `no_quorum` if the read fails or does not finish by `deadline`.
+  // as `quorum_timeout` if the read fails or does not finish by `deadline`.
   void refresh_state(Instant deadline, AuthCallback done);
   // Brings this node's copy of the users, roles and tokens up to date with a linearizable read.
   // Unlike refresh_state(), it runs one read at a time, and all calls that arrive during a read
@@ -137,6 +139,9 @@ class Authorizer {
   // success, an error after at most twice refresh_timeout, or `busy` if too many calls are waiting
   // and `requester` has the most.
   void try_refresh_state(const Requester& requester, AuthCallback done);
+  // Calls `done` with nullopt once this node has loaded its store, which needs no leader. `done`
+  // receives an error if the node does not start in time, or `busy` as in try_refresh_state().
+  void await_startup(const Requester& requester, AuthCallback done);
 
   // Replaces the auth state of `expected_revision` with `state` by compare-and-swap. `done`
   // receives the replica's response: a kv::AppliedResponse, or `auth_changed` if another update
@@ -194,6 +199,7 @@ class Authorizer {
 
   FairQueue<AuthCallback> waiting_refreshes_{waiting_refreshes_max};
   bool is_refreshing_ = false;
+  FairQueue<AuthCallback> awaiting_startup_{waiting_refreshes_max};
 
   // The verified secrets of existing tokens, by their hashes. Saves a hash for each request.
   std::map<std::string, std::string> verified_secrets_;

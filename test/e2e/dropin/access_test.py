@@ -1,9 +1,11 @@
 """Tests etcd's access rules on both APIs, and the import of etcd's users."""
 
 import base64
+import concurrent.futures
 import contextlib
 import json
 import os
+import shutil
 import time
 import unittest
 
@@ -34,6 +36,9 @@ AFTER_SETUP = (
     ("--user root:r user delete root", "invalid auth management"),
     ("--user root:r user revoke-role root root", "invalid auth management"),
     ("--user root:r role delete root", "invalid auth management"))
+# Requests that need credentials and that a member authorizes without a leader.
+STATUS_REQUESTS = (("POST", "/v3/maintenance/status", "{}"), ("POST", "/v3/maintenance/hashkv", "{}"),
+                   ("GET", "/v1/status", None), ("GET", "/v1/members", None))
 
 
 def enable_authentication(member):
@@ -50,6 +55,17 @@ def log_in(member, name, password):
     return call(member, "auth/authenticate", name=name, password=password).json().get("token")
 
 
+def first_status_codes(member):
+    """Sends STATUS_REQUESTS without credentials as soon as the client port is open. Returns their HTTP status codes."""
+    def send(arguments):
+        def attempt():
+            with contextlib.suppress(ConnectionRefusedError):
+                return request(member.client_port, *arguments, DEADLINE_S).status
+        return wait_until("the client port", attempt, DEADLINE_S, 0.001)
+    with concurrent.futures.ThreadPoolExecutor(len(STATUS_REQUESTS)) as pool:
+        return list(pool.map(send, STATUS_REQUESTS))
+
+
 class AccessRules(unittest.TestCase):
     def check_permissions(self, member):
         for command, expected in AFTER_SETUP:
@@ -59,16 +75,31 @@ class AccessRules(unittest.TestCase):
     def test_a_status_request_that_arrives_during_a_restart_needs_credentials(self):
         with EtcdCluster(1) as cluster:
             member = cluster.start().members[0]
-            for number in range(20):  # Loading these values keeps the request waiting.
+            for number in range(20):  # Loading these values keeps the requests waiting.
                 member.output("put", f"k{number}", stdin="x" * 1000000)
             enable_authentication(member)
             member.terminate()
             member.start()
+            self.assertNotIn(200, first_status_codes(member))
 
-            def first_response():
-                with contextlib.suppress(ConnectionRefusedError):
-                    return call(member, "maintenance/status").json()
-            self.assertNotIn("dbSize", wait_until("the client port", first_response, DEADLINE_S, 0.001))
+    def test_status_needs_credentials_after_a_restart_from_a_snapshot_without_users(self):
+        with EtcdCluster(2) as cluster:
+            first, second = cluster.start().members
+            snapshot, old_snapshot = os.path.join(first.directory, "state.db"), first.directory + ".state"
+            first.terminate()
+            shutil.copy(snapshot, old_snapshot)
+            first.start().wait_ready()
+            for number in range(10):  # Loading these values keeps the requests waiting.
+                first.output("put", f"k{number}", stdin="x" * 1000000)
+            enable_authentication(first)
+            first.terminate()
+            second.kill()
+            shutil.copy(old_snapshot, snapshot)  # As if the member had stopped before it saved the users.
+            first.start()
+            self.assertEqual(first_status_codes(first), [503] * 4)
+            self.assertEqual(request(first.client_port, "GET", "/metrics").status, 200)
+            second.start()
+            self.assertEqual(first_status_codes(first.wait_ready()), [400, 400, 401, 401])
 
     def test_only_an_unused_token_expires_after_the_ttl(self):
         with EtcdCluster(1, ["--auth-token=jwt,ttl=6s"]) as cluster:
