@@ -63,6 +63,7 @@ test("U1, U2: a new tab shows the leader quickly with a million stored events", 
   const status = await vizor.getJson("/api/status");
   assert.ok(status.journal.next >= 1_000_000);
   const { leader } = status.state;
+  assert.ok(leader, `the recording ends without a leader: ${status.state.verdict.text}`);
   const attempts = [];
   for (let i = 0; i < 5; i += 1) attempts.push(await measureLoad(1, leader));
   const leaderMs = percentiles(attempts.map((one) => one.leaderMs));

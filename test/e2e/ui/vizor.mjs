@@ -136,8 +136,17 @@ async function runSimulatorWithOrderedEvents(path) {
   for (let seed = 1; ; seed += 1) {
     const ndjson = await runSimulator(path, seed, 20);
     const times = [...ndjson.matchAll(/"wall":(\d+)/g)].map((match) => Number(match[1]));
-    if (times.every((time) => Math.abs(time - times[0]) < SKEW_MAX_US / 2)) return ndjson;
+    const hasSmallSkew = times.every((time) => Math.abs(time - times[0]) < SKEW_MAX_US / 2);
+    if (hasSmallSkew && endsAfterItsFaults(ndjson)) return ndjson;
   }
+}
+
+// The fault injector's clock is independent of the nodes' clocks. If it is ahead, its last kill can
+// be ordered after the restart, and the recording then ends without a leader.
+function endsAfterItsFaults(ndjson) {
+  const events = ndjson.trimEnd().split("\n").map((line) => JSON.parse(line));
+  const lastTime = (type) => events.findLast((event) => event.type === type)?.hlc[0] ?? 0;
+  return lastTime("msg.send") > lastTime("fault.end");
 }
 
 /** Returns the NDJSON `lines` with every incarnation number increased by one. */
