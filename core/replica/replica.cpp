@@ -422,7 +422,7 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
 // ---- The route of a request ----
 
 void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_request) {
-  // A request that has waited for the node to start was authorized before the users were loaded.
+  // The users may have changed since the request was authorized.
   if (client_request.guard && state_.store().is_stale(*client_request.guard)) {
     return responder_.respond_to_client(ctx, client_request.id, stale_auth_error());
   }

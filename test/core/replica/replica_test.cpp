@@ -57,7 +57,7 @@ TEST_CASE("V1: a sole voter does not become leader before its vote is durable") 
   CHECK(std::get<kv::StatusResponse>(status.responses.at(0).body).role == RaftRole::candidate);
 }
 
-TEST_CASE("a request without a leader waits and fails with no_quorum at its deadline") {
+TEST_CASE("a request without a leader waits and fails with quorum_timeout at its deadline") {
   TestServer server({});
   const Effects submitted =
       server.step(after_start(Duration(1)),
