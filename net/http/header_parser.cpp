@@ -196,7 +196,8 @@ Rejection check_body(HeaderParser& parser, const ServerOptions& options) {
   }
   const std::size_t limit = body_bytes_max(request, options);
   parser.header.body_bytes_max = limit;
-  if (expects_body && limit > 0 && !parser.header.chunked &&
+  // A POST without a length has an empty body. A PUT would replace a value with one, so it fails.
+  if (expects_body && request.method != "POST" && limit > 0 && !parser.header.chunked &&
       request.header("content-length") == nullptr) {
     return json_error(
         411,

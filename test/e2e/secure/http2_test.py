@@ -47,6 +47,13 @@ class Http2(unittest.TestCase):
         self.assertTrue(value in self.curl("/v1/snapshot")[1])
         self.assertIn(b'_count{method="PUT",route="/v1/kv/*",status="2xx"} 1\n', self.curl("/metrics")[1])
 
+    def test_a_post_without_a_body_works_with_both_versions(self):
+        for version in ("--http1.1", "--http2"):
+            self.node.put("a", version)
+            for path in ("/v3/cluster/member/list", "/v3/maintenance/status", "/v1/compact"):
+                result = subprocess.run(self.command(path, version, "-f", "-XPOST"), capture_output=True, check=False)
+                self.assertEqual(result.returncode, 0, (version, path, result.stderr))
+
     def test_credentials_origins_and_sizes_are_checked(self):
         token = self.node.request("POST", "/v1/tokens", '{"user":"admin","roles":["admin"]}').json()["token"]
         large = bytes(1_000_000)

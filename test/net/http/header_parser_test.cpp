@@ -132,7 +132,7 @@ const std::vector<Row> header_rows = {
 const std::vector<Row> body_rows = {
     {"body", post("Content-Length: 3\r\n", "abc"), 200},
     {"empty body", post("Content-Length: 0\r\n"), 200},
-    {"no length", post(""), 411},
+    {"POST without a length", post(""), 200},
     {"PUT without a length", with_request_line("PUT /x HTTP/1.1"), 411},
     {"PATCH without a length", with_request_line("PATCH /x HTTP/1.1"), 411},
     {"DELETE without a length", with_request_line("DELETE /x HTTP/1.1"), 200},
