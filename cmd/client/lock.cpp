@@ -20,6 +20,7 @@
 #include <algorithm>
 #include <csignal>
 #include <iostream>
+#include <map>
 #include <optional>
 #include <thread>
 #include <unistd.h>
@@ -71,10 +72,14 @@ struct RejectedError : std::runtime_error {
 // Acquires the lock, runs the program while renewing the lease, and releases the lock.
 class LockClient {
  public:
-  // With `retry_forever`, an unavailable cluster causes a warning instead of an exception.
+  // With `retry_forever`, an unavailable cluster causes a warning instead of an exception, and
+  // -timeout does not limit the wait.
   LockClient(Context& context, bool retry_forever)
       : context_(context),
         retry_forever_(retry_forever),
+        give_up_at_(context.options.has_explicit_timeout && !retry_forever
+                        ? boottime_now() + context.options.timeout
+                        : Instant::max()),
         name_(context.operands.front()),
         command_(context.operands.begin() + 1, context.operands.end()),
         ttl_(context.options.ttl.value_or(std::chrono::seconds(10))),
@@ -86,7 +91,7 @@ class LockClient {
                  cli::random_session_id()) {}
 
   // Returns the program's exit code, 128 plus the signal number if a signal ended the wait for the
-  // lock, or nullopt if the lock was lost while the program ran.
+  // lock, exit_failure if -timeout did, or nullopt if the lock was lost while the program ran.
   std::optional<int> acquire_and_run() {
     while (pending_signal == 0) {
       if (const std::optional<QueuePosition> position = enqueue()) {
@@ -96,6 +101,14 @@ class LockClient {
           return exit_code;
         }
         release(*position);
+      }
+      if (boottime_now() >= give_up_at_) {
+        context_.streams.err
+            << "graftd client: could not acquire " << name_
+            << " within -timeout, so the program did not run; raise or omit -timeout, or list the "
+               "holder and the waiters with: graftd client get -prefix "
+            << name_ << "/\n";
+        return exit_failure;
       }
     }
     return 128 + pending_signal;
@@ -108,7 +121,8 @@ class LockClient {
     key_ = fmt::format("{}/{}", name_, cli::random_number());
     const Instant started_at = boottime_now();
     const std::string query = fmt::format("ttl={}ms", ttl_.count() / 1000);
-    const Instant deadline = started_at + std::max(context_.options.timeout, ttl_);
+    const Instant deadline =
+        std::min(give_up_at_, started_at + std::max(context_.options.timeout, ttl_));
     while (pending_signal == 0) {
       const Instant sent_at = boottime_now();
       const cli::CallResult result = cluster_.call("PUT",
@@ -160,42 +174,42 @@ class LockClient {
     return fmt::format("{}:{}", host.c_str(), ::getpid());
   }
 
-  // Reads the queue. Returns nullopt if the request fails.
+  // Reads the queue. Returns nullopt unless all of it was read.
   std::optional<QueuePosition> fetch_position() {
-    const cli::CallResult result = cluster_.call(
-        "GET", "/v1/kv", "prefix=" + http::percent_encode(name_ + "/"), "", cli::RequestKind::read);
-    const auto* response = std::get_if<http::Response>(&result);
-    boost::system::error_code ec;
-    const json::value body = response == nullptr ? json::value() : json::parse(response->body, ec);
-    const json::value* keys = body.is_object() ? body.get_object().if_contains("keys") : nullptr;
-    if (keys == nullptr || !keys->is_array()) {
+    QueuePosition position;
+    std::multimap<std::uint64_t, std::string> queue;  // The keys by their create revision.
+    const KeyListing listing = for_each_key(
+        cluster_, {.prefix = name_ + "/", .keys_only = true}, [&](const json::object& entry) {
+          const auto added =
+              queue.emplace(uint_field(entry, "create_revision"), bytes_field(entry, "key"));
+          if (added->second == key_) {
+            position.fencing_token = added->first;
+            position.lease = uint_field(entry, "lease");
+          }
+        });
+    const auto* revision = std::get_if<Revision>(&listing);
+    if (revision == nullptr) {
       return std::nullopt;
     }
-    QueuePosition position{.revision = uint_field(body.get_object(), "revision")};
-    const auto is_own_key = [&](const json::value& entry) {
-      return bytes_field(entry.as_object(), "key") == key_;
-    };
-    const auto* own_entry = std::ranges::find_if(keys->get_array(), is_own_key);
-    if (own_entry == keys->get_array().end()) {
-      return position;
-    }
-    position.fencing_token = uint_field(own_entry->as_object(), "create_revision");
-    position.lease = uint_field(own_entry->as_object(), "lease");
-    std::uint64_t predecessor_revision = 0;
-    for (const json::value& entry : keys->get_array()) {
-      const std::uint64_t create_revision = uint_field(entry.as_object(), "create_revision");
-      if (create_revision < position.fencing_token && create_revision > predecessor_revision) {
-        predecessor_revision = create_revision;
-        position.predecessor_key = bytes_field(entry.as_object(), "key");
-      }
+    position.revision = revision->value;
+    if (const auto own = queue.lower_bound(position.fencing_token); own != queue.begin()) {
+      position.predecessor_key = std::prev(own)->second;
     }
     return position;
   }
 
   // Waits until we hold the lock and have renewed the lease. Returns false if our key was deleted,
-  // the lease could not be renewed in time, or a signal arrived.
-  bool wait_for_lock(QueuePosition& position) {
+  // the lease could not be renewed in time, -timeout expired, or a signal arrived.
+  bool wait_for_lock(QueuePosition position) {
+    if (!position.predecessor_key.empty()) {
+      context_.streams.err << "graftd client: waiting for " << name_
+                           << ", which another client holds\n"
+                           << std::flush;
+    }
     while (pending_signal == 0 && !position.predecessor_key.empty()) {
+      if (boottime_now() >= give_up_at_) {
+        return false;
+      }
       watch_predecessor(position);
       if (!renew(position) && boottime_now() >= lease_expiry_) {
         return false;
@@ -216,15 +230,10 @@ class LockClient {
     return pending_signal == 0;
   }
 
-  bool wait_for_lock(const QueuePosition& initial) {
-    QueuePosition position = initial;
-    return wait_for_lock(position);
-  }
-
-  // Blocks until the preceding key is deleted, the lease is due for renewal, a signal arrives, or
-  // the watch has failed on every endpoint.
+  // Blocks until the preceding key is deleted, the lease is due for renewal, -timeout expires, a
+  // signal arrives, or the watch has failed on every endpoint.
   void watch_predecessor(const QueuePosition& position) {
-    const Instant renew_at = lease_expiry_ - ttl_ * 3 / 4;
+    const Instant deadline = std::min(give_up_at_, lease_expiry_ - ttl_ * 3 / 4);
     http::Request request;
     request.method = "GET";
     request.target = fmt::format("/v1/watch?key={}&start_revision={}&progress_interval=200ms",
@@ -236,9 +245,9 @@ class LockClient {
       cli::make_node_client(endpoint, lock_connect_timeout)
           .stream(request, std::chrono::seconds(1), [&](std::string_view chunk) {
             is_deleted = chunk.find("\"deleted\"") != std::string_view::npos;
-            return !is_deleted && pending_signal == 0 && boottime_now() < renew_at;
+            return !is_deleted && pending_signal == 0 && boottime_now() < deadline;
           });
-      if (is_deleted || pending_signal != 0 || boottime_now() >= renew_at) {
+      if (is_deleted || pending_signal != 0 || boottime_now() >= deadline) {
         return;
       }
     }
@@ -313,6 +322,7 @@ class LockClient {
 
   Context& context_;
   const bool retry_forever_;
+  const Instant give_up_at_;  // When to stop waiting for the lock.
   bool has_warned_ = false;
   std::string name_;
   std::vector<std::string> command_;

@@ -237,9 +237,7 @@ Options validate(const Flags& flags, const cli::Invocation& invocation) {
   Options options = flags.options;
   options.endpoints = cli::parse_endpoints("-endpoints", flags.endpoints, default_port);
   options.has_explicit_endpoints = client.count("--endpoints") > 0;
-  if (client.count("--timeout") > 0) {
-    options.status_timeout = options.timeout;
-  }
+  options.has_explicit_timeout = client.count("--timeout") > 0;
   if (!flags.etcd_endpoints.empty()) {
     options.etcd_endpoints = cli::parse_endpoints("-from", flags.etcd_endpoints, default_etcd_port);
   }

@@ -23,8 +23,7 @@ struct Options {
   std::vector<HostPort> endpoints;             // Client addresses of the nodes, tried in order.
   bool has_explicit_endpoints = false;         // False if `endpoints` is the default address.
   Duration timeout = std::chrono::seconds(5);  // Limit for one request, including retries.
-  // How long `status` waits for a node. Equals `timeout` if -timeout was given.
-  Duration status_timeout = std::chrono::seconds(1);
+  bool has_explicit_timeout = false;           // False if `timeout` is the default.
   OutputFormat output = OutputFormat::text;
   bool local = false;           // -local: read the node's own state, which may be stale.
   bool all_members = false;     // status -cluster: query all members, not only the endpoints.

@@ -8,6 +8,7 @@
 #include <boost/json.hpp>
 #include <fmt/core.h>
 
+#include <cstdlib>
 #include <functional>
 #include <iostream>
 #include <optional>
@@ -20,59 +21,6 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t keys_per_page = 1000;
-
-std::string page_query(const Context& context,
-                       const std::string& prefix,
-                       const std::string& after,
-                       const std::string& revision) {
-  return fmt::format("prefix={}&limit={}{}{}{}{}",
-                     http::percent_encode(prefix),
-                     keys_per_page,
-                     after.empty() ? "" : "&after=" + http::percent_encode(after),
-                     revision.empty() ? "" : "&revision=" + revision,
-                     context.options.keys_only ? "&keys" : "",
-                     context.options.local ? "&level=local" : "");
-}
-
-// Calls `on_key` for each key that begins with `prefix`, and returns the exit code. All pages are
-// read at the revision of the first, so the listing is a consistent snapshot.
-int for_each_key(Context& context,
-                 const std::string& prefix,
-                 const std::function<void(const json::object&)>& on_key) {
-  std::string revision = context.options.revision;
-  std::string after;
-  for (bool more = true; more;) {
-    const std::optional<http::Response> response =
-        response_or_report(context,
-                           context.cluster.call("GET",
-                                                "/v1/kv",
-                                                page_query(context, prefix, after, revision),
-                                                "",
-                                                cli::RequestKind::read));
-    if (!response) {
-      return exit_unavailable;
-    }
-    boost::system::error_code ec;
-    const json::value page = json::parse(response->body, ec);
-    const json::object* body = page.if_object();
-    const json::value* keys = body != nullptr ? body->if_contains("keys") : nullptr;
-    const json::value* has_more = body != nullptr ? body->if_contains("more") : nullptr;
-    const bool is_page = keys != nullptr && keys->is_array() && has_more != nullptr;
-    if (!is_success(*response) || ec || !is_page) {
-      return report_error(context, *response);
-    }
-    const std::string previous_after = after;
-    for (const json::value& entry : keys->get_array()) {
-      if (entry.is_object()) {
-        on_key(entry.get_object());
-        after = bytes_field(entry.get_object(), "key");
-      }
-    }
-    more = *has_more == json::value(true) && after > previous_after;
-    revision = header_or_empty(*response, "x-graftd-revision");
-  }
-  return 0;
-}
 
 // Call this when no key matched `prefix`. If the prefix looks like a glob pattern, as other tools
 // accept, prints a hint and returns exit_failure; otherwise returns 0. Such a prefix cannot be
@@ -91,15 +39,70 @@ int warn_if_wildcard(const Context& context, const std::string& prefix) {
 int list_range(Context& context,
                const std::string& prefix,
                const std::function<void(const json::object&)>& on_key) {
+  const Options& options = context.options;
   bool is_empty = true;
-  const int exit_code = for_each_key(context, prefix, [&](const json::object& entry) {
-    is_empty = false;
-    on_key(entry);
-  });
-  return exit_code == 0 && is_empty ? warn_if_wildcard(context, prefix) : exit_code;
+  const KeyListing listing =
+      for_each_key(context.cluster,
+                   {prefix, options.revision, options.keys_only, options.local},
+                   [&](const json::object& entry) {
+                     is_empty = false;
+                     on_key(entry);
+                   });
+  if (const auto* failure = std::get_if<cli::CallResult>(&listing)) {
+    const std::optional<http::Response> response = response_or_report(context, *failure);
+    return response ? report_error(context, *response) : exit_unavailable;
+  }
+  return is_empty ? warn_if_wildcard(context, prefix) : 0;
+}
+
+std::string page_query(const KeyQuery& query, const std::string& after) {
+  return fmt::format("prefix={}&limit={}{}{}{}{}",
+                     http::percent_encode(query.prefix),
+                     keys_per_page,
+                     after.empty() ? "" : "&after=" + http::percent_encode(after),
+                     query.revision.empty() ? "" : "&revision=" + query.revision,
+                     query.keys_only ? "&keys" : "",
+                     query.local ? "&level=local" : "");
 }
 
 }  // namespace
+
+KeyListing for_each_key(cli::ClusterClient& cluster,
+                        KeyQuery query,
+                        const std::function<void(const json::object&)>& on_key) {
+  for (std::string after;;) {
+    cli::CallResult result =
+        cluster.call("GET", "/v1/kv", page_query(query, after), "", cli::RequestKind::read);
+    const auto* response = std::get_if<http::Response>(&result);
+    if (response == nullptr || !is_success(*response)) {
+      return result;
+    }
+    boost::system::error_code ec;
+    const json::value page = json::parse(response->body, ec);
+    const json::object* body = page.if_object();
+    const json::value* keys = body != nullptr ? body->if_contains("keys") : nullptr;
+    const json::value* more = body != nullptr ? body->if_contains("more") : nullptr;
+    if (keys == nullptr || !keys->is_array() || more == nullptr) {
+      return result;
+    }
+    const std::string previous_after = after;
+    for (const json::value& entry : keys->get_array()) {
+      if (entry.is_object()) {
+        on_key(entry.get_object());
+        after = bytes_field(entry.get_object(), "key");
+      }
+    }
+    if (query.revision.empty()) {
+      query.revision = header_or_empty(*response, "x-graftd-revision");
+    }
+    if (*more != json::value(true)) {
+      return Revision{std::strtoull(query.revision.c_str(), nullptr, 10)};
+    }
+    if (after <= previous_after) {
+      return result;
+    }
+  }
+}
 
 std::string bytes_field(const json::object& object, std::string_view name) {
   const json::value* text = object.if_contains(name);

@@ -57,8 +57,10 @@ EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& res
 void fetch_statuses(Context& context,
                     const std::vector<HostPort>& endpoints,
                     std::vector<EndpointStatus>& nodes) {
+  const Duration timeout =
+      context.options.has_explicit_timeout ? context.options.timeout : std::chrono::seconds(1);
   const std::vector<cli::HttpResult> results =
-      context.cluster.get_from_each(endpoints, "/v1/status", context.options.status_timeout);
+      context.cluster.get_from_each(endpoints, "/v1/status", timeout);
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
     nodes.push_back(parse_status(endpoints[i], results[i]));
   }

@@ -104,12 +104,12 @@ cli::CommandSpec lock_spec() {
           .operands = "NAME -- PROGRAM ...",
           .summary = "run a program while holding a distributed lock",
           .description =
-              "Waits until the lock is free. If the cluster becomes unreachable, the program "
-              "receives SIGTERM and then SIGKILL before another client can acquire the lock, even "
-              "if this command is paused or killed. GRAFTD_FENCE is a fencing token that increases "
-              "with each holder, so other systems can reject requests from a previous holder. The "
-              "exit code is "
-              "the program's, or 1 if the lock was lost.",
+              "Waits until the lock is free, without limit unless -timeout is given. If the "
+              "cluster becomes unreachable, the program receives SIGTERM and then SIGKILL before "
+              "another client can acquire the lock, even if this command is paused or killed. "
+              "GRAFTD_FENCE is a fencing token that increases with each holder, so other systems "
+              "can reject requests from a previous holder. The exit code is the program's, or 1 if "
+              "the wait timed out or the lock was lost.",
           .examples = "graftd client lock backup -- ./backup.sh"};
 }
 

@@ -3,8 +3,10 @@
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/client/responses.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 // The subcommands of `graftd client`. Each run_ function prints its result to the streams of its
@@ -52,7 +54,7 @@ int run_watch(Context& context);
 // exit code.
 int run_lease(Context& context);
 // Runs `graftd client lock`, which waits for a distributed lock and runs a program while holding
-// it. Returns the program's exit code, or 1 if the lock was lost and the program was terminated.
+// it. Returns the program's exit code, or 1 if -timeout ended the wait or the lock was lost.
 int run_lock(Context& context);
 // Runs `graftd client elect`, which runs a program while holding a distributed lock. If the lock is
 // lost, it terminates the program, waits for the lock again and restarts the program. Returns the
@@ -92,6 +94,23 @@ int run_check_etcd(Context& context);
 // contents for "@file", "@text" for "@@text", and otherwise the operand itself. Throws
 // cli::UsageError if the input cannot be read or exceeds 64 MiB.
 std::string read_operand(Context& context, const std::string& operand);
+
+// The keys that for_each_key() reads.
+struct KeyQuery {
+  std::string prefix;
+  std::string revision{};  // Empty for the latest.
+  bool keys_only = false;
+  bool local = false;  // Read the node's own state, which may be stale.
+};
+
+// The revision of a complete listing, or else the result of the request that cut it short.
+using KeyListing = std::variant<Revision, cli::CallResult>;
+
+// Calls `on_key` for each key that `query` selects. All pages are read at one revision.
+[[nodiscard]] KeyListing for_each_key(
+    cli::ClusterClient& cluster,
+    KeyQuery query,
+    const std::function<void(const boost::json::object&)>& on_key);
 
 // Implements `get -prefix`: prints every key that begins with `prefix` and its value, all read at
 // one revision. Returns the exit code.

@@ -1,5 +1,6 @@
 """Tests lease-based locks and elections while nodes and lock holders are killed, paused or partitioned."""
 
+import json
 import os
 import shutil
 import signal
@@ -157,6 +158,36 @@ class Locks(unittest.TestCase):
             self.assertEqual([holder.wait(20) for holder in holders], [7] * 5)
             with open(path, encoding="ascii") as file:
                 self.assertEqual(file.read().split(), ["begin", "end"] * 5)
+
+    def test_a_timeout_ends_the_wait_and_leaves_no_key(self):
+        with Cluster(1) as cluster:
+            client = cluster.start().client
+            self.assertEqual(client("lock", "-timeout", "1s", "job", "--", "sleep", "1.5").returncode, 0)
+            client("put", "job/holder", "1")
+            begin = time.monotonic()
+            result = client("lock", "-timeout", "1s", "-ttl", "1m", "job", "--", "echo", "ran")
+            self.assertTrue(1 <= time.monotonic() - begin < 10)
+            self.assertEqual((result.returncode, result.stdout), (1, b""))
+            self.assertRegex(result.stderr, b"waiting for job.*\n.*could not acquire job within -timeout")
+            self.assertEqual(client("ls").stdout, b"job/holder\n")
+
+    def test_a_waiter_sees_a_holder_beyond_the_first_page_of_the_queue(self):
+        with Cluster(1) as cluster:
+            client, (node,) = cluster.start().client, cluster.nodes
+            client("put", "job/z", "holder")
+            client("put", "job/y", "predecessor")
+            waiter = subprocess.Popen(
+                [graftd(), "client", "-endpoints", cluster.endpoints(), "lock", "job", "--", "true"],
+                stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=clean_environment())
+            self.addCleanup(waiter.kill)
+            wait_until("the waiter's key", lambda: len(client("ls").stdout.split()) == 3)
+            for batch in range(11):
+                pairs = {f"job/a{batch}-{number}": "v" * 5000 for number in range(100)}
+                self.assertEqual(node.request("POST", "/key", json.dumps(pairs)).status, 200)
+            client("del", "job/y")
+            self.assertRaises(subprocess.TimeoutExpired, waiter.wait, 1)
+            client("del", "job/z")
+            self.assertEqual(waiter.wait(20), 0)
 
     def test_keys_are_deleted_with_their_lease(self):
         with Cluster(1) as cluster:
