@@ -30,6 +30,7 @@ VARIANTS = ("", OPTIONAL_PARTS, OPTIONAL_PARTS + ",tls.enabled=true",
             OPTIONAL_PARTS + ",replicas=1,antiAffinity.mode=preferred,persistence.storageClass=fast,"
             "backup.persistence.existingClaim=mine,image.pullSecrets[0].name=registry,nodeSelector.disk=ssd,"
             "tolerations[0].operator=Exists,priorityClassName=high,podAnnotations.team=storage,"
+            "networkPolicy.clients[0].podSelector.matchLabels.team=storage,"
             "serviceMonitor.labels.release=prometheus,extraArgs={-log-format=json},vizor.extraArgs={-host=a.example}")
 # The Prometheus Operator is not available, so this definition lacks its schema.
 SERVICE_MONITOR_DEFINITION = """
@@ -56,7 +57,8 @@ def render(values):
 def check_lint():
     for values in VARIANTS:
         run("helm", "lint", "--strict", CHART, "--set", values)
-    for values in ("backup.keep=0", "replicas=0", "tls.enable=true", "antiAffinity.mode=hard"):
+    for values in ("backup.keep=0", "replicas=0", "tls.enable=true", "antiAffinity.mode=hard",
+                   "networkPolicy.enable=false"):
         result = subprocess.run(["helm", "template", CHART, "--set", values], capture_output=True, check=False)
         assert result.returncode != 0 and b"schema" in result.stderr, result
     chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
@@ -225,6 +227,24 @@ class Release:
         if self.tls:
             assert self.workstation.run("curl", "-sk", "-o", "/dev/null", "-w", "%{http_code}",
                                         "https://graftd:11000/key/color") == "401"
+
+    def check_network_policy(self):
+        def admitted(port):
+            """Returns the pods that the policy admits to `port`, with None for any other source."""
+            names = set()
+            for rule in policy["ingress"]:
+                if "ports" not in rule or {"port": port} in rule["ports"]:
+                    names.update({pod.name for source in rule["from"]
+                                  for pod in self.selected_pods(source["podSelector"]["matchLabels"])}
+                                 if "from" in rule else {*self.pods, None})
+            return names
+
+        policy = self.spec("NetworkPolicy")
+        members = {pod.name for pod in self.selected_pods(policy["podSelector"]["matchLabels"])}
+        ports = {port["name"]: port["containerPort"] for port in self.pods["graftd-0"].container["ports"]}
+        assert admitted(ports["peer"]) == members == {"graftd-0", "graftd-1", "graftd-2"}, policy
+        assert admitted(ports["client"]) == {*members, "graftd-vizor", None}, policy
+        assert "NetworkPolicy" not in render("networkPolicy.enabled=false")
 
     def check_vizor(self):
         request = ["http://graftd-vizor:8090/api/status"]

@@ -53,6 +53,13 @@ tls:
   # graftd-0-tls and so on, plus graftd-vizor-tls, graftd-metrics-tls and graftd-backup-tls if enabled.
   enabled: false
 
+# A NetworkPolicy that admits only the members to the peer port, and others only to the client port.
+networkPolicy:
+  enabled: true
+  # The `from` list of the client port, such as [{podSelector: {}}]. It must cover vizor, the backup job
+  # and Prometheus. An empty list admits everyone, even in a namespace that denies by default.
+  clients: []
+
 # The web UI.
 vizor:
   enabled: false

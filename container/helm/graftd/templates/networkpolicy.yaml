@@ -1,0 +1,19 @@
+{{- if .Values.networkPolicy.enabled -}}
+{{- $selector := include "graftd.selector" (list . "member") -}}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "graftd.metadata" (list . "" "member") | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels: {{- $selector | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    # The members reach each other on all ports, because they join through the client port.
+    - from:
+        - podSelector:
+            matchLabels: {{- $selector | nindent 14 }}
+    - ports: [{port: 11000}]
+      {{- with .Values.networkPolicy.clients }}
+      from: {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}
