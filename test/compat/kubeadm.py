@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Has kubeadm create a control plane on graftd, join two more etcd members and remove one.
+"""Has kubeadm create and upgrade a control plane on graftd, join two more etcd members and remove one.
 
 A client writes through the API server throughout, and none of its requests may fail. The test takes the
 kubelet's place: it runs the unchanged command of each static pod manifest, with graftd on PATH as `etcd`,
@@ -12,6 +12,7 @@ Needs root, and exits with 77 (skipped) without it. Uses the graftd binary in $G
 import base64
 import concurrent.futures
 import json
+import re
 import shutil
 import ssl
 import sys
@@ -34,6 +35,7 @@ SHARED_KEYS = ("ca.crt", "ca.key", "sa.pub", "sa.key", "front-proxy-ca.crt", "fr
 KUBELET_PHASES = ("preflight", "kubelet-start", "kubelet-wait-bootstrap", "control-plane-join/mark-control-plane",
                   "wait-control-plane")
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
+IMAGE_TAG = re.search(r"imageTag: (\S+)", (REPOSITORY / "docs/guides/kubernetes.md").read_text())[1]
 DEADLINE_S = 180
 
 
@@ -94,10 +96,10 @@ class Node(Host):
         """Creates the Node and the mirror pods, from whose annotations kubeadm reads the addresses."""
         api.request("/api/v1/nodes", {"metadata": {"name": self.name, "annotations": {
             "kubeadm.alpha.kubernetes.io/cri-socket": "unix:///nonexistent"}}})
-        for component in ("etcd", "kube-apiserver"):
+        for component in ("etcd", *COMPONENTS):
             pod = self.manifest(component)
             pod["metadata"]["name"] += f"-{self.name}"
-            pod["metadata"]["annotations"]["kubernetes.io/config.mirror"] = "test"
+            pod["metadata"].setdefault("annotations", {})["kubernetes.io/config.mirror"] = "test"
             pod["spec"]["nodeName"] = self.name
             api.request("/api/v1/namespaces/kube-system/pods", pod)
 
@@ -113,10 +115,10 @@ def initialize(node):
         InitConfiguration={"localAPIEndpoint": {"advertiseAddress": node.address}},
         ClusterConfiguration={"kubernetesVersion": run("kubeadm", "version", "-o", "short").strip(),
                               "controlPlaneEndpoint": f"{node.address}:6443",
-                              "etcd": {"local": {"imageRepository": "example.org", "imageTag": "graftd-0.1.0"}}})
+                              "etcd": {"local": {"imageRepository": "example.org", "imageTag": IMAGE_TAG}}})
     for phase in ("certs all", "kubeconfig all", "etcd local", "control-plane all"):
         node.run("kubeadm", "init", "phase", *phase.split(), config)
-    assert node.manifest("etcd")["spec"]["containers"][0]["image"] == "example.org/etcd:graftd-0.1.0"
+    assert node.manifest("etcd")["spec"]["containers"][0]["image"] == f"example.org/etcd:{IMAGE_TAG}"
     for component in ("etcd", *COMPONENTS):
         node.start_pod(component)
     api = Api(node)
@@ -143,10 +145,20 @@ def join(node, first, api):
     node.register(api)
 
 
-def remove(node):
-    # kubeadm reset takes the node's name from the kubelet's credentials.
+def write_kubelet_credentials(node):
+    """Writes the file from which `kubeadm upgrade` and `kubeadm reset` take the node's name."""
     node.path("/etc/kubernetes/kubelet.conf").write_text(node.run(
         "kubeadm", "kubeconfig", "user", f"--client-name=system:node:{node.name}", "--org=system:nodes"))
+
+
+def upgrade(node):
+    """Upgrades to the running version, for which kubeadm checks etcd's health and image tag and restarts no pod."""
+    write_kubelet_credentials(node)
+    node.run("kubeadm", "upgrade", "node", "phase", "control-plane", "--certificate-renewal=false")
+
+
+def remove(node):
+    write_kubelet_credentials(node)
     node.run("kubeadm", "reset", "phase", "remove-etcd-member")
 
 
@@ -177,6 +189,7 @@ def main():
         stop = threading.Event()
         writer = concurrent.futures.ThreadPoolExecutor().submit(write_until, api, stop)
         try:
+            upgrade(first)
             join(second, first, api)
             check_voters([first, second])
             join(third, first, api)
