@@ -5,6 +5,7 @@
 #include "net/tls/verifier.hpp"
 
 #include <fmt/core.h>
+#include <openssl/err.h>
 
 #include <algorithm>
 #include <array>
@@ -13,6 +14,7 @@
 #include <condition_variable>
 #include <fcntl.h>
 #include <mutex>
+#include <set>
 #include <stdexcept>
 #include <system_error>
 #include <unistd.h>
@@ -25,6 +27,9 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto reload_interval = std::chrono::seconds(1);
 constexpr std::size_t file_bytes_max = 4 << 20;
+constexpr int security_bits_min = 112;  // What OpenSSL's security level 2 requires of a key.
+constexpr std::string_view strength_advice =
+    "RSA keys need at least 2048 bits, and signatures at least SHA-256";
 
 std::atomic<unsigned> reload_requests = 0;
 
@@ -44,6 +49,8 @@ struct LoadedCertificates {
   // With a separate client certificate, this is the certificate that expires first.
   std::optional<CertificateInfo> own_certificate{};
   std::string own_file{};  // The file of `own_certificate`.
+  // Describes the certificates that load, but that OpenSSL will reject in a handshake.
+  std::set<std::string> warnings{};
 };
 
 // Prefers HTTP/2 if the Session offers it, because a proxy that offers both protocols needs HTTP/2
@@ -140,7 +147,8 @@ CertificateInfo use_own_certificate(SSL_CTX* context,
   }
   const std::vector<openssl::Owned<X509>> chain =
       openssl::parse_pem_certificates(*files.certificate, names.certificate);
-  const std::string unusable = names.certificate + " cannot be used";
+  const std::string unusable =
+      fmt::format("{} cannot be used; {}", names.certificate, strength_advice);
   openssl::require(SSL_CTX_use_certificate(context, chain.front().get()) == 1, unusable);
   CertificateInfo own = openssl::certificate_info(*chain.front());
   for (std::size_t i = 1; i < chain.size(); ++i) {
@@ -156,20 +164,82 @@ CertificateInfo use_own_certificate(SSL_CTX* context,
   return own;
 }
 
-// Trusts and returns the CAs in `bundle`, the contents of `file`.
-std::vector<CertificateInfo> trust_cas(SSL_CTX* context,
-                                       const std::string& bundle,
-                                       const std::string& file) {
-  std::vector<CertificateInfo> cas;
-  for (const openssl::Owned<X509>& ca : openssl::parse_pem_certificates(bundle, file)) {
+// Trusts the CAs in `loaded.files`, which are from `file`, and sets `loaded.cas`.
+void trust_cas(SSL_CTX* context, LoadedCertificates& loaded, const std::string& file) {
+  loaded.cas.clear();
+  for (const openssl::Owned<X509>& ca :
+       openssl::parse_pem_certificates(*loaded.files.ca_bundle, file)) {
     // Advertise the CAs, so that a browser prompts its user only if it has a certificate from one
     // of them.
     openssl::require(X509_STORE_add_cert(SSL_CTX_get_cert_store(context), ca.get()) == 1 &&
                          SSL_CTX_add_client_CA(context, ca.get()) == 1,
                      file + " cannot be used");
-    cas.push_back(openssl::certificate_info(*ca));
+    loaded.cas.push_back(openssl::certificate_info(*ca));
+    if (EVP_PKEY_get_security_bits(X509_get0_pubkey(ca.get())) < security_bits_min) {
+      loaded.warnings.insert(fmt::format(
+          "OpenSSL rejects all certificates from the CA \"{}\" in {}, because its key is too weak; "
+          "replace the CA: {}",
+          loaded.cas.back().subject.name,
+          file,
+          strength_advice));
+    }
   }
-  return cas;
+}
+
+// Verifies the certificate of `context` against the CAs of `context`, for `purpose` unless that is
+// 0. Returns an X509_V_* code.
+int verify_own_certificate(SSL_CTX* context, int purpose) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  const openssl::Owned<X509_STORE_CTX> store(X509_STORE_CTX_new());
+  openssl::require(store && X509_STORE_CTX_init(store.get(),
+                                                SSL_CTX_get_cert_store(context),
+                                                SSL_CTX_get0_certificate(context),
+                                                chain) == 1,
+                   "cannot verify the certificate");
+  X509_VERIFY_PARAM* parameters = X509_STORE_CTX_get0_param(store.get());
+  X509_VERIFY_PARAM_set_auth_level(parameters, SSL_CTX_get_security_level(context));
+  X509_VERIFY_PARAM_set_depth(parameters, SSL_CTX_get_verify_depth(context));
+  if (purpose != 0) {
+    X509_STORE_CTX_set_purpose(store.get(), purpose);
+  }
+  const bool is_valid = X509_verify_cert(store.get()) == 1;
+  ERR_clear_error();
+  return is_valid ? X509_V_OK : X509_STORE_CTX_get_error(store.get());
+}
+
+// Returns why OpenSSL rejects the certificate of `context`, which etcd may accept, and what to do.
+// Returns an empty string if no reason is known.
+std::string find_defect(SSL_CTX* context) {
+  X509* own = SSL_CTX_get0_certificate(context);
+  if (X509_self_signed(own, 0) == 1 && X509_self_signed(own, 1) != 1) {
+    ERR_clear_error();
+    return "it has the subject of its CA and no authority key identifier, so it looks self-signed; "
+           "reissue it with another subject";
+  }
+  if ((X509_get_key_usage(own) & KU_DIGITAL_SIGNATURE) == 0) {
+    return "its key usage lacks digitalSignature; reissue it with that usage";
+  }
+  switch (const int error = verify_own_certificate(context, 0)) {
+    case X509_V_OK:
+    case X509_V_ERR_CERT_HAS_EXPIRED:  // Expiry has its own warning.
+    // The remote ends may trust other CAs than this end does.
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+      return "";
+    default:
+      return fmt::format("{}; correct or reissue it, and append only the CAs that issued it",
+                         X509_verify_cert_error_string(error));
+  }
+}
+
+// Only warns, because clients that do not use OpenSSL may accept the certificate in `file`.
+void warn_about_defect(SSL_CTX* context, LoadedCertificates& loaded, const std::string& file) {
+  if (const std::string defect = find_defect(context); !defect.empty()) {
+    loaded.warnings.insert(
+        fmt::format("OpenSSL rejects {}, so connections that use it can fail: {}", file, defect));
+  }
 }
 
 // Verifies this node's certificate as the other members will, assuming that they trust the same
@@ -182,20 +252,12 @@ void verify_member_certificate(SSL_CTX* context, const Subject& own, const std::
     throw std::runtime_error(
         fmt::format("tls.crt was issued to {}, but this node is {}", own.name, id));
   }
-  STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(context, &chain);
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
-    const openssl::Owned<X509_STORE_CTX> verify_context(X509_STORE_CTX_new());
-    openssl::require(verify_context && X509_STORE_CTX_init(verify_context.get(),
-                                                           SSL_CTX_get_cert_store(context),
-                                                           SSL_CTX_get0_certificate(context),
-                                                           chain) == 1,
-                     "cannot verify tls.crt");
-    X509_STORE_CTX_set_purpose(verify_context.get(), purpose);
-    if (X509_verify_cert(verify_context.get()) != 1) {
+    if (const int error = verify_own_certificate(context, purpose); error != X509_V_OK) {
+      const std::string defect = find_defect(context);
       throw std::runtime_error(fmt::format(
           "tls.crt fails verification against ca.crt, so other members would reject it ({})",
-          X509_verify_cert_error_string(X509_STORE_CTX_get_error(verify_context.get()))));
+          defect.empty() ? X509_verify_cert_error_string(error) : defect));
     }
   }
 }
@@ -206,7 +268,7 @@ openssl::Owned<SSL_CTX> make_verifying_context(LoadedCertificates& loaded,
   openssl::Owned<SSL_CTX> context = make_strict_context(options.protocol);
   loaded.context->verifier->install(context.get());
   if (loaded.files.ca_bundle) {
-    loaded.cas = trust_cas(context.get(), *loaded.files.ca_bundle, file_names(options).ca);
+    trust_cas(context.get(), loaded, file_names(options).ca);
   } else if (options.is_peer_port && options.files.generated_days == 0) {
     openssl::require(SSL_CTX_set_default_verify_paths(context.get()) == 1,
                      "cannot load the system's CAs");
@@ -221,6 +283,7 @@ void load_client_certificate(LoadedCertificates& loaded, const CertificatesOptio
       {std::nullopt, loaded.files.client_certificate, loaded.files.client_key},
       {.certificate = options.files.client_certificate, .key = options.files.client_key},
       options);
+  warn_about_defect(loaded.context->native_client.get(), loaded, options.files.client_certificate);
   if (loaded.own_certificate && client.not_after < loaded.own_certificate->not_after) {
     loaded.own_certificate = client;
     loaded.own_file = options.files.client_certificate;
@@ -255,6 +318,7 @@ LoadedCertificates load_certificates(const PemFiles& files,
     throw std::runtime_error(names.certificate +
                              " is a client certificate, not a server certificate");
   }
+  warn_about_defect(context, loaded, names.certificate);
   if (files.client_certificate) {
     load_client_certificate(loaded, options);
   }
@@ -311,6 +375,7 @@ struct Certificates::Impl {
         std::exchange(loaded, load_certificates(files, options, loaded.own_certificate.has_value()))
             .context->replaced = true;
         options.log_info(with_prefix("reloaded certificates; " + summary()));
+        log_warnings();
       }
       logged_error.clear();
     } catch (const std::runtime_error& error) {
@@ -320,6 +385,12 @@ struct Certificates::Impl {
       }
     }
     refresh_expiry();
+  }
+
+  void log_warnings() const {
+    for (const std::string& warning : loaded.warnings) {
+      options.log_warning(with_prefix(warning));
+    }
   }
 
   std::string summary() const {
@@ -396,6 +467,7 @@ Certificates::Certificates(CertificatesOptions options)
                              "; set -certs or GRAFTD_CERTS to a directory DIR/NAME created by "
                              "`graftd cert new`, or renew it with `graftd cert`");
   }
+  impl.log_warnings();
   impl.refresh_expiry();
   if (impl.options.is_server) {
     impl.watcher = net::start_background_thread("graftd-certs", [&impl] { impl.watch(); });

@@ -116,7 +116,10 @@ std::vector<Owned<X509>> parse_pem_certificates(std::string_view pem, const std:
 Owned<EVP_PKEY> parse_pem_key(std::string_view pem, const std::string& file) {
   Owned<EVP_PKEY> key(
       PEM_read_bio_PrivateKey(make_memory_bio(pem).get(), nullptr, no_password, nullptr));
-  require(key != nullptr, file + " does not contain an unencrypted PEM key");
+  require(key != nullptr,
+          file +
+              " does not contain an unencrypted PEM key; its label must be PRIVATE KEY, RSA "
+              "PRIVATE KEY or EC PRIVATE KEY");
   return key;
 }
 

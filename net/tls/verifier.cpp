@@ -1,6 +1,7 @@
 #include "net/tls/verifier.hpp"
 
 #include <fmt/core.h>
+#include <openssl/err.h>
 
 #include <algorithm>
 #include <optional>
@@ -9,6 +10,30 @@
 
 namespace graftd::tls {
 namespace {
+
+// Bounds the signatures that is_issued_by() checks for a stranger's chain.
+constexpr int intermediate_cas_max = 8;
+
+// Tells OpenSSL whether `issuer` is a candidate for the chain; OpenSSL then verifies the chain. By
+// default it compares names and key identifiers and never tries a second match, so it may choose
+// the wrong one of two CAs with one name. Keys that the remote end has sent are not tried, because
+// a stranger could make them expensive.
+int is_issued_by(X509_STORE_CTX* store, X509* certificate, X509* issuer) {
+  if (X509_check_issued(issuer, certificate) != X509_V_OK) {
+    return 0;
+  }
+  const STACK_OF(X509)* untrusted = X509_STORE_CTX_get0_untrusted(store);
+  for (int i = 0; i < sk_X509_num(untrusted); ++i) {
+    if (sk_X509_value(untrusted, i) == issuer) {
+      return 1;
+    }
+  }
+  ERR_set_mark();  // A mismatch must not remain in the error queue, where it would end the
+                   // handshake.
+  const bool is_signed = X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
+  ERR_pop_to_mark();
+  return is_signed ? 1 : 0;
+}
 
 bool is_valid_for_host(X509& certificate, const std::string& host) {
   if (openssl::is_ip_address(host)) {
@@ -35,10 +60,13 @@ std::string describe_error_with_files(long verify_result,
           "replace the file",
           files.crl);
     default:
-      return fmt::format("its certificate was rejected: {}; it must come from a CA in {}{}",
+      return fmt::format("its certificate was rejected: {}; it must come from a CA in {}{}{}",
                          X509_verify_cert_error_string(verify_result),
                          files.ca.empty() ? "the system's trust store" : files.ca,
-                         host.empty() ? "" : " and be valid for " + host);
+                         host.empty() ? "" : " and be valid for " + host,
+                         verify_result == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT
+                             ? ", and its subject must differ from the CA's"
+                             : "");
   }
 }
 
@@ -78,6 +106,8 @@ Verifier::Verifier(const CertificatesOptions& options)
 }
 
 void Verifier::install(SSL_CTX* context) {
+  X509_STORE_set_check_issued(SSL_CTX_get_cert_store(context), is_issued_by);
+  SSL_CTX_set_verify_depth(context, intermediate_cas_max);
   SSL_CTX_set_cert_verify_callback(
       context,
       [](X509_STORE_CTX* store, void* self) {

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import socket
 import ssl
 import subprocess
@@ -10,6 +11,8 @@ import unittest
 from dropin.etcd_cluster import EtcdCluster, require_program
 from harness import DEADLINE_S, Ports, graftd, request, run_graftd, wait_until
 from peer_frames import frame
+
+NO_KEY_IDS = ("subjectKeyIdentifier=none", "authorityKeyIdentifier=none")
 
 
 class TlsFiles(unittest.TestCase):
@@ -33,19 +36,25 @@ class TlsFiles(unittest.TestCase):
     def path(self, name):
         return os.path.join(self.cluster.directory, name)
 
-    def issue(self, name, issuer, hosts=None, subject=None, is_ca=False, days=90, rsa=False, usage=None):
-        """Writes NAME.key and NAME.crt, which includes the certificate of its issuer."""
+    def issue(self, name, issuer, hosts=None, subject=None, is_ca=False, days=90, rsa=None, usage=None, extensions=()):
+        """Writes NAME.key and NAME.crt, which includes the certificate of its issuer. `rsa` is a key size."""
         subprocess.run([require_program("openssl"), "req", "-x509", "-config", os.devnull, "-nodes", "-newkey",
-                        *(["rsa:2048"] if rsa else ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"]),
+                        *([f"rsa:{rsa}"] if rsa else ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"]),
                         "-keyout", name + ".key", "-out", name + ".crt", "-subj", subject or "/CN=" + name,
                         "-days", str(days), "-addext", f"basicConstraints=CA:{str(is_ca).upper()}",
                         *(["-addext", "subjectAltName=" + hosts] if hosts else []),
                         *(["-addext", "extendedKeyUsage=" + usage] if usage else []),
+                        *(word for extension in extensions for word in ("-addext", extension)),
                         *(["-CA", issuer + ".crt", "-CAkey", issuer + ".key"] if issuer else [])],
                        cwd=self.cluster.directory, check=True, capture_output=True)
         if issuer:
             with open(self.path(name + ".crt"), "ab") as chain:
                 chain.write(pathlib.Path(self.path(issuer + ".crt")).read_bytes())
+
+    def concatenate(self, target, *sources):
+        """Replaces the file `target` with the first PEM block of each of the files `sources`."""
+        blocks = [re.match(r"(?s).*?-----END .*?\n", pathlib.Path(self.path(name)).read_text())[0] for name in sources]
+        pathlib.Path(self.path(target)).write_text("".join(blocks))
 
     def revoke(self, ca, *names, form="DER"):
         """Replaces CA.crl with a list of the certificates `names`, and returns its path."""
@@ -97,7 +106,7 @@ class TlsFiles(unittest.TestCase):
         self.member.start(*flags).wait_ready()
 
     def test_peers_are_verified_by_their_ca_and_address(self):
-        self.issue("peer", "peer-ca", "IP:127.0.0.1", rsa=True)
+        self.issue("peer", "peer-ca", "IP:127.0.0.1", rsa=2048)
         self.cluster.start()
         self.assertFalse(self.is_admitted_as_peer(None))
         self.assertFalse(self.is_admitted_as_peer("server"))
@@ -109,6 +118,84 @@ class TlsFiles(unittest.TestCase):
         self.member.kill()
         self.member.start()
         wait_until("the rejection of the dialed peer", lambda: "IP address mismatch" in self.member.log())
+
+    def test_either_of_two_cas_with_one_name_is_trusted(self):
+        for ca in ("old", "new", "foreign"):
+            self.issue(ca, None, subject="/CN=etcd", is_ca=True, extensions=NO_KEY_IDS)
+            self.issue(ca + "-leaf", ca, "IP:127.0.0.1", extensions=NO_KEY_IDS)
+        self.concatenate("both.crt", "old.crt", "new.crt")
+        for member, ca in zip(self.cluster.members, ("old", "new")):
+            member.settings = {f"{side}{flag}-file": self.path(file) for side in ("", "peer-") for flag, file in (
+                ("cert", ca + "-leaf.crt"), ("key", ca + "-leaf.key"), ("trusted-ca", "both.crt"))}
+        self.concatenate("ca.crt", "old.crt")
+        self.cluster.flags = ["--client-crl-file=" + self.revoke("new")]
+        self.cluster.start()
+        self.assertNotIn("OpenSSL rejects", "".join(member.log() for member in self.cluster.members))
+
+        def statuses():
+            return [self.status(ca + "-leaf") for ca in ("old", "new", "foreign")]
+
+        self.assertEqual(statuses(), [200, 200, None])
+        os.mkdir(self.path("certs"))
+        for file, sources in (("ca.crt", ["old.crt", "new.crt"]), ("tls.crt", ["new-leaf.crt"]),
+                              ("tls.key", ["new-leaf.key"])):
+            self.concatenate("certs/" + file, *sources)
+        for member in self.cluster.members:
+            result = run_graftd("client", "-certs", self.path("certs"), "-endpoints", member.client_url, "ls")
+            self.assertEqual(result.returncode, 0, result.stderr)
+        self.revoke("new", "new-leaf")
+        self.assertEqual(statuses(), [200, None, None])
+        self.revoke("new")
+        self.concatenate("both.crt", "foreign.crt", "new.crt")
+        self.assertEqual(statuses(), [None, 200, 200])
+
+    def test_a_trusted_intermediate_does_not_hide_another_with_its_name(self):
+        for ca in ("old", "new"):
+            self.issue(ca, "ca", subject="/CN=issuer", is_ca=True, extensions=NO_KEY_IDS)
+            self.issue(ca + "-leaf", ca, extensions=NO_KEY_IDS)
+        self.member.settings["trusted-ca-file"] = "trusted.crt"
+        self.concatenate("trusted.crt", "ca.crt")
+        self.start_alone()
+        for trusted, statuses in (("old.crt ca.crt", [200, 200]), ("old.crt new.crt", [200, 200]),
+                                  ("old.crt", [200, None])):
+            self.concatenate("trusted.crt", *trusted.split())
+            self.assertEqual([self.status("old-leaf"), self.status("new-leaf")], statuses, trusted)
+
+    def test_a_chain_has_at_most_eight_intermediates(self):
+        self.start_alone()
+        for depth in range(1, 10):
+            self.issue(f"ca{depth}", f"ca{depth - 1}" if depth > 1 else "ca", is_ca=True)
+        for depth, status in ((8, 200), (9, None)):
+            self.issue("client", f"ca{depth}")
+            self.assertEqual(self.status("client"), status)
+
+    def test_certificates_that_only_etcd_accepts_are_reported_at_startup(self):
+        def expect(message, name, ca="ca", starts=True):
+            self.member.start(f"--peer-cert-file={name}.crt", f"--peer-key-file={name}.key",
+                              f"--peer-trusted-ca-file={ca}.crt")
+            if starts:
+                self.member.wait_ready().kill()
+            else:
+                self.assertEqual(self.member.wait_exit(), 1)
+            self.assertRegex(self.member.log(), message)
+            os.remove(self.member.log_path)
+
+        del self.cluster.members[1:]
+        self.issue("twin", "ca", subject="/CN=ca", extensions=NO_KEY_IDS)
+        expect("rejects twin.crt.*reissue it with another subject", "twin")
+        self.issue("usage", "ca", extensions=["keyUsage=keyEncipherment"])
+        expect("rejects usage.crt.*lacks digitalSignature", "usage")
+        for ca in ("old", "new"):
+            self.issue(ca, "ca", subject="/CN=issuer", is_ca=True, extensions=NO_KEY_IDS)
+        self.issue("chain", "new", extensions=NO_KEY_IDS)
+        self.concatenate("chain.crt", "chain.crt", "old.crt", "new.crt")
+        expect("rejects chain.crt.*only the CAs that issued it", "chain")
+        self.issue("weak", None, rsa=1024, is_ca=True)
+        expect("in weak.crt, because its key is too weak", "peer", ca="weak")
+        expect("weak.crt cannot be used; RSA keys need at least 2048 bits", "weak", starts=False)
+        key = pathlib.Path(self.path("peer.key"))
+        key.write_text(key.read_text().replace("PRIVATE KEY", "ED25519 PRIVATE KEY"))
+        expect("peer.key .* its label must be PRIVATE KEY", "peer", starts=False)
 
     def test_the_common_name_is_a_user_only_with_client_cert_auth_and_never_a_member(self):
         self.issue("impostor", "ca", subject="/OU=graftd member/CN=m0")
