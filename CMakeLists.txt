@@ -36,8 +36,8 @@ endif()
 target_link_libraries(graftd_main PRIVATE graftd_settings graftd_cmd)
 target_compile_options(graftd_main PRIVATE ${graftd_cold_options})
 
-# graftd_link(NAME [LIBRARY...])
-# Links the program as NAME. The given libraries are linked before graftd's own.
+# graftd_link(NAME)
+# Links the program as NAME.
 function(graftd_link name)
   add_executable(${name} $<TARGET_OBJECTS:graftd_main>)
   if(NOT GRAFTD_SANITIZE)
@@ -45,7 +45,7 @@ function(graftd_link name)
     target_link_libraries(${name} PRIVATE ${JEMALLOC_LIBRARY})
     target_link_options(${name} PRIVATE -Wl,--undefined=mallctl,--wrap=clock_gettime,--wrap=pthread_cond_init)
   endif()
-  target_link_libraries(${name} PRIVATE ${ARGN} graftd_settings graftd_cmd)
+  target_link_libraries(${name} PRIVATE graftd_settings graftd_cmd)
   target_link_options(${name} PRIVATE -Wl,--as-needed)
   if(NOT GRAFTD_SANITIZE)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc -Wl,--gc-sections)
@@ -54,12 +54,9 @@ endfunction()
 
 graftd_link(graftd)
 
-# The program of the Debian package (scripts/package.sh), which links the same objects with the shared
-# OpenSSL, nghttp2 and SQLite, so that the distribution's security updates reach it. The shared
-# libraries define their symbols first, so the linker takes nothing from the static ones.
-graftd_link(graftd-dynamic -Wl,--push-state,--no-as-needed -l:libssl.so -l:libcrypto.so
-            -l:libnghttp2.so -l:libsqlite3.so -Wl,--pop-state)
-set_target_properties(graftd-dynamic PROPERTIES EXCLUDE_FROM_ALL ON)
+# The program of the self-contained tarball (scripts/release.sh); see cmake/libraries.cmake.
+graftd_link(graftd-static)
+set_target_properties(graftd-static PROPERTIES EXCLUDE_FROM_ALL ON GRAFTD_STATIC ON)
 
 enable_testing()
 add_subdirectory(test)

@@ -1,5 +1,23 @@
-# Prefer static libraries, so that the binary runs on a minimal system. Static linking also saves an
-# idle node 2 MiB, because a page fault in a shared library maps the neighboring pages as well.
+# graftd_updatable_library(TARGET NAME...)
+# Defines TARGET, which links the shared libraries NAME, so that the distribution's security updates
+# reach graftd. Only a program with the property GRAFTD_STATIC links their archives.
+function(graftd_updatable_library target)
+  add_library(${target} INTERFACE)
+  foreach(name IN LISTS ARGN)
+    find_library(SHARED_${name} lib${name}.so REQUIRED)
+    cmake_path(REPLACE_EXTENSION SHARED_${name} a OUTPUT_VARIABLE archive)
+    target_link_libraries(${target}
+                          INTERFACE $<IF:$<BOOL:$<TARGET_PROPERTY:GRAFTD_STATIC>>,${archive},${SHARED_${name}}>)
+  endforeach()
+endfunction()
+
+graftd_updatable_library(graftd_openssl ssl crypto)
+graftd_updatable_library(graftd_nghttp2 nghttp2)
+graftd_updatable_library(graftd_sqlite3 sqlite3)
+# libxcrypt is always shared, because its license, the LGPL, requires that users can replace it.
+find_library(SHARED_crypt libcrypt.so REQUIRED)
+
+# All other libraries are static if possible, so that the binary runs on a minimal system.
 list(PREPEND CMAKE_FIND_LIBRARY_SUFFIXES .a)
 
 find_package(Threads REQUIRED)
@@ -10,13 +28,11 @@ if(NOT Boost_FOUND)
   find_package(Boost 1.81 REQUIRED COMPONENTS json)
 endif()
 find_package(CLI11 REQUIRED)
-find_package(SQLite3 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(ZLIB REQUIRED)
-find_package(OpenSSL 3 REQUIRED)
+find_package(OpenSSL 3 REQUIRED) # Only checks the version.
 find_package(doctest REQUIRED)
-find_library(CRYPT_LIBRARY crypt REQUIRED)
 find_library(JEMALLOC_LIBRARY NAMES jemalloc_pic jemalloc REQUIRED)
 # yaml-cpp's CMake target names the shared library, and its headers have no version.
 find_package(yaml-cpp REQUIRED)

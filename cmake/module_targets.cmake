@@ -21,19 +21,19 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 # The third-party libraries of each top-level directory and of individual modules.
-set(external_store graftd_fmt SQLite::SQLite3 Threads::Threads)
-set(external_net graftd_fmt graftd_asio Boost::json OpenSSL::SSL)
+set(external_store graftd_fmt graftd_sqlite3 Threads::Threads)
+set(external_net graftd_fmt graftd_asio Boost::json graftd_openssl)
 set(external_viz graftd_fmt graftd_asio Boost::json ZLIB::ZLIB)
 set(external_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
 set(external_graftd_store_state Boost::headers)
-set(external_graftd_store_etcd OpenSSL::Crypto graftd_messages)
-set(external_graftd_net_common ${CRYPT_LIBRARY})
-set(external_graftd_net_grpc ${NGHTTP2_LIBRARY} ZLIB::ZLIB)
+set(external_graftd_store_etcd graftd_openssl graftd_messages)
+set(external_graftd_net_common ${SHARED_crypt})
+set(external_graftd_net_grpc graftd_nghttp2 ZLIB::ZLIB)
 set(external_graftd_net_etcd graftd_messages)
 set(external_graftd_cmd_etcd ${YAML_CPP_LIBRARY})
-set(external_graftd_cmd_help OpenSSL::Crypto SQLite::SQLite3 ZLIB::ZLIB protobuf::libprotobuf
-                             ${NGHTTP2_LIBRARY} ${YAML_CPP_LIBRARY} ${CMAKE_DL_LIBS})
-set(external_graftd_cmd_modelcheck graftd_messages ${NGHTTP2_LIBRARY})
+set(external_graftd_cmd_help graftd_openssl graftd_sqlite3 ZLIB::ZLIB protobuf::libprotobuf
+                             graftd_nghttp2 ${SHARED_crypt} ${YAML_CPP_LIBRARY} ${CMAKE_DL_LIBS})
+set(external_graftd_cmd_modelcheck graftd_messages graftd_nghttp2)
 
 # graftd_library(NAME DIRECTORY [DEPENDENCY...])
 # Defines the library NAME from the sources in DIRECTORY. Subdirectories are included for a module,

@@ -1,7 +1,6 @@
 # Generates the protobuf messages of the etcd API and of etcd snapshots with protoc. The generated code
 # is compiled without graftd's warning options.
 find_package(Protobuf REQUIRED)
-find_library(NGHTTP2_LIBRARY nghttp2 REQUIRED)
 
 set(messages ${PROJECT_BINARY_DIR}/messages)
 file(MAKE_DIRECTORY ${messages})

@@ -1,9 +1,9 @@
 #!/bin/sh
 # Runs inside the image and installs the tools for interactive use and for graftd chaos, and etcdctl,
-# which the health checks of etcd's deployments call. graftd itself needs only the C library.
+# which the health checks of etcd's deployments call. The libraries are graftd's own dependencies.
 # Uses container/offline/packages if it has packages, and otherwise apt.
 set -eu
-packages='bash curl etcd-client iproute2 iputils-ping nftables'
+packages='bash curl etcd-client iproute2 iputils-ping nftables libcrypt1 libnghttp2-14 libsqlite3-0 libssl3'
 # scripts/base-image.sh uses --list to download the packages in advance.
 if [ "${1:-}" = --list ]; then
   echo "$packages"

@@ -2,8 +2,7 @@
 # Builds graftd_VERSION_ARCH.deb and the debug symbol package graftd-dbgsym in build/package. The files
 # in container/debian define their contents.
 # Usage: scripts/package.sh [--binary PATH]
-#   --binary PATH   package this graftd, built on Debian 12 with debug symbols, instead of building
-#                   the target graftd-dynamic, which uses the shared OpenSSL, nghttp2 and SQLite
+#   --binary PATH   package this graftd, built on Debian 12 with debug symbols, instead of compiling it
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
@@ -27,8 +26,8 @@ done
 if [ -z "$binary" ]; then
   scripts/install-deps.sh package
   cmake --preset release >/dev/null
-  cmake --build --preset release --target graftd-dynamic
-  binary=build/release/graftd-dynamic
+  cmake --build --preset release --target graftd
+  binary=build/release/graftd
 fi
 [ -x "$binary" ] || fail "$binary is not an executable file"
 command -v dh >/dev/null || fail 'debhelper is missing; scripts/install-deps.sh package installs it'

@@ -127,10 +127,6 @@ def timing_jobs(_build):
             Job("timings_ui", ["viz/ui/test/run.sh", "performance", "frames", "live"], environment=measured)]
 
 
-def release_jobs(build):
-    return [Job("release", ["test/release/artifacts.py", "--package-binary", build / "graftd-dynamic"])]
-
-
 def compat_jobs(name, *arguments):
     return command(name, "test/compat/with-tools.sh", *arguments)
 
@@ -177,7 +173,7 @@ SUITES = [
     Suite("package", "full", "the Debian package on fresh systems (needs root)",
           command("package", "test/package/run.py"), ("machines",)),
     Suite("release", "full", "the release artifacts, built and installed on fresh systems (needs root)",
-          release_jobs, ("machines",), targets=("graftd", "graftd-dynamic")),
+          command("release", "test/release/artifacts.py"), ("machines",), targets=("graftd", "graftd-static")),
     Suite("systemd", "full", "Debian's etcd unit with graftd as its binary (needs root)",
           command("systemd", "test/release/etcd_unit.py"), ("machines",)),
     Suite("compose", "full", "a Compose file for etcd with graftd as its image (needs root)",

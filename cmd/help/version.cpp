@@ -60,7 +60,7 @@ std::vector<Library> linked_libraries() {
       {"Boost", decode_version(BOOST_VERSION, 100'000, 100)},
       {"CLI11", CLI11_VERSION},
       {"fmt", decode_version(FMT_VERSION, 10'000, 100)},
-      {"libxcrypt", XCRYPT_VERSION_STR},
+      {"libxcrypt", XCRYPT_VERSION_STR, linkage_of(&crypt_rn)},
       {"spdlog", decode_version(SPDLOG_VERSION, 10'000, 100)},
       {"xxHash", decode_version(XXH_VERSION_NUMBER, 10'000, 100)}};
 #ifndef GRAFTD_SANITIZED

@@ -213,3 +213,5 @@ class Program(unittest.TestCase):
                          ["graftd " + version["version"], *lines])
         for name in ("OpenSSL", "nghttp2", "SQLite", "zlib", "protobuf", "Boost", "xxHash"):
             self.assertRegex("\n".join(lines), rf"(?m)^{name} \d+\.\d+")
+        self.assertEqual({library["name"] for library in version["libraries"] if library["linkage"] == "dynamic"},
+                         {"OpenSSL", "nghttp2", "SQLite", "libxcrypt"})

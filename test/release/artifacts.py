@@ -3,14 +3,17 @@
 
 Usage: test/release/artifacts.py [OPTION...]
   OPTION   passed to scripts/release.sh
-Needs root. Uses the graftd binary in $GRAFTD or build/release, and replaces build/dist.
+Needs root. Uses the graftd binary in $GRAFTD or build/release and the graftd-static beside it, and replaces build/dist.
 """
 
 import json
+import os
+import pathlib
 import re
 import subprocess
 import sys
 import tarfile
+import tempfile
 
 from common import BASE_IMAGE, GRAFTD, REPOSITORY, documented, fresh_docker, fresh_machine, run_suite
 from machine import run
@@ -25,10 +28,30 @@ def artifact(pattern):
     return path
 
 
-def check_a_binary_with_shared_libraries_is_rejected():
-    result = subprocess.run([REPOSITORY / "scripts/release.sh", "--no-images", "--binary", "/bin/bash"],
-                            capture_output=True, text=True, check=False)
-    assert result.returncode == 1 and "is not self-contained" in result.stderr, result
+def check_rejections():
+    def expect(message, binary, **variables):
+        result = subprocess.run([REPOSITORY / "scripts/release.sh", "--no-images", "--binary", binary],
+                                env={**os.environ, **variables}, capture_output=True, text=True, check=False)
+        assert result.returncode == 1 and message in result.stderr, result
+
+    with tempfile.TemporaryDirectory() as name:
+        directory = pathlib.Path(name)
+        directory.chmod(0o755)  # apt reads its sources as another user.
+        for program in ("graftd", "graftd-static"):
+            (directory / program).symlink_to(GRAFTD)
+        expect("is not self-contained", directory / "graftd")
+        # The only source of this configuration offers a newer OpenSSL.
+        (directory / "Packages").write_text("Package: libssl-dev\nVersion: 99\nArchitecture: all\n")
+        (directory / "sources.list").write_text(f"deb [trusted=yes] file:{directory} ./\n")
+        (directory / "apt.conf").write_text(f'Dir::Etc::SourceList "{directory}/sources.list";\n'
+                                            'Dir::Etc::SourceParts "/dev/null";\n')
+        expect('apt-get install libssl-dev"', GRAFTD, APT_CONFIG=str(directory / "apt.conf"))
+        (directory / "graftd-static").unlink()
+        version = run(GRAFTD, "version").splitlines()[1].split()[1].encode()
+        (directory / "graftd-static").write_bytes(
+            pathlib.Path(GRAFTD + "-static").read_bytes().replace(version, b"2" + version[1:]))
+        (directory / "graftd-static").chmod(0o755)
+        expect("not the version of libssl-dev", directory / "graftd")
 
 
 def check_contents(libraries):
@@ -54,6 +77,7 @@ def check_images(version):
     with fresh_docker() as docker:
         output = docker.run("bash", "-ec", "cd build/dist\n" + documented("Container images")[0])
         assert f"graftd {version}" in output.splitlines(), output
+        assert re.search(r"^OpenSSL \S+ \(dynamic\)$", output, re.M), output
         node = docker.inspect("image", "raft-demo")
         for name, subcommand in SUBCOMMANDS.items():
             image = docker.inspect("image", f"{name}:{version}")
@@ -72,7 +96,7 @@ def main():
     with fresh_docker() as docker:
         docker.script("base-image.sh", BASE_IMAGE)
         print(docker.script("release.sh", "--base", BASE_IMAGE, "--binary", GRAFTD, *sys.argv[1:]), end="")
-    check_a_binary_with_shared_libraries_is_rejected()
+    check_rejections()
     check_contents(build["libraries"])
     check_installation("Tarball", "graftd-*-linux-*", build["version"],
                        "cd graftd-*/; test -s LICENSES.txt; ./etcd --version | grep '^etcd Version'")

@@ -8,7 +8,7 @@ graftd_unity(sources graftd_sim_storage)
 add_library(graftd_sim_storage STATIC ${sources})
 target_link_libraries(
   graftd_sim_storage
-  PRIVATE graftd_settings SQLite::SQLite3
+  PRIVATE graftd_settings graftd_sqlite3
   PUBLIC graftd_cmd_sim graftd_store)
 
 # Compares vizor's incident timeline of a simulated run with the faults that were injected.
