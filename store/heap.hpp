@@ -11,6 +11,9 @@
 // no thread can allocate. Programs without jemalloc, such as the unit tests and sanitizer builds,
 // can use this header too: they get no statistics, and the settings have no effect.
 //
+// Only the options and controls that jemalloc(3) documents are used, and no extent hooks: jemalloc
+// 5.3 can deadlock with any custom hook when a new thread begins by freeing a large block.
+//
 // All functions are thread-safe.
 
 namespace graftd::store {
@@ -29,18 +32,13 @@ struct HeapStats {
   std::uint64_t resident = 0;   // Also counts metadata, and free pages that are not returned yet.
 };
 
-// Prepares the heap for a node: starts the thread that returns free pages, requests transparent
-// huge pages for a large heap, and limits the address space that is reserved in advance, which
-// counts toward RLIMIT_DATA and RLIMIT_AS. Call it once, before starting other threads.
+// Prepares the heap for a node: starts the thread that returns free pages, and limits the address
+// space that is reserved in advance, which counts toward RLIMIT_DATA and RLIMIT_AS. Call it once,
+// before starting other threads.
 void configure_heap();
 
 // Returns the current statistics, or nullopt without jemalloc.
 std::optional<HeapStats> read_heap_stats();
-
-// Allows or forbids new transparent huge pages in this process; existing ones remain. They make a
-// growing heap much cheaper to fault in. Forbid them at other times, or the kernel fills the gaps
-// of returned pages again in order to form huge pages.
-void allow_huge_pages(bool allowed);
 
 // Turns off the calling thread's allocation cache while it exists. New allocations then fill the
 // oldest slabs that have room, instead of reusing what the thread has just freed. Copying objects

@@ -33,7 +33,6 @@ void HeapMaintainer::on_tick() {
     pass_ = Pass{.allocated_at_start = allocated_};
     schedule_slice();
   }
-  store::allow_huge_pages(is_growing && !pass_);
 }
 
 void HeapMaintainer::schedule_slice() {

@@ -16,7 +16,7 @@ namespace graftd::node {
 // The allocator can return a page only if all objects on it are free, so a few surviving values can
 // hold on to the memory of many compacted ones. When such gaps add up, this class defragments the
 // heap: it has the replica copy its keys and values into the gaps, in short slices between other
-// work. It also restricts transparent huge pages to the times when the heap grows.
+// work.
 //
 // Does nothing in a program without jemalloc. Use it only on the loop's thread.
 class HeapMaintainer {
