@@ -183,11 +183,12 @@ void write_member(ByteWriter& out, const Member& member) {
   const bool has_min_incarnation = member.min_incarnation != Incarnation{};
   const bool has_id_or_urls =
       member.member_id != 0 || !member.peer_urls.empty() || !member.client_urls.empty();
-  out.byte(static_cast<std::uint8_t>(
-      (member.auto_promote ? auto_promote_flag : 0) |
-      (has_min_incarnation ? min_incarnation_flag : 0) |
-      (member.quota_bytes != 0 ? quota_flag : 0) | (member.strict_quota ? strict_quota_flag : 0) |
-      (member.added_as_voter ? added_as_voter_flag : 0) | (has_id_or_urls ? id_and_urls_flag : 0)));
+  out.byte(static_cast<std::uint8_t>((member.auto_promote ? auto_promote_flag : 0) |
+                                     (has_min_incarnation ? min_incarnation_flag : 0) |
+                                     (member.quota_bytes != 0 ? quota_flag : 0) |
+                                     (member.strict_quota_bytes != 0 ? strict_quota_flag : 0) |
+                                     (member.added_as_voter ? added_as_voter_flag : 0) |
+                                     (has_id_or_urls ? id_and_urls_flag : 0)));
   out.text(member.raft_address);
   out.text(member.http_address);
   out.varint(member.storage_id.value);
@@ -196,6 +197,9 @@ void write_member(ByteWriter& out, const Member& member) {
   }
   if (member.quota_bytes != 0) {
     out.varint(member.quota_bytes);
+  }
+  if (member.strict_quota_bytes != 0) {
+    out.varint(member.strict_quota_bytes);
   }
   if (has_id_or_urls) {
     out.fixed64(member.member_id);
@@ -218,7 +222,9 @@ Member read_member(ByteReader& in) {
   if ((flags & quota_flag) != 0) {
     member.quota_bytes = in.varint();
   }
-  member.strict_quota = (flags & strict_quota_flag) != 0;
+  if ((flags & strict_quota_flag) != 0) {
+    member.strict_quota_bytes = in.varint();
+  }
   member.added_as_voter = (flags & added_as_voter_flag) != 0;
   if ((flags & id_and_urls_flag) != 0) {
     member.member_id = in.fixed64();

@@ -27,10 +27,11 @@ struct Member {
   // 0 if all count. It is raised when the member's data directory was rolled back or replaced
   // (core/raft/incarnations.cpp).
   Incarnation min_incarnation{};
-  // The member's -quota-bytes, or 0 if it is not known yet. The smallest one applies to the whole
-  // cluster (core/kv/quota.hpp).
+  // The memory that the member has for data, or 0 if it is not known yet. The smallest one applies
+  // to the whole cluster (core/kv/quota.hpp).
   std::uint64_t quota_bytes = 0;
-  bool strict_quota = false;  // The member asks for etcd's quota rules (core/kv/quota.hpp).
+  // If not 0, the member asks for etcd's quota rules, with this limit on the encoded size.
+  std::uint64_t strict_quota_bytes = 0;
   // The ID that the member had as an UnstartedMember, or 0 if it never was one. See member_id_of().
   std::uint64_t member_id = 0;
   // True if the member was an unstarted voter. It is a learner only while it catches up.

@@ -18,7 +18,7 @@
 //   dns_resolver.hpp         DNS lookups that can be abandoned
 //   blocking_socket.hpp      socket calls with deadlines, for clients without an event loop
 //   histogram.hpp            single-writer counters and latency histograms
-//   password_hash.hpp        random secrets and scrypt hashes
+//   password_hash.hpp        random secrets and bcrypt hashes
 //   peer_identity.hpp        the identity in a verified TLS certificate
 //   url_userinfo.hpp         tokens embedded in URLs
 //   base64.hpp               base64 for binary data in JSON

@@ -275,6 +275,15 @@ Charge ClientAccount::try_charge(Resource resource, std::size_t amount) {
   return {shared_from_this(), counter_of(resource), amount};
 }
 
+// An operation of three fields and seven bytes exists as a message, in two copies of the request,
+// in the list of its keys, and as a result.
+Charge ClientAccount::try_charge_fields(std::size_t fields) {
+  constexpr std::size_t bytes_per_field = 384;
+  constexpr std::size_t uncharged_max = 16;
+  return fields <= uncharged_max ? Charge(shared_from_this(), counter_of(Resource::memory), 0)
+                                 : try_charge(Resource::memory, fields * bytes_per_field);
+}
+
 Charge ClientAccount::charge_shared(std::size_t bytes) {
   grow(shared_counter, bytes);
   return {shared_from_this(), shared_counter, bytes};

@@ -230,6 +230,10 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // caller then waits, or rejects the request with describe_refusal().
   Charge try_charge(Resource resource, std::size_t amount = 1);
 
+  // Like try_charge(), for the memory of a request with this many protobuf fields or JSON values,
+  // from parsing until its response. A few fields are covered by the charge for the request itself.
+  Charge try_charge_fields(std::size_t fields);
+
   // Records that the connection references `bytes` of SharedOutput. These bytes count when accounts
   // are compared, but the budget's sum contains them only once.
   Charge charge_shared(std::size_t bytes);

@@ -5,13 +5,10 @@
 
 namespace graftd::net {
 
-// Returns true if `text` contains more than `limit` commas, objects and arrays outside strings.
+// Counts the commas, objects and arrays outside the strings of `text`, but stops at `limit` + 1.
 // That number bounds the values that a JSON parser would create, which cost many times more time
 // and memory than their text. Call it before parsing a client's JSON. `text` may be malformed.
-inline bool has_more_json_values_than(std::string_view text, std::size_t limit) {
-  if (text.size() <= limit) {
-    return false;
-  }
+inline std::size_t count_json_values(std::string_view text, std::size_t limit) {
   std::size_t values = 0;
   for (std::size_t pos = 0; pos < text.size() && values <= limit; ++pos) {
     const char c = text[pos];
@@ -23,7 +20,7 @@ inline bool has_more_json_values_than(std::string_view text, std::size_t limit) 
       ++values;
     }
   }
-  return values > limit;
+  return values;
 }
 
 }  // namespace graftd::net

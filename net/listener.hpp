@@ -15,8 +15,9 @@ namespace graftd::net {
 struct ListenAddress {
   // Port 0 selects a free port. An empty host means 0.0.0.0, and "::" accepts IPv4 as well.
   HostPort address{};
-  std::string path{};      // If not empty, a Unix socket that replaces `address`.
-  bool plaintext = false;  // Connections use no TLS, even if the server has certificates.
+  std::string path{};       // If not empty, a Unix socket that replaces `address`.
+  bool plaintext = false;   // Connections use no TLS, even if the server has certificates.
+  bool http1_only = false;  // Connections cannot use HTTP/2, and therefore no gRPC.
   bool operator==(const ListenAddress&) const = default;
 };
 

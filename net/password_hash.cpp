@@ -19,8 +19,8 @@ namespace {
 
 using Hash = std::array<unsigned char, 32>;
 
-constexpr std::string_view scheme = "scrypt$";
 constexpr std::size_t random_secret_bytes = 16;
+constexpr std::size_t version_bytes = 4;  // Of "$2a$".
 
 std::string to_hex(std::span<const unsigned char> bytes) {
   constexpr std::string_view digits = "0123456789abcdef";
@@ -32,39 +32,14 @@ std::string to_hex(std::span<const unsigned char> bytes) {
   return text;
 }
 
-const unsigned char* as_unsigned_bytes(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-
-std::string hash_with_salt(std::string_view secret, std::string_view salt) {
-  constexpr std::uint64_t cost = 1 << 15;
-  constexpr std::uint64_t block_size = 8;
-  constexpr std::uint64_t bytes_max = 64 << 20;
-  Hash hash{};
-  const int status = EVP_PBE_scrypt(secret.data(),
-                                    secret.size(),
-                                    as_unsigned_bytes(salt),
-                                    salt.size(),
-                                    cost,
-                                    block_size,
-                                    1,
-                                    bytes_max,
-                                    hash.data(),
-                                    hash.size());
-  ensure(status == 1, "scrypt has enough memory");
-  return fmt::format("{}{}${}", scheme, salt, to_hex(hash));
-}
-
-// Go's "$2a$" is the algorithm that libxcrypt calls "$2b$". bcrypt reads 72 bytes of the secret.
-bool verify_bcrypt(std::string_view secret, std::string_view hash) {
-  const std::string expected = fmt::format("$2b${}", hash.substr(4));
-  const std::string phrase(secret.substr(0, 72));
+// Returns the cost, the salt and the digest, which follow the version in a bcrypt hash. `setting`
+// begins with the cost and the salt. Go's "$2a$" is the algorithm that libxcrypt calls "$2b$".
+std::string bcrypt(std::string_view secret, std::string_view setting) {
+  const std::string phrase(secret.substr(0, bcrypt_password_bytes_max));
   const auto scratch = std::make_unique<crypt_data>();
-  // Not crypt_r(), which sanitizers intercept and cannot forward to a static library.
-  const char* actual =
-      crypt_rn(phrase.c_str(), expected.c_str(), scratch.get(), sizeof(crypt_data));
-  return actual != nullptr && constant_time_equal(actual, expected) &&
-         phrase.find('\0') == std::string::npos;
+  const char* hash = crypt_rn(
+      phrase.c_str(), fmt::format("$2b${}", setting).c_str(), scratch.get(), sizeof(crypt_data));
+  return hash == nullptr ? "" : hash + version_bytes;
 }
 
 }  // namespace
@@ -91,8 +66,13 @@ std::string sha256(std::string_view text) {
   return to_hex(hash);
 }
 
-std::string hash_password(std::string_view secret) {
-  return hash_with_salt(secret, random_secret());
+std::string hash_password(std::string_view secret, int cost) {
+  std::array<char, CRYPT_GENSALT_OUTPUT_SIZE> setting{};
+  const char* generated = crypt_gensalt_rn(
+      "$2b$", static_cast<unsigned long>(cost), nullptr, 0, setting.data(), setting.size());
+  const std::string hash = generated != nullptr ? bcrypt(secret, generated + version_bytes) : "";
+  ensure(!hash.empty(), "libxcrypt computes a bcrypt hash");
+  return "$2a$" + hash;
 }
 
 // The format is "$2a$", two digits for the cost, "$", and 53 characters of salt and digest.
@@ -104,18 +84,17 @@ bool is_supported_bcrypt(std::string_view hash) {
     return false;
   }
   const int cost = 10 * (hash[4] - '0') + (hash[5] - '0');
-  return cost >= 4 && cost <= bcrypt_cost_max;
+  return cost >= bcrypt_cost_min && cost <= bcrypt_cost_max;
 }
 
-bool verify_password(std::string_view secret, std::string_view hash) {
-  if (is_supported_bcrypt(hash)) {
-    return verify_bcrypt(secret, hash);
+bool verify_password(std::string_view secret, std::string_view hash, int default_cost) {
+  if (!is_supported_bcrypt(hash)) {
+    hash_password(secret, default_cost);
+    return false;
   }
-  // Hash with a dummy salt if there is no valid hash, so that timing does not reveal which users
-  // exist.
-  const std::string_view salt =
-      hash.starts_with(scheme) ? hash.substr(scheme.size(), 2 * random_secret_bytes) : scheme;
-  return constant_time_equal(hash_with_salt(secret, salt), hash);
+  const std::string_view expected = hash.substr(version_bytes);
+  return constant_time_equal(bcrypt(secret, expected), expected) &&
+         secret.find('\0') == std::string_view::npos;
 }
 
 }  // namespace graftd::net

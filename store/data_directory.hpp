@@ -1,6 +1,8 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -66,6 +68,29 @@ class FileDescriptor {
 // (store/state/wipe.hpp).
 constexpr std::string_view diverged_directory_prefix = "diverged-";
 
+// How far the loading of a database has come. Any thread may read the fields.
+struct LoadProgress {
+  // Reports that `database`, a string literal, is being loaded until this object is destroyed.
+  class Scope {
+   public:
+    Scope(LoadProgress& progress, const char* database) : progress_(progress) {
+      progress_.loaded_bytes = 0;
+      progress_.file = database;
+    }
+
+    ~Scope() { progress_.file = nullptr; }
+
+    Scope(const Scope&) = delete;
+    Scope& operator=(const Scope&) = delete;
+
+   private:
+    LoadProgress& progress_;
+  };
+
+  std::atomic<const char*> file = nullptr;  // Null while no database is being loaded.
+  std::atomic<std::uint64_t> loaded_bytes = 0;
+};
+
 // The data directory of one node, locked against other processes for the lifetime of this object.
 // The lock is an flock on the file `lock`, which contains the owner's PID.
 //
@@ -90,6 +115,9 @@ class DataDirectory {
   // Returns a warning for the operator if the directory's mode could not be restricted to 0700,
   // otherwise an empty string.
   const std::string& warning() const { return warning_; }
+
+  // Returns the progress of the thread that is loading the databases.
+  LoadProgress& load_progress() const { return load_progress_; }
 
   // Returns "path()/name", the path of a file in the directory, for use in messages.
   std::string path_of(std::string_view name) const;
@@ -139,6 +167,7 @@ class DataDirectory {
   std::string warning_;
   FileDescriptor directory_;
   FileDescriptor lock_;
+  mutable LoadProgress load_progress_;
 };
 
 // Thrown when the data directory or a file in it cannot be used, which at startup means that the

@@ -143,7 +143,8 @@ std::string describe_problem(const EndpointStatus& node) {
     return "not in the cluster";
   }
   if (cli::field_text(node.status, "leader") == "-") {
-    return "no leader";
+    return cli::field_text(node.status, "recovering") == "yes" ? "no leader; recovering"
+                                                               : "no leader";
   }
   if (const std::string space = cli::field_text(node.status, "disk_space");
       space == "low" || space == "none") {

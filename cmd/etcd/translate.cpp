@@ -62,6 +62,7 @@ bool is_ip_address(const std::string& host) {
 void add_listeners(const Settings& settings, const std::string& name, Listeners& listeners) {
   for (const std::string& url : settings.urls(name)) {
     net::ListenAddress listen = parse_url(name, url);
+    listen.http1_only = name == "listen-client-http-urls";
     std::string& host = listen.address.host;
     if (host == "localhost") {
       host = "127.0.0.1";
@@ -75,7 +76,7 @@ void add_listeners(const Settings& settings, const std::string& name, Listeners&
         listeners, net::format_listen_address(listen), net::format_listen_address);
     if (same == listeners.end() || url.ends_with(":0")) {
       listeners.push_back(listen);
-    } else if (*same != listen) {
+    } else if (same->plaintext != listen.plaintext) {
       throw cli::UsageError(
           fmt::format("--{}: {} is also listed without TLS; use two different ports", name, url));
     }
@@ -234,10 +235,25 @@ void set_login_ttl(const Settings& settings, node::Options& options) {
       std::clamp<Duration>(options.login_ttl, auth::login_ttl_min, auth::login_ttl_max);
 }
 
+// Like etcd, accepts any value.
+void set_bcrypt_cost(const Settings& settings, node::Options& options) {
+  const std::int64_t cost = settings.integer("bcrypt-cost");
+  options.bcrypt_cost = cost < net::bcrypt_cost_min
+                            ? net::bcrypt_cost_default
+                            : static_cast<int>(std::min<std::int64_t>(cost, net::bcrypt_cost_max));
+  if (options.bcrypt_cost != cost) {
+    options.warnings.push_back(fmt::format("--bcrypt-cost is not between {} and {}; using {}",
+                                           net::bcrypt_cost_min,
+                                           net::bcrypt_cost_max,
+                                           options.bcrypt_cost));
+  }
+}
+
 void set_access(const Settings& settings, node::Options& options) {
   require_one_peer_scheme(settings, options);
   options.access_rules = auth::AccessRules::etcd;
   set_login_ttl(settings, options);
+  set_bcrypt_cost(settings, options);
   options.allowed_hosts = {"*"};  // The default of --host-whitelist.
   node::parse_tls_flags({.value_of = [&](const std::string& name) { return settings.text(name); },
                          .auto_tls = settings.boolean("auto-tls"),
@@ -298,10 +314,10 @@ void set_sizes(const Settings& settings, node::Options& options) {
   node::set_etcd_txn_ops_max(options, at_most("max-txn-ops", node::etcd_txn_ops_ceiling));
   // In etcd, a negative value disables the quota.
   const std::int64_t quota = settings.integer("quota-backend-bytes");
-  options.quota_bytes = quota < 0    ? kv::quota_bytes_max
-                        : quota == 0 ? std::uint64_t{2} << 30
-                                     : at_most("quota-backend-bytes", kv::quota_bytes_max);
-  options.strict_quota = true;
+  node::set_strict_quota(options,
+                         quota < 0    ? kv::quota_bytes_max
+                         : quota == 0 ? std::uint64_t{2} << 30
+                                      : at_most("quota-backend-bytes", kv::quota_bytes_max));
 }
 
 void set_compaction(const Settings& settings, replica::Options& options) {

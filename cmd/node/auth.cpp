@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <optional>
+#include <utility>
 #include <variant>
 
 namespace graftd::node {
@@ -14,13 +15,6 @@ namespace {
 
 bool changes_auth_state(const Entry& entry) {
   return kv::without_guard(entry.payload).starts_with(static_cast<char>(kv::CommandKind::set_auth));
-}
-
-// Requires: changes_auth_state(entry). Returns true for a malformed entry.
-bool has_auth_enabled(const Entry& entry) {
-  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
-  return !command ||
-         auth::decode_auth_state(std::get<kv::SetAuth>(*command).record.bytes).auth_enabled;
 }
 
 std::string peer_port_hint(const Options& options) {
@@ -59,30 +53,22 @@ void warn_about_unverified_tls(const Options& options) {
 
 }  // namespace
 
-RecoveredUsers classify_recovered_users(const replica::RecoveredState& recovered) {
-  if (recovered.entries.empty() && recovered.snapshot.metadata.position.index == Index{}) {
-    return RecoveredUsers::none;
-  }
-  RecoveredUsers users = RecoveredUsers::complete;
+// A change that lost its compare-and-swap is in the log too.
+kv::AuthRecord last_logged_auth(const replica::RecoveredState& recovered) {
+  kv::AuthRecord last = recovered.snapshot.state_machine.auth();
   for (const Entry& entry : recovered.entries) {
-    if (entry.index > recovered.snapshot.metadata.position.index && changes_auth_state(entry)) {
-      if (has_auth_enabled(entry)) {
-        return RecoveredUsers::outdated_with_auth;
-      }
-      users = RecoveredUsers::outdated;
+    const auto command =
+        changes_auth_state(entry) ? kv::decode_command(entry.payload) : std::nullopt;
+    if (command && std::get<kv::SetAuth>(*command).record.revision == last.revision.next()) {
+      last = std::get<kv::SetAuth>(*command).record;
     }
   }
-  return users;
+  return last;
 }
 
-// A joining node is not marked as caught up, because it would then serve the history from before
-// AuthEnable while it receives the log.
-void AuthStateUpdater::start(RecoveredUsers users) {
-  refresh();
-  service_.mark_loaded(users == RecoveredUsers::outdated_with_auth);
-  if (users == RecoveredUsers::complete && service_.has_etcd_rules()) {
-    service_.mark_caught_up();
-  }
+void AuthStateUpdater::start(const kv::AuthRecord& logged) {
+  revision_ = logged.revision;
+  service_.update_state(source_, logged);
   // Otherwise the node listens on loopback only, or the operator has chosen -insecure.
   if (service_.has_etcd_rules() || options_.client_uses_tls() != options_.peers_use_tls()) {
     warn_about_plaintext_ports(options_);
@@ -91,9 +77,12 @@ void AuthStateUpdater::start(RecoveredUsers users) {
 }
 
 void AuthStateUpdater::refresh() {
-  service_.update_state(replica_.auth().revision, replica_.auth().bytes);
-  if (!service_.has_caught_up() && replica_.has_recovered()) {
-    service_.mark_caught_up();
+  const auth::AuthSource source =
+      replica_.has_recovered() ? auth::AuthSource::cluster : auth::AuthSource::own_log;
+  if (std::exchange(source_, source) != source || replica_.auth().revision > revision_) {
+    revision_ = replica_.auth().revision;
+    service_.update_state(source, replica_.auth());
+    warn_if_insecure();
   }
 }
 
@@ -122,7 +111,7 @@ void AuthStateUpdater::warn_if_insecure() const {
     return;
   }
   const bool has_etcd_rules = service_.has_etcd_rules();
-  if (!service_.has_caught_up() || !(requires_tls || has_etcd_rules)) {
+  if (!replica_.has_recovered() || !(requires_tls || has_etcd_rules)) {
     return;
   }
   const char* hint =

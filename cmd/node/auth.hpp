@@ -5,21 +5,12 @@
 #include "core/replica/replica.hpp"
 #include "net/auth/auth_service.hpp"
 
-#include <cstdint>
 #include <string>
 
 namespace graftd::node {
 
-// How the users in a starting node's snapshot relate to those that the node had before.
-enum class RecoveredUsers : std::uint8_t {
-  none,      // The node is joining and has neither a snapshot nor a log.
-  outdated,  // Log entries after the snapshot change the users and leave authentication disabled.
-  outdated_with_auth,  // Authentication is enabled in at least one such entry.
-  complete,            // The snapshot contains the last change.
-};
-
-// Examines the snapshot position and the log entries of `recovered`.
-RecoveredUsers classify_recovered_users(const replica::RecoveredState& recovered);
+// Returns the users, roles and tokens that `recovered` has if all its log entries are committed.
+kv::AuthRecord last_logged_auth(const replica::RecoveredState& recovered);
 
 // Keeps the auth service (net/auth) up to date with the replicated users, roles and tokens, and
 // warns the operator about insecure settings. Use it only on the loop's thread.
@@ -35,13 +26,12 @@ class AuthStateUpdater {
   // Writes the audit records that are still being aggregated.
   ~AuthStateUpdater() { service_.flush_audit_log(); }
 
-  // Passes the recovered auth state to the service. Under etcd's access rules, a node with complete
-  // `users` then serves serializable reads without a quorum, as etcd does.
-  void start(RecoveredUsers users);
+  // Passes `logged`, the result of last_logged_auth(), to the service, and warns about the TLS
+  // settings.
+  void start(const kv::AuthRecord& logged);
 
-  // Copies the replica's applied auth state to the auth service, and marks the service as caught up
-  // once the replica has recovered. Call it before client responses are sent, so that an auth
-  // change is in effect by the time it is acknowledged.
+  // Copies the replica's applied auth state to the auth service. Call it before client responses
+  // are sent, so that an auth change is in effect by the time it is acknowledged.
   void refresh();
 
   // Runs AuthService::on_tick(), and logs a warning if the store is open or a port is unencrypted.
@@ -58,6 +48,9 @@ class AuthStateUpdater {
   auth::AuthService& service_;
   const replica::Replica& replica_;
   const Options& options_;
+  // What the service was given last.
+  auth::AuthSource source_ = auth::AuthSource::own_log;
+  Revision revision_;
 };
 
 // Writes `record` to the log and returns it as an event for the event stream. Thread-safe.

@@ -13,6 +13,7 @@
 #include "net/grpc/connection.hpp"
 #include "net/http/fd_limit.hpp"
 #include "net/http/served_by_header.hpp"
+#include "net/json_size.hpp"
 #include "net/url_userinfo.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -99,13 +100,17 @@ auth::AccessPolicy access_policy_of(const Options& options) {
           .rules = options.access_rules,
           .certificates_name_users =
               options.access_rules == auth::AccessRules::graftd || options.client_cert_auth,
-          .login_ttl = options.login_ttl};
+          .login_ttl = options.login_ttl,
+          .bcrypt_cost = options.bcrypt_cost};
 }
 
 std::shared_ptr<net::ClientBudget> make_client_budget(const Options& options,
                                                       const auth::AuthService& auth_service) {
   net::ClientBudgetOptions budget = make_budget_options(options);
-  budget.requires_credentials = [&auth_service] { return auth_service.requires_credentials(); };
+  budget.requires_credentials = [&auth_service,
+                                 needs_certificate = options.requires_client_certificate()] {
+    return needs_certificate || auth_service.requires_credentials();
+  };
   budget.logger = logging::detail_logger(logging::Level::warn, "client limit reached");
   return std::make_shared<net::ClientBudget>(std::move(budget));
 }
@@ -280,41 +285,40 @@ void HttpRouter::authenticate(const http::Request& request, const http::Admissio
     return etcd::authenticate_gateway_request(etcd_, request, admission);
   }
   const auth::RequiredPermission required = permission_for(request, authorizer_.service());
-  if (required == auth::RequiredPermission::keys && authorizer_.can_skip_auth()) {
-    return admission.accept();
-  }
   const AuthContextPtr auth_context = make_auth_context(request, required);
-  auth_context->authenticate([auth_context, admission](const auth::AuthResult& error) {
-    error ? admission.reject(api::render_failure(*error)) : admission.accept(auth_context);
-  });
+  auth_context->authenticate(
+      [auth_context, admission](const auth::AuthResult& error) {
+        error ? admission.reject(api::render_failure(*error)) : admission.accept(auth_context);
+      },
+      api::timeout_of(request, limits_));
 }
 
 // The client may have lost its access while it was sending the body. For key requests,
-// Authorizer::submit() checks that.
+// AuthContext::submit() checks that.
 void HttpRouter::handle(http::Request&& request, http::Responder&& respond) {
   if (etcd::is_gateway_path(request.path)) {
     return etcd::handle_gateway_request(etcd_, request, respond);
   }
   const auto auth_context =
       std::static_pointer_cast<auth::AuthContext>(std::exchange(request.auth_context, nullptr));
-  if (auth_context == nullptr && !authorizer_.can_skip_auth()) {
-    // The first user was created after the header arrived.
-    const AuthContextPtr late = make_auth_context(request, auth::RequiredPermission::keys);
-    return late->authenticate(
-        [this, late, request = std::move(request), respond = std::move(respond)](
-            const auth::AuthResult& error) mutable {
-          error ? respond(api::render_failure(*error))
-                : handle_api_request(late, std::move(request), std::move(respond));
-        });
-  }
-  if (auth_context != nullptr &&
-      auth_context->required_permission() != auth::RequiredPermission::keys) {
+  if (auth_context->required_permission() != auth::RequiredPermission::keys) {
     if (const auth::AuthResult error = auth_context->authorize_route()) {
       return respond(api::render_failure(auth_context->audit_denial(*error)));
     }
     if (api::is_chaos_path(request.path)) {
       return handle_chaos_request(std::move(request), std::move(respond));
     }
+  }
+  if (request.method == "POST") {
+    const auto memory = std::make_shared<net::Charge>(request.account->try_charge_fields(
+        net::count_json_values(request.body, limits_.json_values_max())));
+    if (!*memory) {
+      return respond(http::busy_error(request.account->describe_refusal(net::Resource::memory)));
+    }
+    respond = [memory, respond = std::move(respond)](http::Response response) {
+      memory->reset();
+      respond(std::move(response));
+    };
   }
   handle_api_request(auth_context, std::move(request), std::move(respond));
 }
@@ -326,7 +330,34 @@ void HttpRouter::handle_monitoring(http::Request&& request, http::Responder&& re
                                     "this port serves only /metrics, /health, /livez, /readyz and "
                                     "/version; send other requests to the client port"));
   }
-  handle_api_request(nullptr, std::move(request), std::move(respond));
+  const AuthContextPtr anonymous = make_auth_context(request, auth::RequiredPermission::none);
+  handle_api_request(anonymous, std::move(request), std::move(respond), true);
+}
+
+// These documents take a millisecond each and may need no credentials. One at a time, with a turn
+// of the event loop in between, they cannot delay heartbeats however many are requested.
+void HttpRouter::queue_rendering(const auth::Requester& requester, Rendering rendering) {
+  if (const std::optional<Rendering> dropped = renderings_.push(requester, std::move(rendering))) {
+    dropped->respond(http::busy_error("too many requests for this document; try again later"));
+  }
+  if (!is_rendering_) {
+    render_next();
+  }
+}
+
+void HttpRouter::render_next() {
+  is_rendering_ = !renderings_.empty();
+  if (!is_rendering_) {
+    return;
+  }
+  const Rendering next = renderings_.pop();
+  const auto finish = [this, next](http::Response response) {
+    response.route = next.route.id;
+    next.respond(std::move(response));
+    authorizer_.post([this] { render_next(); });
+  };
+  next.route.kind == api::RouteKind::metrics ? callbacks_.metrics(finish)
+                                             : finish(api::render_local(next.route, node_info_));
 }
 
 void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&& respond) {
@@ -338,7 +369,8 @@ void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&&
 
 void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                                     http::Request&& request,
-                                    http::Responder&& respond) {
+                                    http::Responder&& respond,
+                                    bool is_monitoring) {
   const Instant received_at = to_instant(request.started_at);
   std::shared_ptr<net::ClientAccount> account = request.account;
   auto parsed = api::parse_request(std::move(request), limits_);
@@ -347,20 +379,15 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     return;
   }
   auto& call = std::get<api::Call>(parsed);
-  call.route.is_anonymous = auth_context != nullptr && !auth_context->is_trusted();
+  call.route.is_anonymous = !is_monitoring && !auth_context->is_trusted();
   const Instant now = callbacks_.now();
   node_info_.uptime = now - started_at_;
   node_info_.time = wall_now();
   if (call.route.kind == api::RouteKind::probe) {
     return prober_.handle(call, now - callbacks_.last_tick(), respond);
   }
-  if (call.route.kind == api::RouteKind::metrics) {
-    callbacks_.metrics(
-        [respond = std::move(respond), route = call.route.id](http::Response response) {
-          response.route = route;
-          respond(std::move(response));
-        });
-    return;
+  if (call.route.kind == api::RouteKind::metrics || call.route.kind == api::RouteKind::openapi) {
+    return queue_rendering(auth_context->requester(), {std::move(call.route), std::move(respond)});
   }
   if (call.route.kind == api::RouteKind::auth) {
     return api::handle_auth_call(std::move(call), auth_context, respond);
@@ -373,11 +400,10 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     const auto submit = [this, auth_context, account](kv::Request backup_request,
                                                       Duration timeout,
                                                       InFlightRequests::ResponseCallback done) {
-      authorizer_.submit(auth_context.get(),
-                         std::move(backup_request),
-                         callbacks_.now() + timeout,
-                         {.op_id = {}, .account = account},
-                         std::move(done));
+      auth_context->submit(std::move(backup_request),
+                           callbacks_.now() + timeout,
+                           {.op_id = {}, .account = account},
+                           std::move(done));
     };
     return api::handle_backup(call.route, node_info_, submit, respond);
   }
@@ -397,13 +423,10 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   auth::RequestOrigin origin{std::move(call.op_id), received_at, std::move(account)};
   if (const auto* leases = std::get_if<kv::LeasesRequest>(&*call.request)) {
     return api::read_lease_pages(
-        authorizer_, auth_context, *leases, call.timeout, std::move(origin), std::move(done));
+        auth_context, *leases, call.timeout, std::move(origin), std::move(done));
   }
-  authorizer_.submit(auth_context.get(),
-                     *std::move(call.request),
-                     now + call.timeout,
-                     std::move(origin),
-                     std::move(done));
+  auth_context->submit(
+      *std::move(call.request), now + call.timeout, std::move(origin), std::move(done));
 }
 
 // The request to the replica only authorizes the watch and reads the current revision. The events
@@ -416,8 +439,7 @@ void HttpRouter::start_watch(const AuthContextPtr& auth_context,
   const auto& watch = std::get<kv::WatchRequest>(*call.request);
   const auto stream =
       std::make_shared<api::WatchStream>(etcd_->watch_feed(), account, call.route.format);
-  authorizer_.submit(
-      auth_context.get(),
+  auth_context->submit(
       kv::WatchRequest{
           .range = watch.range, .is_continuation = true, .keep_from = watch.start_revision},
       callbacks_.now() + call.timeout,

@@ -149,14 +149,22 @@ class HttpRouter {
   auth::Authorizer& authorizer() { return authorizer_; }
 
  private:
-  // Null for a key request on a node without TLS and without users, which needs no authorization.
   using AuthContextPtr = std::shared_ptr<auth::AuthContext>;
 
+  // A request for the metrics or the OpenAPI document.
+  struct Rendering {
+    api::RouteContext route;
+    http::Responder respond;
+  };
+
   AuthContextPtr make_auth_context(const http::Request& request, auth::RequiredPermission required);
+  void queue_rendering(const auth::Requester& requester, Rendering rendering);
+  void render_next();
   void handle_chaos_request(http::Request&& request, http::Responder&& respond);
   void handle_api_request(const AuthContextPtr& auth_context,
                           http::Request&& request,
-                          http::Responder&& respond);
+                          http::Responder&& respond,
+                          bool is_monitoring = false);
   void start_watch(const AuthContextPtr& auth_context,
                    const std::shared_ptr<net::ClientAccount>& account,
                    api::Call&& call,
@@ -171,6 +179,8 @@ class HttpRouter {
   api::Prober prober_;
   auth::Authorizer authorizer_;
   std::shared_ptr<etcd::ServiceContext> etcd_;
+  auth::FairQueue<Rendering> renderings_{256};
+  bool is_rendering_ = false;
 };
 
 // The node's client port, which serves HTTP and gRPC. Requests are parsed and responses are written

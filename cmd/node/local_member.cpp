@@ -195,7 +195,8 @@ void LocalMember::announce_address(bool is_starting) {
   const bool has_moved = (!keeps_peer_urls && self->raft_address != request.raft_address) ||
                          (!options_.initial_cluster && self->http_address != request.http_address);
   if (!has_moved && self->client_urls == request.client_urls &&
-      self->quota_bytes == request.quota_bytes && self->strict_quota == request.strict_quota) {
+      self->quota_bytes == request.quota_bytes &&
+      self->strict_quota_bytes == request.strict_quota_bytes) {
     return;
   }
   announced_at_ = replica_.configuration_index();

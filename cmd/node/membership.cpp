@@ -299,7 +299,7 @@ Member make_own_member(const Options& options, StorageId storage_id) {
           .http_address = to_string(options.http_advertised),
           .storage_id = storage_id,
           .quota_bytes = options.quota_bytes,
-          .strict_quota = options.strict_quota,
+          .strict_quota_bytes = options.strict_quota_bytes,
           .peer_urls = options.peer_urls,
           .client_urls = options.client_urls};
 }
@@ -311,7 +311,7 @@ kv::JoinRequest make_own_join_request(const Options& options, StorageId storage_
           .storage_id = storage_id,
           .stay_learner = options.learner,
           .quota_bytes = options.quota_bytes,
-          .strict_quota = options.strict_quota,
+          .strict_quota_bytes = options.strict_quota_bytes,
           .peer_urls = options.peer_urls,
           .client_urls = options.client_urls};
 }

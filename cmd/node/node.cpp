@@ -53,7 +53,7 @@ RunResult run_once(const Options& configured, store::DataDirectory& directory) {
   exit_immediately_on_signal();
   const Options options = with_restored_members(configured, directory);
   Process process(options);
-  return process.run([&] { return open_store(options, directory); });
+  return process.run(directory);
 }
 
 // Reports a problem with the command itself: as a plain line, unless a program reads the log.

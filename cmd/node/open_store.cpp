@@ -337,7 +337,7 @@ Incarnation incarnation_at(std::chrono::system_clock::time_point now) {
 Incarnation next_incarnation() { return incarnation_at(std::chrono::system_clock::now()); }
 
 std::uint64_t parse_revision_bump(const std::string& text) {
-  constexpr std::uint64_t amount_max = json_safe_limit / 2;
+  constexpr std::uint64_t amount_max = 10'000'000'000'000;  // See kv::bumped_revision().
   std::uint64_t amount = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
   if (error != std::errc{} || end != text.data() + text.size() || amount == 0 ||

@@ -88,11 +88,11 @@ void check_store(const Options& options, store::DataDirectory& directory);
 OpenedStore open_store(const Options& options, store::DataDirectory& directory);
 
 // Parses the value of -bump-revision, the number of revisions to skip after a restore or
-// -force-new-cluster. Throws cli::UsageError unless it is a number from 1 to 2^52.
+// -force-new-cluster. Throws cli::UsageError unless it is a number from 1 to 10^13.
 std::uint64_t parse_revision_bump(const std::string& text);
 // Returns the command that advances the revision after a restore or -force-new-cluster, so that the
 // revisions of lost writes are not reused. `amount` is the value of -bump-revision, or 0 to advance
-// to the current time in microseconds.
+// by the clock.
 kv::BumpRevision make_revision_bump(std::uint64_t amount);
 
 }  // namespace graftd::node

@@ -133,6 +133,7 @@ constexpr TextFlag text_flags[] = {
      "NAME,...",
      "the IANA names of the cipher suites for TLS 1.2 (default: ECDHE with AES-GCM or ChaCha20)"},
     {"login-ttl", "TIME", "expire a login token that is not used for TIME (default 12h)"},
+    {"bcrypt-cost", "N", "the cost of the hashes of new passwords, from 4 to 14 (default 10)"},
     {"access-rules",
      "graftd|etcd",
      "graftd, or etcd: every client that can connect has full access until `etcdctl auth enable`, "
@@ -259,8 +260,8 @@ void declare_flags(cli::Command& command, Flags& flags) {
   command
       .option("bump-revision",
               flags.values["bump-revision"],
-              "with -force-new-cluster: advance the revision by N (default: to the current time "
-              "in microseconds)")
+              "with -force-new-cluster: advance the revision by N (default: derived from the "
+              "clock)")
       ->type_name("N");
   for (const LimitFlag& limit : limit_flags()) {
     command.option(limit.flag, flags.values[limit.flag], format_limit_help(limit))->type_name("N");
@@ -449,7 +450,9 @@ void set_quota(const Flags& flags, Options& options) {
   options.quota_bytes = text != nullptr
                             ? parse_size("-quota-bytes", *text, kv::quota_bytes_max, 1 << 10)
                             : default_quota_bytes(options);
-  options.strict_quota = flags.strict_quota;
+  if (flags.strict_quota) {
+    set_strict_quota(options, options.quota_bytes);
+  }
 }
 
 void set_etcd_api(const Flags& flags, Options& options) {
@@ -580,6 +583,10 @@ void set_certs(const Flags& flags, const cli::Environment& environment, Options&
     if (options.login_ttl < auth::login_ttl_min || options.login_ttl > auth::login_ttl_max) {
       throw cli::UsageError(fmt::format("-login-ttl: {} is not between 5s and 8760h", *text));
     }
+  }
+  if (const std::string* text = flags.find("bcrypt-cost")) {
+    options.bcrypt_cost = static_cast<int>(
+        parse_count("-bcrypt-cost", *text, net::bcrypt_cost_max, net::bcrypt_cost_min));
   }
   if (const std::string* text = flags.find("access-rules")) {
     options.access_rules = cli::parse_choice<auth::AccessRules>(

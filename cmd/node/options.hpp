@@ -8,6 +8,7 @@
 #include "core/types.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/listener.hpp"
+#include "net/password_hash.hpp"
 #include "net/tls/files.hpp"
 #include "net/tls/protocol.hpp"
 
@@ -84,10 +85,11 @@ struct Options {
   // The memory budget for everything that clients make the node hold, except stored data.
   std::size_t client_memory_bytes = 512 << 20;
   MemoryLimit memory_limit;  // What this process may use; it determines the defaults of the sizes.
-  // The most data that this node can store. The cluster uses the smallest value of its members.
+  // The memory that this node has for data. The cluster uses the smallest value of its members.
   std::uint64_t quota_bytes = 0;
-  // Selects etcd's quota rules, which apply to the cluster if any member has this setting.
-  bool strict_quota = false;
+  // If not 0, selects etcd's quota rules for the whole cluster, with this limit on the encoded
+  // size.
+  std::uint64_t strict_quota_bytes = 0;
   // The time without events after which an etcd watch with progress_notify gets a notification.
   Duration watch_progress_interval = std::chrono::seconds(10);
   int etcd_txn_ops_max = 128;  // Set it with set_etcd_txn_ops_max().
@@ -107,6 +109,7 @@ struct Options {
   std::shared_ptr<tls::Certificates> peer_certificates;
   auth::AccessRules access_rules = auth::AccessRules::graftd;
   Duration login_ttl = auth::login_ttl_default;  // How long an unused login token stays valid.
+  int bcrypt_cost = net::bcrypt_cost_default;
 
   // Client addresses of members to join through. If empty, the node resumes its stored cluster,
   // uses `peers`, or bootstraps a new cluster.
@@ -122,8 +125,7 @@ struct Options {
 
   bool learner = false;            // Join as a learner that is not promoted automatically.
   bool force_new_cluster = false;  // Start a new single-member cluster from the stored data.
-  // The number of revisions that force_new_cluster skips. 0 advances to the current time in
-  // microseconds.
+  // The number of revisions that force_new_cluster skips. 0 derives it from the clock.
   std::uint64_t bump_revision = 0;
   std::string vizor_url;         // Where to send events for the web UI; empty for none.
   std::string events_file;       // Where to write events: "-" is standard output, empty is none.
@@ -146,6 +148,11 @@ struct Options {
   // Returns the number of nodes that `initial_cluster` or `peers` lists.
   std::size_t initial_member_count() const {
     return initial_cluster ? initial_cluster->peer_urls.size() : peers.size();
+  }
+
+  // Returns the quota that the operator has set, or its default.
+  std::uint64_t configured_quota_bytes() const {
+    return strict_quota_bytes != 0 ? strict_quota_bytes : quota_bytes;
   }
 
   bool client_uses_tls() const { return !certs_directory.empty() || !client_tls.empty(); }

@@ -33,7 +33,8 @@ std::optional<PeerQuery> decode_peer_query(std::string_view body) {
     const kv::Request request = kv::read_request(in);
     const auto* join = std::get_if<kv::JoinRequest>(&request);
     if (join == nullptr || join->storage_id.value == 0 || !are_valid_peer_urls(join->peer_urls) ||
-        address_of_url(join->raft_address).empty() || join->quota_bytes > kv::quota_bytes_max) {
+        address_of_url(join->raft_address).empty() ||
+        std::max(join->quota_bytes, join->strict_quota_bytes) > kv::quota_bytes_max) {
       return std::nullopt;
     }
     query.join = *join;

@@ -536,7 +536,7 @@ Findings check_memory(const Options& options) {
   }
   return {{Severity::ok,
            fmt::format("the quota is {}, which fits in {} ({})",
-                       format_bytes(options.quota_bytes),
+                       format_bytes(options.configured_quota_bytes()),
                        options.memory_limit.source,
                        format_bytes(options.memory_limit.bytes))}};
 }

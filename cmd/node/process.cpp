@@ -1,21 +1,24 @@
 #include "cmd/node/process.hpp"
 
+#include "cmd/logging/log.hpp"
 #include "cmd/node/auth.hpp"
 #include "cmd/node/clock.hpp"
 #include "cmd/node/http.hpp"
 #include "cmd/node/running_node.hpp"
+#include "cmd/node/sizing.hpp"
 
-#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <future>
 #include <list>
 #include <optional>
-#include <thread>
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -25,27 +28,9 @@ namespace {
 
 namespace asio = boost::asio;
 
-// Runs an event loop on another thread for the lifetime of this object.
-class TemporaryLoopThread {
- public:
-  explicit TemporaryLoopThread(asio::io_context& loop)
-      : loop_(loop), work_(asio::make_work_guard(loop)), thread_([&loop] { loop.run(); }) {}
-
-  ~TemporaryLoopThread() {
-    loop_.stop();
-    thread_.join();
-    work_.reset();  // This stops an idle loop, so it must precede restart().
-    loop_.restart();
-  }
-
-  TemporaryLoopThread(const TemporaryLoopThread&) = delete;
-  TemporaryLoopThread& operator=(const TemporaryLoopThread&) = delete;
-
- private:
-  asio::io_context& loop_;
-  asio::executor_work_guard<asio::io_context::executor_type> work_;
-  std::thread thread_;
-};
+// A start logs its progress after this time, and then at intervals that double up to the maximum.
+constexpr Duration progress_interval_min = std::chrono::seconds(3);
+constexpr Duration progress_interval_max = std::chrono::minutes(1);
 
 kv::Error starting_error() {
   return {kv::ErrorCode::unavailable,
@@ -56,6 +41,33 @@ kv::Error starting_error() {
 http::Response starting_response() {
   return http::json_error(
       503, "unavailable", starting_error().message, {.leader = {}, .retryable = true});
+}
+
+// What a starting node is doing, for its log.
+struct StartStage {
+  std::string name;
+  std::string progress{};
+};
+
+StartStage opening_stage(const store::DataDirectory& directory) {
+  const char* file = directory.load_progress().file;
+  if (file == nullptr) {
+    return {"looking for the cluster"};
+  }
+  const std::uint64_t loaded = directory.load_progress().loaded_bytes;
+  const std::string size = format_bytes(directory.file_size(file));
+  return {fmt::format("loading {}", file),
+          loaded == 0 ? size + " to read" : fmt::format("{} of {}", format_bytes(loaded), size)};
+}
+
+StartStage recovery_stage(const kv::StatusResponse& status) {
+  const char* name = !status.leader     ? "waiting for a leader"
+                     : status.caught_up ? "waiting for the other voters to join"
+                                        : "catching up with the leader";
+  return {name,
+          fmt::format("applied entry {} of {}",
+                      status.applied_index.value,
+                      std::max(status.last_index, status.recent_leader_commit).value)};
 }
 
 // A request that has arrived before the store is open.
@@ -76,22 +88,11 @@ class Process::Impl {
   explicit Impl(const Options& options)
       : options_(options), client_server_(loop_, options_, http_callbacks()) {}
 
-  RunResult run(const std::function<OpenedStore()>& open) {
-    node_.emplace(
-        options_, answer_requests_during(open), loop_, client_server_, requests_, liveness_);
-    for (EarlyRequest& early : early_requests_) {
-      early.timer.cancel();
-    }
-    loop_.run();
-    RunResult result = node_->result();
-    if (result.rejoin_endpoints.empty()) {
-      node_->abandon_store();
-    }
-    return result;
-  }
+  RunResult run(store::DataDirectory& directory);
 
  private:
-  OpenedStore answer_requests_during(const std::function<OpenedStore()>& open);
+  void start_node(OpenedStore opened);
+  void log_progress_after(Duration delay, const store::DataDirectory& directory);
   void wait_for_node(EarlyRequest request);
   HttpCallbacks http_callbacks();
   void audit(const auth::AuditRecord& record);
@@ -100,23 +101,55 @@ class Process::Impl {
   Liveness liveness_;
   std::atomic<bool> opening_ = true;  // For the HTTP threads, which must not read node_.
   asio::io_context loop_{1};
+  const Instant started_at_ = instant_now();
+  asio::steady_timer progress_timer_{loop_};
   InFlightRequests requests_;
   std::list<EarlyRequest> early_requests_;  // Limited by the client budget.
   ClientServer client_server_;
   std::optional<RunningNode> node_;
 };
 
-// Calls `open` while a temporary thread runs the loop and answers client requests. A request that
+// The loop runs on this thread from the start, while another thread opens the store. A request that
 // waited in its socket instead would be executed long after its client had given up.
-OpenedStore Process::Impl::answer_requests_during(const std::function<OpenedStore()>& open) {
+RunResult Process::Impl::run(store::DataDirectory& directory) {
   client_server_.start();
-  OpenedStore opened = [&] {
-    const TemporaryLoopThread thread(loop_);
-    return open();
-  }();
-  liveness_.last_tick = instant_now();
+  log_progress_after(progress_interval_min, directory);
+  std::packaged_task<OpenedStore()> open([&] { return open_store(options_, directory); });
+  std::future<OpenedStore> opened = open.get_future();
+  const std::jthread opener([&] {
+    open();
+    asio::post(loop_, [&] { start_node(opened.get()); });
+  });
+  loop_.run();
+  RunResult result = node_->result();
+  if (result.rejoin_endpoints.empty()) {
+    node_->abandon_store();
+  }
+  return result;
+}
+
+void Process::Impl::start_node(OpenedStore opened) {
+  node_.emplace(options_, std::move(opened), loop_, client_server_, requests_, liveness_);
   opening_ = false;
-  return opened;
+  for (EarlyRequest& early : early_requests_) {
+    early.timer.cancel();
+  }
+}
+
+void Process::Impl::log_progress_after(Duration delay, const store::DataDirectory& directory) {
+  progress_timer_.expires_after(delay);
+  progress_timer_.async_wait([this, delay, &directory](boost::system::error_code /*error*/) {
+    if (node_ && !node_->status().is_recovering) {
+      return;
+    }
+    const StartStage stage = node_ ? recovery_stage(node_->status()) : opening_stage(directory);
+    const auto elapsed = (instant_now() - started_at_) / std::chrono::seconds(1);
+    logging::log_info("still starting",
+                      {{"stage", stage.name},
+                       {"progress", stage.progress},
+                       {"elapsed", fmt::format("{}s", elapsed)}});
+    log_progress_after(std::min(2 * delay, progress_interval_max), directory);
+  });
 }
 
 // Submits `request` if the node starts in time, and rejects it otherwise.
@@ -195,6 +228,6 @@ Process::Process(const Options& options) : impl_(std::make_unique<Impl>(options)
 
 Process::~Process() = default;
 
-RunResult Process::run(const std::function<OpenedStore()>& open) { return impl_->run(open); }
+RunResult Process::run(store::DataDirectory& directory) { return impl_->run(directory); }
 
 }  // namespace graftd::node

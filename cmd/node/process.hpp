@@ -3,7 +3,6 @@
 #include "cmd/node/open_store.hpp"
 #include "cmd/node/options.hpp"
 
-#include <functional>
 #include <memory>
 #include <vector>
 
@@ -42,11 +41,11 @@ class Process {
   Process(const Process&) = delete;
   Process& operator=(const Process&) = delete;
 
-  // Calls `open` to obtain the store, then runs the node on the calling thread until it stops: on
-  // SIGINT or SIGTERM, after a rejection or removal, or in order to rejoin a cluster. `open` may
-  // block for long; meanwhile clients receive an `unavailable` error. Exceptions from `open` and
-  // from opening the peer port propagate.
-  RunResult run(const std::function<OpenedStore()>& open);
+  // Opens the store in `directory`, then runs the node on the calling thread until it stops: on
+  // SIGINT or SIGTERM, after a rejection or removal, or in order to rejoin a cluster. Opening can
+  // take long; meanwhile probes are answered, and the progress is logged. Exceptions from
+  // open_store() and from opening the peer port propagate.
+  RunResult run(store::DataDirectory& directory);
 
  private:
   class Impl;

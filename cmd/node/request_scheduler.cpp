@@ -21,6 +21,7 @@ constexpr std::size_t local_read_lane = 3;
 constexpr std::size_t scan_lane = 4;
 constexpr std::size_t local_scan_lane = 5;
 constexpr std::size_t next_page_lane = 6;
+constexpr std::size_t keep_alive_lane = 7;
 
 // A user with fewer scans in progress may start another one in a full lane, until the lane holds
 // `scan_overload_factor` times its limit. A user's slow scans thus do not keep out other users.
@@ -72,9 +73,9 @@ void deliver_response(http::Mailbox* responses,
   responses->post([done = std::move(done), response] { done(response); });
 }
 
-bool is_abandoned(const RequestScheduler::Call& call, Instant now) {
-  return call.deadline <= now ||
-         (call.origin.purpose != auth::RequestPurpose::cleanup && call.origin.account->is_gone());
+bool is_success(const kv::Response& response) {
+  return !std::holds_alternative<kv::Error>(response) &&
+         !std::holds_alternative<kv::UnknownOutcome>(response);
 }
 
 void reject_abandoned(RequestScheduler::Call&& call) {
@@ -128,6 +129,14 @@ bool RequestScheduler::visit_in_turn(Turns<Key, Child>& turns, const Visitor& vi
   return false;
 }
 
+bool RequestScheduler::is_abandoned(const Lane& lane, Waiting& waiting, Instant now) {
+  Call& call = waiting.call;
+  call.deadline = std::max(
+      call.deadline, std::min(call.origin.client_deadline, lane.succeeded_at + waiting.timeout));
+  return call.deadline <= now ||
+         (call.origin.purpose != auth::RequestPurpose::cleanup && call.origin.account->is_gone());
+}
+
 // A read that has begun continues, since it holds one page at a time and releases it only by
 // making progress.
 bool RequestScheduler::waits_for_memory(const Call& call, Size size) {
@@ -149,6 +158,9 @@ RequestScheduler::Lane* RequestScheduler::lane_for(const Call& call, Size size) 
   const kv::Request& request = call.request;
   if (call.origin.purpose == auth::RequestPurpose::next_page) {
     return &lanes_[next_page_lane];
+  }
+  if (std::holds_alternative<kv::KeepAliveRequest>(request)) {
+    return &lanes_[keep_alive_lane];
   }
   if (size.is_scan) {
     return &lanes_[replica::is_local_read(request) ? local_scan_lane : scan_lane];
@@ -191,7 +203,8 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
       lane.waiting.children[account.user()].children[account.address()].children[&account];
   net::Charge charge =
       account.charge(net::Resource::memory, waiting_copies * size.request + waiting_overhead_bytes);
-  queue.push_back({std::move(call), size, std::move(charge)});
+  const Duration timeout = call.deadline - callbacks_.now();
+  queue.push_back({std::move(call), size, timeout, std::move(charge)});
   schedule_poll();
 }
 
@@ -224,6 +237,9 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   auto on_response =
       [this, lane, size, reservation, responses = call.responses, done = std::move(call.done)](
           const replica::ClientResponse& response) mutable {
+        if (lane != nullptr && !lane->waiting.empty() && is_success(response.body)) {
+          lane->succeeded_at = callbacks_.now();
+        }
         if (size.response <= small_request_bytes_max) {
           deliver_response(responses, std::move(done), response);
           return release(lane, size);
@@ -274,9 +290,10 @@ void RequestScheduler::start_waiting(Lane& lane) {
   };
   const Instant now = callbacks_.now();
   while (lane.has_room() && visit_in_turn(lane.waiting, take_first)) {
+    const bool is_too_late = is_abandoned(lane, next.front(), now);
     Call call = std::move(next.front().call);
     next.clear();
-    if (is_abandoned(call, now)) {
+    if (is_too_late) {
       reject_abandoned(std::move(call));
       continue;
     }
@@ -292,14 +309,13 @@ void RequestScheduler::poll() {
   is_poll_scheduled_ = false;
   const Instant now = callbacks_.now();
   Queue abandoned;
-  const auto take_abandoned = [&abandoned, now](Queue& queue) {
-    while (!queue.empty() && is_abandoned(queue.front().call, now)) {
-      abandoned.splice(abandoned.end(), queue, queue.begin());
-    }
-    return false;
-  };
   for (Lane& lane : lanes_) {
-    visit_in_turn(lane.waiting, take_abandoned);
+    visit_in_turn(lane.waiting, [&](Queue& queue) {
+      while (!queue.empty() && is_abandoned(lane, queue.front(), now)) {
+        abandoned.splice(abandoned.end(), queue, queue.begin());
+      }
+      return false;
+    });
     start_waiting(lane);
     if (!lane.waiting.empty()) {
       schedule_poll();

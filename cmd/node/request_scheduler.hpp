@@ -27,11 +27,14 @@ namespace graftd::node {
 //
 // A read that is too long to estimate is a scan, which the replica executes in slices. Scans have
 // lanes of their own, and so have the further pages of reads, so that neither delays a write.
+// Keep-alives need no disk, and have their own lane so that they do not wait for writes.
 //
 // A request starts at once if its lane has room. Otherwise it waits and is charged to its
 // connection. Users take turns, then the addresses of a user, then the connections of an address. A
 // read that is not small also waits while its connection holds too much memory. A request fails
-// with `busy` if its deadline passes or its connection closes while it waits.
+// with `busy` if its deadline passes or its connection closes while it waits. Each success in its
+// lane restarts its timeout, up to RequestOrigin::client_deadline, so a burst is slowed but not
+// failed.
 //
 // Watches, status requests, membership changes, small local reads, and requests without an account
 // are passed on directly. Use this class only on the replica's thread.
@@ -83,6 +86,7 @@ class RequestScheduler {
   struct Waiting {
     Call call;
     Size size;
+    Duration timeout;  // The time that the call had left when it began to wait.
     net::Charge charge;
   };
 
@@ -103,7 +107,8 @@ class RequestScheduler {
     std::uint64_t bytes_max = 0;
     std::uint64_t requests = 0;
     std::uint64_t bytes = 0;
-    bool is_starting = false;                              // start_waiting() is running.
+    Instant succeeded_at{};    // When a request last succeeded while others waited.
+    bool is_starting = false;  // start_waiting() is running.
     std::map<std::string, std::uint64_t> scans_by_user{};  // In progress.
     // By user, address and connection.
     Turns<std::string, Turns<std::string, Turns<const net::ClientAccount*, Queue>>> waiting{};
@@ -115,6 +120,10 @@ class RequestScheduler {
   // returns true. Removes empty queues. Returns true if `visit` did.
   template <class Key, class Child, class Visitor>
   static bool visit_in_turn(Turns<Key, Child>& turns, const Visitor& visit);
+
+  // Extends the deadline of `waiting` by the progress of `lane`, and returns true if it has passed
+  // nonetheless or the client is gone.
+  static bool is_abandoned(const Lane& lane, Waiting& waiting, Instant now);
 
   // Returns true if the request must wait until its connection holds less memory.
   static bool waits_for_memory(const Call& call, Size size);
@@ -137,7 +146,7 @@ class RequestScheduler {
 
   http::Mailbox& mailbox_;
   const Callbacks callbacks_;
-  std::array<Lane, 7> lanes_;
+  std::array<Lane, 8> lanes_;
   net::LazyTimer poll_timer_;
   bool is_poll_scheduled_ = false;
 };

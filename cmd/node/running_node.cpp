@@ -69,7 +69,7 @@ void log_node_start(const Options& options,
        {"client_address", format_listen_addresses(options.http_listen)},
        {"peer_address", to_string(options.raft_advertised)},
        {"tls", options.client_uses_tls() ? "true" : "false"},
-       {"quota", format_bytes(options.quota_bytes)},
+       {"quota", format_bytes(options.configured_quota_bytes())},
        {"hint",
         options.loopback_only
             ? "listening on loopback only; use -certs or -insecure to accept remote connections"
@@ -123,7 +123,7 @@ RunningNode::RunningNode(const Options& options,
              make_peer_limits(options_.replica),
              peer_callbacks(),
              options_.peer_certificates),
-      recovered_users_(classify_recovered_users(opened.recovered)),
+      logged_auth_(last_logged_auth(opened.recovered)),
       replica_(identity_, options_.replica, std::move(opened.recovered), timestamps_now()),
       operator_log_(identity_.node, make_log_thresholds(options_), logging::log_at),
       stats_({options_, replica_, peers_, client_server, requests, events_, pauses_}),
@@ -154,7 +154,7 @@ RunningNode::RunningNode(const Options& options,
 
 void RunningNode::start(OpenedStore& opened) {
   peers_.listen(options_.raft_listen);
-  auth_.start(recovered_users_);
+  auth_.start(std::exchange(logged_auth_, {}));
   member_.connect(std::move(opened.known_members));
   member_.publish(*liveness_.member);
   refresh_members();
@@ -454,8 +454,7 @@ void RunningNode::refresh_members() {
 // require a leader.
 void RunningNode::refresh_leader_contact() {
   const replica::LeaderContact contact = replica_.leader_contact();
-  if (options_.etcd_log_lines && !has_logged_ready_ && contact == replica::LeaderContact::present &&
-      !replica_.configuration().awaits_voters()) {
+  if (options_.etcd_log_lines && !has_logged_ready_ && replica_.has_recovered()) {
     has_logged_ready_ = true;
     logging::log_unfiltered("ready to serve client requests");
   }

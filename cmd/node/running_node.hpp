@@ -84,6 +84,9 @@ class RunningNode {
     return replica_.estimate_response_bytes(request);
   }
 
+  // Returns the replica's role, indexes and statistics.
+  kv::StatusResponse status() const { return replica_.status(instant_now()); }
+
   // Adds an event to the node's event stream.
   void emit(event::Body event) { replica_loop_.step(replica::ExternalEvent{std::move(event)}); }
 
@@ -142,7 +145,7 @@ class RunningNode {
   const raft::Identity identity_;
   sinks::EventStream events_;
   peers::Network peers_;
-  const RecoveredUsers recovered_users_;  // Computed before the replica takes the recovered log.
+  kv::AuthRecord logged_auth_;  // Computed before the replica takes the recovered log.
   replica::Replica replica_;
   HeapMaintainer heap_{loop_, replica_};
   nodelog::OperatorLog operator_log_;

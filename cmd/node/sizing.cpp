@@ -1,5 +1,6 @@
 #include "cmd/node/sizing.hpp"
 
+#include "core/kv/quota.hpp"
 #include "core/replica/write_throttle.hpp"
 
 #include <fmt/core.h>
@@ -27,7 +28,7 @@ std::uint64_t quota_within(const Options& options, std::uint64_t reserved, std::
   return (usable - std::min(usable, reserved)) / percent * 100 / one_mib * one_mib;
 }
 
-// Returns the largest quota that fits under full load. Data takes up to 1.3 times its size, and
+// Returns the largest quota that fits under full load. Data takes up to 1.5 times its size, and
 // slow watches may keep another quarter of the quota in memory. The log is counted twice, because
 // it keeps values alive that are already compacted, and a snapshot in progress copies them.
 std::uint64_t largest_fitting_quota(const Options& options) {
@@ -35,7 +36,16 @@ std::uint64_t largest_fitting_quota(const Options& options) {
   return quota_within(
       options,
       options.client_memory_bytes + 2 * log_bytes_bound(replica) + replica.pending_bytes_max,
-      163);
+      188);
+}
+
+// A follower that receives a snapshot holds its old store and the new one, each at 1.5 times its
+// size.
+std::uint64_t quota_for_two_stores(const Options& options) {
+  const std::uint64_t reserved = options.client_memory_bytes + log_bytes_bound(options.replica);
+  return std::clamp(std::min(quota_within(options, reserved, 300), largest_fitting_quota(options)),
+                    4 * one_mib,
+                    kv::quota_bytes_max);
 }
 
 }  // namespace
@@ -55,16 +65,26 @@ void scale_defaults_to_memory(Options& options) {
   scale(replica.snapshot_bytes_max, 256, 1);
 }
 
-// A follower that receives a snapshot holds its old store and the new one, each at 1.3 times its
-// size. The upper bound keeps several nodes on one large machine from exhausting it with history.
+// The upper bound keeps several nodes on one large machine from exhausting it with history.
 std::uint64_t default_quota_bytes(const Options& options) {
-  const std::uint64_t with_two_stores =
-      quota_within(options, options.client_memory_bytes + log_bytes_bound(options.replica), 260);
-  return std::clamp(
-      std::min(with_two_stores, largest_fitting_quota(options)), 4 * one_mib, 4096 * one_mib);
+  return std::min(quota_for_two_stores(options), 4096 * one_mib);
+}
+
+void set_strict_quota(Options& options, std::uint64_t encoded_bytes) {
+  options.strict_quota_bytes = encoded_bytes;
+  options.quota_bytes = quota_for_two_stores(options);
 }
 
 std::string quota_warning(const Options& options) {
+  if (options.strict_quota_bytes > options.quota_bytes) {
+    return fmt::format(
+        "the quota is {}, but {} ({}) has room for only {} of data, at which writes stop; give the "
+        "member more memory if it must store more",
+        format_bytes(options.strict_quota_bytes),
+        options.memory_limit.source,
+        format_bytes(options.memory_limit.bytes),
+        format_bytes(options.quota_bytes));
+  }
   const std::uint64_t fitting = largest_fitting_quota(options);
   if (options.quota_bytes <= fitting) {
     return "";

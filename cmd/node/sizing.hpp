@@ -18,7 +18,11 @@ void scale_defaults_to_memory(Options& options);
 // memory beside the other limits in `options`.
 std::uint64_t default_quota_bytes(const Options& options);
 
-// Returns a warning if a store of Options::quota_bytes may not fit in memory, or an empty string.
+// Selects etcd's quota rules with a limit of `encoded_bytes`, and sets Options::quota_bytes to what
+// fits in memory.
+void set_strict_quota(Options& options, std::uint64_t encoded_bytes);
+
+// Returns a warning if a store that fills the quota may not fit in memory, or an empty string.
 std::string quota_warning(const Options& options);
 
 // Formats a size for messages, such as "88MiB" or "1.5GiB".

@@ -74,7 +74,7 @@ logging::Message disk_space_message(const replica::DiskSpaceChange& change) {
   if (change.space == DiskSpace::low) {
     return logging::Message{
         "disk space is low; rejecting writes as leader",
-        {{"free", available}, {"hint", "free some space or lower -disk-reserve"}}};
+        {{"free", available}, {"hint", "free some space, or delete keys and compact the history"}}};
   }
   return logging::Message{"disk is full; not voting or acknowledging entries until space is freed"};
 }

@@ -39,7 +39,8 @@
 // * The marker file node::restoring_marker exists while the data is incomplete. A node refuses to
 //   start on such a directory, and another restore starts over in it.
 //
-// The MVCC history is not restored. etcd_users.hpp converts the users of an etcd snapshot.
+// Login tokens and the MVCC history are not restored. etcd_users.hpp converts the users of an etcd
+// snapshot.
 
 namespace graftd::restore {
 namespace {
@@ -69,7 +70,7 @@ void declare_flags(cli::Command& command, Flags& flags) {
   command
       .option("bump-revision",
               flags.bump_revision,
-              "advance the revision by N (default: to the current time in microseconds)")
+              "advance the revision by N (default: derived from the clock)")
       ->type_name("N");
   command.json_flag(flags.json, "print the result as one JSON object");
 }
@@ -94,6 +95,15 @@ std::optional<ImportedUsers> read_backup_or_throw(const std::string& path,
         fmt::format("{} cannot be restored: {}; nothing was written", path, *error));
   }
   return users;
+}
+
+// A login that was ended after the backup must not be valid again.
+kv::AuthRecord without_logins(const kv::AuthRecord& record) {
+  auth::AuthState state = auth::decode_auth_state(record.bytes);
+  const auto is_login = [](const auto& entry) { return entry.second.from_login; };
+  return std::erase_if(state.tokens, is_login) == 0
+             ? record
+             : kv::AuthRecord{record.revision, auth::encode_auth_state(state)};
 }
 
 // Creates the stores of the new cluster's only member, and writes the chunks of a backup as a
@@ -124,7 +134,9 @@ class Restorer {
         batch_.records.push_back(kv::to_record(id, ttl));
       }
       if (header->auth.revision != Revision{}) {
-        batch_.records.push_back(kv::to_record(header->auth));
+        const kv::AuthRecord auth = without_logins(header->auth);
+        state_hash_delta_ += auth.digest().value - header->auth.digest().value;
+        batch_.records.push_back(kv::to_record(auth));
       }
     } else if (auto* kvs = std::get_if<std::vector<kv::KeyValue>>(&backup_chunk)) {
       for (kv::KeyValue& item : *kvs) {
@@ -170,7 +182,7 @@ class Restorer {
   replica::RecoveredState initial_log_;
   store::state::Stores stores_;
   Revisions revisions_;
-  std::uint64_t state_hash_delta_ = 0;  // Corrects the backup's state hash for the new revision.
+  std::uint64_t state_hash_delta_ = 0;  // Corrects the backup's state hash for what changes.
   bool is_first_chunk_ = true;
   kv::SnapshotChunk batch_;
   std::size_t batch_bytes_ = 0;

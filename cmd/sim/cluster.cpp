@@ -326,6 +326,7 @@ void Cluster::on_response(Node& node, replica::ClientResponse response) {
     trace(fmt::format(
         "  {} responds to {}: {}", node.id().text, response.id.value, describe(response.body)));
   }
+  run_check([&] { checker.on_response(node, response); });
   requests.on_response(node, response);
 }
 

@@ -159,17 +159,21 @@ std::optional<Command> read_command(ByteReader& in) {
 }  // namespace
 
 Revision bumped_revision(Revision revision, const BumpRevision& bump) {
-  constexpr std::uint64_t ceiling = json_safe_limit - (std::uint64_t{1} << 40);
-  const auto clock = static_cast<std::uint64_t>(std::max<std::int64_t>(bump.wall_us, 0));
+  constexpr std::uint64_t microseconds_per_revision = 20;
+  constexpr std::uint64_t start_of_2026 = 1'767'225'600'000'000 / microseconds_per_revision;
+  constexpr std::uint64_t clock_max = 99'000'000'000'000;  // Reached in 2088.
+  const std::uint64_t ticks = static_cast<std::uint64_t>(std::max<std::int64_t>(bump.wall_us, 0)) /
+                              microseconds_per_revision;
+  const std::uint64_t clock = ticks - std::min(ticks, start_of_2026);
   std::uint64_t distance = bump.amount;
-  if (distance == 0 && clock > revision.value) {
+  if (distance == 0 && clock > revision.value && clock <= clock_max) {
     distance = clock - revision.value;
   } else if (distance == 0) {
-    // The clock is wrong, or an earlier jump went past it. This distance still grows with the
-    // clock.
-    constexpr std::uint64_t start_of_2026_us = 1'767'225'600'000'000;
-    distance = 1'000'000'000 + clock - std::min(clock, start_of_2026_us);
+    // The clock is wrong, or an earlier jump went past it. This distance grows as fast as the clock
+    // but wraps around every 23 days, so that repeated restores do not use up the revisions.
+    distance = 1'000'000'000 + ticks % 100'000'000'000;
   }
+  constexpr std::uint64_t ceiling = json_safe_limit - (std::uint64_t{1} << 40);
   const std::uint64_t available = revision.value < ceiling ? ceiling - revision.value : 1;
   return {revision.value + std::min(distance, available)};
 }

@@ -102,11 +102,12 @@ struct BumpRevision {
   bool operator==(const BumpRevision&) const = default;
 };
 
-// Returns the revision to which `bump` moves a store that is at `revision`. If bump.amount is not
-// 0, the result is `revision` plus that amount. Otherwise it is bump.wall_us, the Unix time in
-// microseconds, which normally exceeds every revision used so far; if it does not, the store jumps
-// by at least 10^9. The result is capped at 2^53 - 2^40 to stay exact in JSON, but is always
-// greater than `revision`.
+// Returns the revision to which `bump` moves a store that is at `revision`; it is always greater.
+// If bump.amount is not 0, the result is `revision` plus that amount. Otherwise it is the time
+// since the start of 2026, at 50,000 revisions per second. That exceeds every revision of a cluster
+// that has averaged fewer writes, and stays below 10^14 until 2088, as clients with 14 significant
+// digits require (lua-cjson). If the clock is not ahead of `revision`, the store jumps by 10^9 to
+// 10^11.
 Revision bumped_revision(Revision revision, const BumpRevision& bump);
 
 // A command with which an operator raises or disarms an alarm.

@@ -1,22 +1,34 @@
 #include "core/kv/quota.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace graftd::kv {
 
-const NodeId* find_limiting_member(const Configuration& configuration) {
-  const NodeId* limiting = nullptr;
-  std::uint64_t smallest = 0;
+namespace {
+
+// Returns the smallest `quota` other than 0 with its member, or 0 and null if there is none.
+std::pair<std::uint64_t, const NodeId*> find_smallest(const Configuration& configuration,
+                                                      std::uint64_t Member::*quota) {
+  std::pair<std::uint64_t, const NodeId*> smallest{0, nullptr};
   for (const auto& [id, member] : configuration.members) {
-    if (member.quota_bytes != 0 && (limiting == nullptr || member.quota_bytes < smallest)) {
-      limiting = &id;
-      smallest = member.quota_bytes;
+    if (member.*quota != 0 && (smallest.first == 0 || member.*quota < smallest.first)) {
+      smallest = {member.*quota, &id};
     }
   }
-  return limiting;
+  return smallest;
 }
 
-std::uint64_t Quota::total_before(Revision revision) const {
+bool is_within(std::uint64_t bytes, std::uint64_t limit) { return limit == 0 || bytes <= limit; }
+
+}  // namespace
+
+const NodeId* find_limiting_member(const Configuration& configuration) {
+  const NodeId* strict = find_smallest(configuration, &Member::strict_quota_bytes).second;
+  return strict != nullptr ? strict : find_smallest(configuration, &Member::quota_bytes).second;
+}
+
+Cost Quota::total_before(Revision revision) const {
   if (revision > newest_ || totals_before_.empty()) {
     return total_;
   }
@@ -41,16 +53,42 @@ void Quota::discard_before(Revision retained) {
 
 void Quota::set_limit(const Configuration& configuration) {
   const NodeId* limiting = find_limiting_member(configuration);
-  status_.limit_bytes = limiting != nullptr ? configuration.find(*limiting)->quota_bytes : 0;
   limiting_member_id_ = limiting != nullptr ? configuration.member_id(*limiting) : 0;
-  status_.is_strict = std::ranges::any_of(
-      configuration.members, [](const auto& member) { return member.second.strict_quota; });
+  const std::uint64_t strict_limit =
+      find_smallest(configuration, &Member::strict_quota_bytes).first;
+  status_.is_strict = strict_limit != 0;
+  status_.memory_limit_bytes = find_smallest(configuration, &Member::quota_bytes).first;
+  status_.limit_bytes = status_.is_strict ? strict_limit : status_.memory_limit_bytes;
+  update_status(lease_count_);
   if (status_.is_strict) {
     status_.alarms.clear_automatic();
   }
-  if (limiting != nullptr && status_.live_bytes > status_.limit_bytes) {
+  if (!is_within(status_.live_bytes, status_.limit_bytes)) {
     raise_alarm();
   }
+}
+
+bool Quota::allows(Cost growth) const {
+  if (status_.alarms.has_persistent_no_space()) {
+    return false;
+  }
+  if (status_.is_strict) {
+    return is_within(status_.used_bytes() + growth.encoded, status_.limit_bytes) &&
+           is_within(status_.memory_bytes + growth.memory, status_.memory_limit_bytes);
+  }
+  const bool is_blocked =
+      status_.alarms.has_automatic() && status_.live_bytes >= status_.resume_bytes();
+  return growth.memory == 0 || status_.limit_bytes == 0 ||
+         (!is_blocked && status_.live_bytes + growth.memory <= status_.limit_bytes);
+}
+
+void Quota::update_status(std::size_t lease_count) {
+  lease_count_ = lease_count;
+  const Cost live = keys_ + lease_cost(lease_count);
+  const Cost history = total_ - total_through_compacted_;
+  status_.live_bytes = status_.is_strict ? live.encoded : live.memory;
+  status_.history_bytes = status_.is_strict ? history.encoded : history.memory;
+  status_.memory_bytes = live.memory + history.memory;
 }
 
 void Quota::raise_alarm() {
@@ -79,7 +117,8 @@ std::optional<Revision> Quota::reclaim(const Revisions& revisions) {
     return std::nullopt;
   }
   const std::uint64_t kept = clears ? room : room - std::min(limit / 10, room / 2);
-  const auto first_kept = std::ranges::lower_bound(totals_before_, total_ - kept);
+  const auto first_kept =
+      std::ranges::lower_bound(totals_before_, total_.memory - kept, {}, &Cost::memory);
   const auto dropped = static_cast<std::uint64_t>(first_kept - totals_before_.begin());
   last_forced_ = std::min(Revision{oldest().value + dropped}, revisions.current);
   ++forced_compactions_;

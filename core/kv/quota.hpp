@@ -25,22 +25,42 @@
 //
 // The last two rules are in Quota::enforce(), and nothing else depends on them.
 //
-// If any member has Member::strict_quota, the whole cluster follows etcd's rules instead: a put or
-// a lease grant is rejected if the usage, including the history, would exceed the limit. The quota
-// compacts nothing, and its alarm stays until an operator disarms it.
+// If any member has a Member::strict_quota_bytes, the whole cluster follows etcd's rules instead.
+// The quota is then the smallest such value, and counts the encoded size of the data as etcd's
+// database does. The limit on memory remains as a second bound. A put or a lease grant is rejected
+// if the usage, including the history, would exceed either. The quota compacts nothing, and its
+// alarm stays until an operator disarms it.
 
 namespace graftd::kv {
 
 // The largest quota that a member may have.
 constexpr std::uint64_t quota_bytes_max = std::uint64_t{1} << 40;
 
+// What an item counts toward the quota, in both measures.
+struct Cost {
+  std::uint64_t memory = 0;   // The bytes that the item takes in memory.
+  std::uint64_t encoded = 0;  // The bytes that it would take in etcd's database.
+
+  Cost operator+(const Cost& other) const {
+    return {memory + other.memory, encoded + other.encoded};
+  }
+
+  Cost operator-(const Cost& other) const {
+    return {memory - other.memory, encoded - other.encoded};
+  }
+};
+
 // The quota and its usage after a log entry. It is identical on all members at the same index.
 struct QuotaStatus {
   std::uint64_t limit_bytes = 0;    // 0 if no member has a quota.
   std::uint64_t live_bytes = 0;     // The current keys and the leases.
   std::uint64_t history_bytes = 0;  // The changes after the compacted revision.
-  bool is_strict = false;           // True if etcd's rules apply.
+  bool is_strict = false;  // True if etcd's rules apply, and the sizes above are encoded bytes.
   Alarms alarms{};
+  // The limit on memory and its usage. They differ from limit_bytes and used_bytes() only if
+  // strict.
+  std::uint64_t memory_limit_bytes = 0;
+  std::uint64_t memory_bytes = 0;
   bool operator==(const QuotaStatus&) const = default;
 
   std::uint64_t used_bytes() const { return live_bytes + history_bytes; }
@@ -53,12 +73,17 @@ struct QuotaStatus {
     return limit_bytes == 0 ? 0 : used_bytes() * 100 / limit_bytes;
   }
 
+  // Like used_percent(), for the limit on memory.
+  std::uint64_t memory_percent() const {
+    return memory_limit_bytes == 0 ? 0 : memory_bytes * 100 / memory_limit_bytes;
+  }
+
   // Returns the size below which an automatic alarm clears: 90% of the limit.
   std::uint64_t resume_bytes() const { return limit_bytes - limit_bytes / 10; }
 };
 
-// Returns the member with the smallest quota, which sets the cluster's limit. Of several, returns
-// the first by ID. Returns null if no member has a quota.
+// Returns the member with the smallest quota, which sets QuotaStatus::limit_bytes. Of several,
+// returns the first by ID. Returns null if no member has a quota.
 const NodeId* find_limiting_member(const Configuration& configuration);
 
 // Tracks the usage of one StateMachine and makes its quota decisions. Not thread-safe.
@@ -71,20 +96,29 @@ class Quota {
   static constexpr std::uint64_t bytes_per_lease = 384;
   static constexpr std::uint64_t bytes_per_attachment = 96;
   static constexpr std::uint64_t bytes_per_tombstone = 96;
+  // What etcd stores beside the key and the value of a version, or for a tombstone or a lease.
+  static constexpr std::uint64_t encoded_bytes_per_record = 48;
+
+  static constexpr Cost lease_cost(std::uint64_t count) {
+    return {count * bytes_per_lease, count * encoded_bytes_per_record};
+  }
 
   // Returns the live bytes of a key. A lease holds a second copy of each attached key.
-  static std::uint64_t key_cost(std::size_t key_bytes, std::size_t value_bytes, LeaseId lease) {
-    return bytes_per_key + key_bytes + value_bytes +
-           (lease == LeaseId{} ? 0 : bytes_per_attachment + key_bytes);
+  static Cost key_cost(std::size_t key_bytes, std::size_t value_bytes, LeaseId lease) {
+    return {bytes_per_key + key_bytes + value_bytes +
+                (lease == LeaseId{} ? 0 : bytes_per_attachment + key_bytes),
+            encoded_bytes_per_record + key_bytes + value_bytes};
   }
 
   // Returns the history bytes of a change. `old_value_bytes` is the size of the value that it
-  // replaced. A delete leaves a tombstone, which holds a second copy of the key.
-  static std::uint64_t change_cost(std::size_t key_bytes,
-                                   std::size_t old_value_bytes,
-                                   bool is_delete) {
-    return bytes_per_change + key_bytes + old_value_bytes +
-           (is_delete ? bytes_per_tombstone + key_bytes : 0);
+  // replaced, if there was one. A delete leaves a tombstone, which holds a second copy of the key.
+  static Cost change_cost(std::size_t key_bytes,
+                          std::optional<std::size_t> old_value_bytes,
+                          bool is_delete) {
+    const std::uint64_t record = encoded_bytes_per_record + key_bytes;
+    const Cost replaced{bytes_per_change + key_bytes + old_value_bytes.value_or(0),
+                        old_value_bytes ? record + *old_value_bytes : 0};
+    return is_delete ? replaced + Cost{bytes_per_tombstone + key_bytes, record} : replaced;
   }
 
   // Returns the figures as of the last completed log entry.
@@ -100,18 +134,18 @@ class Quota {
   // ---- Accounting ----
 
   // Adds or removes the key_cost() of a current key.
-  void add_key(std::uint64_t cost) { key_bytes_ += cost; }
+  void add_key(Cost cost) { keys_ = keys_ + cost; }
 
-  void remove_key(std::uint64_t cost) { key_bytes_ -= cost; }
+  void remove_key(Cost cost) { keys_ = keys_ - cost; }
 
   // Adds the change_cost() of a change to the history. Requires: `revision` is that of the previous
   // change or the next one, except after clear_history().
-  void add_change(Revision revision, std::uint64_t cost) {
+  void add_change(Revision revision, Cost cost) {
     if (revision > newest_) {
       newest_ = revision;
       totals_before_.push_back(total_);
     }
-    total_ += cost;
+    total_ = total_ + cost;
   }
 
   // Stops charging for the changes up to and including the revision `compacted`.
@@ -122,10 +156,10 @@ class Quota {
   // revision. Each member may call it at any time; the usage does not change.
   void discard_before(Revision retained);
 
-  // Returns the size of the compacted changes that discard_before() has not been called for. Not
+  // Returns the memory of the compacted changes that discard_before() has not been called for. Not
   // replicated.
   std::uint64_t pinned_bytes() const {
-    return totals_before_.empty() ? 0 : total_before_compacted_ - totals_before_.front();
+    return totals_before_.empty() ? 0 : (total_before_compacted_ - totals_before_.front()).memory;
   }
 
   // ---- Decisions ----
@@ -138,30 +172,19 @@ class Quota {
   Alarms& alarms() { return status_.alarms; }
 
   // Returns the history bytes of a put if they can cause its rejection, and otherwise 0.
-  std::uint64_t history_growth(std::size_t key_bytes, std::size_t old_value_bytes) const {
-    return status_.is_strict ? change_cost(key_bytes, old_value_bytes, false) : 0;
+  Cost history_growth(std::size_t key_bytes, std::optional<std::size_t> old_value_bytes) const {
+    return status_.is_strict ? change_cost(key_bytes, old_value_bytes, false) : Cost{};
   }
 
-  // Returns true if a put or a lease grant is allowed that adds up to `growth` bytes of live data
-  // and history_growth().
-  bool allows(std::uint64_t growth) const {
-    if (status_.alarms.has_persistent_no_space()) {
-      return false;
-    }
-    const bool is_blocked =
-        status_.alarms.has_automatic() && status_.live_bytes >= status_.resume_bytes();
-    return growth == 0 || status_.limit_bytes == 0 ||
-           (!is_blocked && status_.binding_bytes() + growth <= status_.limit_bytes);
-  }
+  // Returns true if a put or a lease grant is allowed that adds up to `growth` in live data and
+  // history_growth().
+  bool allows(Cost growth) const;
 
   // Raises the alarm after a write was rejected, unless it is active.
   void raise_alarm();
 
   // Updates status() after a log entry or after loading a snapshot.
-  void update_status(std::size_t lease_count) {
-    status_.live_bytes = key_bytes_ + lease_count * bytes_per_lease;
-    status_.history_bytes = total_ - total_through_compacted_;
-  }
+  void update_status(std::size_t lease_count);
 
   // Clears the alarm if that is due, and returns the revision to which the history must be
   // compacted, if any. Call it after update_status() for every entry that was not rejected.
@@ -174,7 +197,7 @@ class Quota {
  private:
   // Also counts the changes of the compacted revision. They stay in memory for watches that start
   // there, and can be large after a range delete.
-  std::uint64_t held_history_bytes() const { return total_ - total_before_compacted_; }
+  std::uint64_t held_history_bytes() const { return (total_ - total_before_compacted_).memory; }
 
   std::optional<Revision> reclaim(const Revisions& revisions);
 
@@ -182,19 +205,20 @@ class Quota {
   Revision oldest() const { return {newest_.value + 1 - totals_before_.size()}; }
 
   // Returns the value that total_ had before the first change of `revision`.
-  std::uint64_t total_before(Revision revision) const;
+  Cost total_before(Revision revision) const;
 
   QuotaStatus status_;
   std::uint64_t limiting_member_id_ = 0;  // The etcd ID of the member that sets the limit.
-  std::uint64_t key_bytes_ = 0;
+  Cost keys_;
+  std::size_t lease_count_ = 0;
 
   // The history is accounted as a running total, so a compaction needs no pass over the changes.
   // Only differences between totals are the same on all members.
-  std::uint64_t total_ = 0;
-  std::deque<std::uint64_t> totals_before_;  // One item per revision, up to newest_.
+  Cost total_;
+  std::deque<Cost> totals_before_;  // One item per revision, up to newest_.
   Revision newest_;
-  std::uint64_t total_before_compacted_ = 0;
-  std::uint64_t total_through_compacted_ = 0;
+  Cost total_before_compacted_;
+  Cost total_through_compacted_;
 
   Revision last_forced_;
   std::uint64_t forced_compactions_ = 0;

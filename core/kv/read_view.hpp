@@ -31,10 +31,10 @@ struct ResultBudget {
   std::uint64_t keys = std::numeric_limits<std::uint64_t>::max();
 };
 
-// The size of a page (see RangeRequest::is_paged). Encoding a page takes well under a millisecond.
+// The size of a page (see Paging::pinned). Encoding a page takes well under a millisecond.
 constexpr ResultBudget page_budget{.bytes = 256 << 10, .keys = 1024};
 
-// Returns the budget for a request whose field `is_paged` has this value.
+// Returns the budget for a request with or without Paging::pinned.
 constexpr ResultBudget result_budget(bool is_paged) {
   return is_paged ? page_budget : ResultBudget{};
 }

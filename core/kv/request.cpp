@@ -101,7 +101,7 @@ JoinRequest read_join(ByteReader& in) {
   join.stay_learner = in.boolean();
   join.add_only = in.boolean();
   join.quota_bytes = in.varint();
-  join.strict_quota = in.boolean();
+  join.strict_quota_bytes = in.varint();
   join.member_id = in.varint();
   join.peer_urls = read_urls(in);
   join.client_urls = read_urls(in);
@@ -117,7 +117,7 @@ void write_join(ByteWriter& out, const JoinRequest& join) {
   out.boolean(join.stay_learner);
   out.boolean(join.add_only);
   out.varint(join.quota_bytes);
-  out.boolean(join.strict_quota);
+  out.varint(join.strict_quota_bytes);
   out.varint(join.member_id);
   write_urls(out, join.peer_urls);
   write_urls(out, join.client_urls);

@@ -38,6 +38,19 @@ struct RequestId {
 // receiving member's own state and may be stale, like etcd's serializable read.
 enum class ReadConsistency : std::uint8_t { linearizable, local };
 
+// What a request does with a result that is too large for one response. A caller that does not
+// choose never receives a partial result.
+enum class Paging : std::uint8_t {
+  // Beyond StateMachine::range_bytes_max, a read fails with `bad_request`. A write is applied, and
+  // its response is an UnknownOutcome.
+  none,
+  // The result ends after about StateMachine::range_bytes_max, with RangeResult::more set.
+  truncated,
+  // The result ends after page_budget (read_view.hpp). The member then pins RangeResult::rest_at
+  // for further pages, for as long as the caller keeps replica::ClientResponse::pin.
+  pinned,
+};
+
 // Reads the current value of one key. The response is a GetResponse, or NotFound.
 struct GetRequest {
   std::string key;
@@ -61,15 +74,12 @@ struct DeleteRequest {
 // response is a RangeResponse, or an Error if the revision is compacted or in the future.
 struct RangeRequest {
   KeyRange range;
-  std::uint64_t limit = 0;  // The maximum number of keys; 0 for as many as fit in a response.
+  std::uint64_t limit = 0;  // The maximum number of keys; 0 for no limit.
   Revision revision{};      // The revision to read at; 0 for the current one.
   ReadConsistency consistency = ReadConsistency::linearizable;
   RangeMode mode = RangeMode::keys;
   bool keys_only = false;  // Return empty values, which then do not count toward the size limit.
-  // True if the caller reads a large result page by page. The response is then limited to
-  // page_budget (read_view.hpp). If that cuts it short, the member pins RangeResult::rest_at for as
-  // long as the caller keeps replica::ClientResponse::pin.
-  bool is_paged = false;
+  Paging paging = Paging::none;
   // False if the caller does not keep the values, so that only the keys count toward the size
   // limit.
   bool counts_values = true;
@@ -85,7 +95,7 @@ struct TxnRequest {
   Txn txn;
   std::optional<SessionKey> session = std::nullopt;  // If set, retries are applied at most once.
   ReadConsistency consistency = ReadConsistency::linearizable;  // Only for a read-only transaction.
-  bool is_paged = false;                                        // See RangeRequest::is_paged.
+  Paging paging = Paging::none;
 };
 
 // Compacts the MVCC history, so that revisions before `revision` cannot be read or watched. The
@@ -179,8 +189,8 @@ struct JoinRequest {
   StorageId storage_id;           // The ID of the server's data directory; 0 if unknown.
   bool stay_learner = false;      // Keep a new member a learner until a PromoteRequest.
   bool add_only = false;          // Respond once the member is added; it may be started later.
-  std::uint64_t quota_bytes = 0;  // The server's -quota-bytes; 0 if unknown.
-  bool strict_quota = false;      // See Member::strict_quota. Ignored if the quota is unknown.
+  std::uint64_t quota_bytes = 0;  // As in Member; 0 if unknown.
+  std::uint64_t strict_quota_bytes = 0;  // As in Member. Ignored if quota_bytes is 0.
   // If not 0, the request may only claim the UnstartedMember with this ID, or update the member
   // that has this ID and `storage_id`. The peer URLs that the cluster has recorded then stay in
   // effect.
@@ -380,7 +390,7 @@ struct StatusResponse {
   Index first_index;                   // Earlier entries have been compacted from the log.
   std::uint64_t log_bytes = 0;         // The size of the Raft log.
   std::uint64_t keys = 0;              // The number of keys in the store.
-  Revisions revisions{};
+  Revisions revisions{};               // A recovering member reports 0 to clients.
   QuotaStatus quota{};
   NodeId quota_member{};  // The member with the smallest quota; empty if no member has one.
   // The compactions that the quota has forced since this member started or installed a snapshot.
@@ -401,12 +411,16 @@ struct StatusResponse {
   // True if this member has applied all entries up to both its own commit index and
   // recent_leader_commit. False while the leader's commit index is unknown.
   bool caught_up = false;
+  // True until a leader has brought this member up to date; see replica::Replica::has_recovered().
+  bool is_recovering = false;
   // True if this member committed entries that the cluster no longer has. That can happen when the
   // data directories of other members revert to older copies (core/raft/incarnations.cpp).
   bool diverged = false;
   Index recent_leader_commit;      // A recent commit index of the leader, or 0 if unknown.
   std::string unavailable_reason;  // Why key requests are rejected; empty if they are not.
   DiskSpace disk_space = DiskSpace::enough;
+  // True if a log write has been in progress for longer than raft::Options::disk_stall_timeout.
+  bool is_disk_stalled = false;
   std::uint64_t member_id = 0;         // This member's numeric ID; see member_id_of().
   std::uint64_t leader_member_id = 0;  // 0 if no live leader is known.
 };

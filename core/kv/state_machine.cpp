@@ -162,8 +162,10 @@ void StateMachine::put(Revision revision,
   KeyChange change{.key = std::string(key), .revision = revision};
   change.order = order;
   KeyMetadata metadata{.create_revision = revision, .version = 1, .lease = lease};
-  quota_.add_change(revision,
-                    Quota::change_cost(key.size(), inserted ? 0 : stored.value.size(), false));
+  quota_.add_change(
+      revision,
+      Quota::change_cost(
+          key.size(), inserted ? std::nullopt : std::optional(stored.value.size()), false));
   quota_.add_key(Quota::key_cost(key.size(), value.size(), lease));
   if (!inserted) {
     digest_ -= digest_of_key(key, stored).value;
@@ -264,7 +266,9 @@ bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {
     return false;
   }
   for (const KeyChange& change : history_.changes()) {
-    const std::uint64_t old_value_bytes = change.old_value ? original_size(*change.old_value) : 0;
+    const auto old_value_bytes = change.old_value
+                                     ? std::optional<std::size_t>(original_size(*change.old_value))
+                                     : std::nullopt;
     quota_.add_change(change.revision,
                       Quota::change_cost(change.key.size(), old_value_bytes, change.deleted));
   }

@@ -340,9 +340,9 @@ class StateMachine {
   ApplyResult apply_plain(const Payload& payload);
 
   // Returns a put's growth for Quota::allows(). nullopt stands for the current value or lease.
-  std::uint64_t growth_of_put(std::string_view key,
-                              std::optional<std::size_t> value_bytes,
-                              std::optional<LeaseId> lease) const;
+  Cost growth_of_put(std::string_view key,
+                     std::optional<std::size_t> value_bytes,
+                     std::optional<LeaseId> lease) const;
   // Return true if the quota allows an encoded Put or Delete, or the operations of a transaction.
   bool fits_quota(std::string_view payload) const;
   bool fits_quota(const std::vector<const Operation*>& operations) const;

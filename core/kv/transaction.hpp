@@ -195,7 +195,7 @@ struct RangeResult {
   bool more = false;          // True if the key or byte limit cut off further keys.
   std::uint64_t count = 0;    // All keys in the range, ignoring limits; 0 for RangeMode::keys.
   // Set if the size limit cut the result short: the remaining keys are those after `kvs` at this
-  // point. It is not encoded. See RangeRequest::is_paged.
+  // point. It is not encoded. See Paging::pinned.
   std::optional<ReadPoint> rest_at{};
   bool operator==(const RangeResult&) const = default;
 };

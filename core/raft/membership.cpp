@@ -261,8 +261,7 @@ bool Raft::has_faster_quorum(Instant now) const {
 // would then only interrupt the service.
 void Raft::check_quorum(StepContext& ctx) {
   Leader& leader = leader_state();
-  if (write_pending_since_ && ctx.now.mono - *write_pending_since_ > options_.disk_stall_timeout &&
-      has_faster_quorum(ctx.now.mono)) {
+  if (is_disk_stalled(ctx.now.mono) && has_faster_quorum(ctx.now.mono)) {
     become_follower(ctx, "disk-stalled");
     return;
   }

@@ -241,6 +241,12 @@ class Raft {
   // Returns the value last passed to set_disk_space(); initially `enough`.
   DiskSpace disk_space() const { return disk_space_; }
 
+  // Returns true if a write has been waiting for the disk for more than
+  // Options::disk_stall_timeout.
+  bool is_disk_stalled(Instant now) const {
+    return write_pending_since_ && now - *write_pending_since_ > options_.disk_stall_timeout;
+  }
+
   Term term() const { return hard_state_.term; }
 
   // Returns true if a peer has reported that this server's data directory was rolled back (replaced

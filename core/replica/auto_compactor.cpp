@@ -11,7 +11,7 @@ void AutoCompactor::advance(StepContext& ctx, Revision keep_from) {
   const Revision target = due_revision(ctx.now.mono);
   if (target <= std::max(state_.store().revisions().compacted, Revision{1}) ||
       ctx.now.mono < next_proposal_ || !raft_.is_leader() || raft_.is_transferring() ||
-      raft_.disk_space() != DiskSpace::enough || state_.index() < proposed_index_ ||
+      raft_.disk_space() == DiskSpace::none || state_.index() < proposed_index_ ||
       state_.store().has_corrupt_alarm()) {
     return;
   }
@@ -53,9 +53,9 @@ bool AutoCompactor::has_room_for_pins() const {
   constexpr std::uint64_t pinned_bytes_min = 16 << 20;
   const kv::Quota& quota = state_.store().quota();
   const kv::QuotaStatus& status = quota.status();
-  const std::uint64_t margin = std::max(status.limit_bytes / 4, pinned_bytes_min);
-  return status.limit_bytes == 0 ||
-         status.used_bytes() + quota.pinned_bytes() <= status.limit_bytes + margin;
+  const std::uint64_t margin = std::max(status.memory_limit_bytes / 4, pinned_bytes_min);
+  return status.memory_limit_bytes == 0 ||
+         status.memory_bytes + quota.pinned_bytes() <= status.memory_limit_bytes + margin;
 }
 
 void AutoCompactor::update_samples(Instant now) {

@@ -85,7 +85,7 @@ struct ClientResponse {
   // leader or is receiving a snapshot.
   Revisions revisions{};
   Digest cluster_hash{};  // The hash of the cluster ID.
-  // Set if the response to a paged request was cut short; see kv::RangeRequest::is_paged.
+  // Set if the response to a paged request was cut short; see kv::Paging::pinned.
   RevisionPin pin{};
 };
 

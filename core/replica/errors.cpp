@@ -67,6 +67,14 @@ kv::Error stale_auth_error() {
       "users or roles changed while the request was in progress; it had no effect, so try again"};
 }
 
+kv::Error recovering_error(bool has_leader) {
+  return {kv::ErrorCode::unavailable,
+          std::string("this member is recovering: it serves no data after a start until a leader "
+                      "has brought it up to date; ") +
+              (has_leader ? "it is catching up or waiting for other voters, so try again later"
+                          : "it has no leader, so check that a majority of the voters is running")};
+}
+
 kv::Error leader_lost_error() {
   return {kv::ErrorCode::no_quorum,
           "this member has had no leader for three election timeouts and may be missing writes; "

@@ -21,6 +21,9 @@ kv::Error command_error(kv::TxnError error, const Revisions& revisions);
 // Returns the error for a request that was authorized against outdated users or roles.
 kv::Error stale_auth_error();
 
+// Returns the error for a request that has waited in vain for its member to recover.
+kv::Error recovering_error(bool has_leader);
+
 // Returns the error that ends a watch because its member has lost the leader.
 kv::Error leader_lost_error();
 

@@ -18,6 +18,12 @@ bool removes_member(const kv::Request& request, const NodeId& name, const Config
          std::get<kv::MemberChangeRequest>(request).member_id == members.member_id(name);
 }
 
+// Returns true if the response has the remaining time of leases, which goes out of date.
+bool reports_lease_time(const kv::Response& response) {
+  return std::holds_alternative<kv::KeepAliveResponse>(response) ||
+         std::holds_alternative<kv::LeasesResponse>(response);
+}
+
 }  // namespace
 
 void Forwarder::forward(StepContext& ctx, PendingId pending_id, const NodeId& leader) {
@@ -28,7 +34,7 @@ void Forwarder::forward(StepContext& ctx, PendingId pending_id, const NodeId& le
                          raft::ForwardRequest{request.deadline - ctx.now.mono,
                                               encode_request(request.request, request.guard)});
   raft_.record_send(ctx, message);
-  pending_.set_phase(pending_id, phase::Forwarded{leader, message.id});
+  pending_.set_phase(pending_id, phase::Forwarded{leader, message.id, ctx.now.mono});
   ctx.out.messages.push_back(std::move(message));
 }
 
@@ -50,10 +56,16 @@ std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
   if (message.term == raft_.term()) {
     raft_.learn_commit(ctx, reply.applied);
   }
+  const Instant sent_at = std::get<phase::Forwarded>(pending_.at(*pending_id).phase).sent_at;
+  if (std::holds_alternative<kv::KeepAliveResponse>(response) &&
+      ctx.now.mono - sent_at > renewal_age_max_) {
+    pending_.set_phase(*pending_id, phase::Queued{});
+    return pending_id;
+  }
   // A member does not receive the entry that removes it.
   const bool is_removed =
       removes_member(pending_.at(*pending_id).request, self_, raft_.configuration());
-  if (reply.applied <= state_.index() || is_removed) {
+  if (reply.applied <= state_.index() || is_removed || reports_lease_time(response)) {
     responder_.respond(ctx, *pending_id, std::move(response));
   } else {
     pending_.set_phase(

@@ -4,9 +4,12 @@
 #include "core/replica/applied_state.hpp"
 #include "core/replica/effects.hpp"
 #include "core/replica/forward_deduplicator.hpp"
+#include "core/replica/options.hpp"
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/responder.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <optional>
 
 namespace graftd::replica {
@@ -22,11 +25,13 @@ class Forwarder {
   // `raft` processes any input: accept() rejects forwarded requests up to the term that `raft` has
   // now, because this member may have executed them before it restarted.
   Forwarder(const NodeId& self,
+            const Options& options,
             raft::Raft& raft,
             const AppliedState& state,
             PendingRequests& pending,
             Responder& responder)
       : self_(self),
+        renewal_age_max_(std::max<Duration>(std::chrono::seconds(1), options.election_timeout)),
         raft_(raft),
         state_(state),
         pending_(pending),
@@ -41,6 +46,10 @@ class Forwarder {
   // Handles the leader's reply to a forwarded request; `response` is its decoded payload. The
   // response is held until this member has applied the leader's state, so that the client can read
   // its own writes here. If the sender is no longer the leader, the request is queued again.
+  //
+  // A client counts a lease's time from the response, so responses about leases are never held. A
+  // keep-alive whose reply took more than a second, and more than an election timeout, is repeated.
+  //
   // Returns the request's ID if the caller should dispatch it right away, otherwise nullopt.
   std::optional<PendingId> on_reply(StepContext& ctx,
                                     const raft::Message& message,
@@ -76,6 +85,7 @@ class Forwarder {
 
  private:
   const NodeId self_;
+  const Duration renewal_age_max_;
   raft::Raft& raft_;
   const AppliedState& state_;
   PendingRequests& pending_;

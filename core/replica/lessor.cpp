@@ -88,9 +88,9 @@ void Lessor::advance(StepContext& ctx) {
   // Restart the timers of leases whose keep-alive was waiting for an entry that is now applied.
   countdown_.resume(state_.store().leases(), state_.index());
   // Propose nothing if there are no timers, during a leadership transfer (the successor must catch
-  // up with the log), or while disk space is short (the leader accepts no writes). Expired leases
+  // up with the log), or while the disk is completely full. Expired leases
   // keep their timers and are revoked later.
-  if (countdown_.empty() || raft_.is_transferring() || raft_.disk_space() != DiskSpace::enough) {
+  if (countdown_.empty() || raft_.is_transferring() || raft_.disk_space() == DiskSpace::none) {
     return;
   }
   while (!revocations_.empty() && revocations_.front() <= state_.index()) {

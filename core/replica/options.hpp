@@ -19,9 +19,10 @@ struct Options : raft::Options {
   // The limit on the applied entries that no snapshot on disk includes yet. Client writes are
   // slowed from a quarter of this size on (core/replica/write_throttle.hpp).
   std::uint64_t unsaved_bytes_max = 64 << 20;
-  // Bytes of the data directory's file system that are reserved for votes and for entries that
-  // other members commit. With less free space, a leader transfers leadership and rejects writes
-  // with `no_space` until twice this much is free. 0 disables the reserve.
+  // Bytes of the data directory's file system that are reserved for votes, for entries that other
+  // members commit, and for deletes and compactions. With less free space, a leader transfers
+  // leadership and rejects new data with `no_space` until twice this much is free. 0 disables the
+  // reserve.
   std::uint64_t disk_reserve = 64 << 20;
 
   // Limits on pending requests, local and forwarded. Further requests are rejected with `busy`.

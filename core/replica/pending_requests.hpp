@@ -29,6 +29,7 @@ struct Queued {};
 struct Forwarded {
   NodeId leader;
   MessageId message;
+  Instant sent_at{};
 };
 
 // The phase of a client write that the leader holds back until the WriteThrottle admits it.

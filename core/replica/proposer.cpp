@@ -42,7 +42,7 @@ void Proposer::advance(StepContext& ctx) {
   resume_at_.reset();
   total_delay_ += delayed_writes_ * (ctx.now.mono - std::exchange(previous_step_at_, ctx.now.mono));
   while (pending_.any_in_phase<phase::Delayed>() && raft_.is_leader() && !raft_.is_transferring() &&
-         raft_.disk_space() == DiskSpace::enough) {
+         raft_.disk_space() != DiskSpace::none) {
     const PendingId oldest = pending_.oldest_in_phase<phase::Delayed>();
     if (!throttle_.try_admit(ctx.now.mono, pending_.at(oldest).bytes)) {
       resume_at_ = throttle_.retry_at();

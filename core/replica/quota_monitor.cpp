@@ -1,5 +1,6 @@
 #include "core/replica/quota_monitor.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::replica {
@@ -20,8 +21,7 @@ void QuotaMonitor::advance(StepContext& ctx) {
     log(ctx, "info", "cluster quota changed");
   }
   const std::uint64_t threshold = is_nearly_full_ ? nearly_full_reset_percent : nearly_full_percent;
-  const bool is_nearly_full =
-      status.limit_bytes != 0 && status.used_bytes() * 100 >= status.limit_bytes * threshold;
+  const bool is_nearly_full = std::max(status.used_percent(), status.memory_percent()) >= threshold;
   if (std::exchange(is_nearly_full_, is_nearly_full) != is_nearly_full && is_nearly_full) {
     log(ctx,
         "warn",
@@ -86,7 +86,7 @@ void QuotaMonitor::log_forced_compaction(StepContext& ctx) {
 void QuotaMonitor::clear_idle_alarm(StepContext& ctx) {
   const kv::QuotaStatus& status = state_.store().quota().status();
   if (status.live_bytes < status.resume_bytes() && ctx.now.mono >= next_alarm_check_ &&
-      raft_.is_leader() && !raft_.is_transferring() && raft_.disk_space() == DiskSpace::enough &&
+      raft_.is_leader() && !raft_.is_transferring() && raft_.disk_space() != DiskSpace::none &&
       raft_.log().last_index() == state_.index()) {
     raft_.propose(ctx, kv::encode_command(kv::Noop{}), "");
   }
@@ -102,6 +102,11 @@ void QuotaMonitor::log(StepContext& ctx, std::string level, std::string message,
                                  {"history_bytes", std::to_string(status.history_bytes)},
                                  {"compacted_revision",
                                   std::to_string(state_.store().revisions().compacted.value)}}};
+  if (!hint.empty() && status.memory_percent() > status.used_percent()) {
+    line.fields.emplace_back("memory_limit_bytes", std::to_string(status.memory_limit_bytes));
+    line.fields.emplace_back("memory_bytes", std::to_string(status.memory_bytes));
+    hint += "; memory runs out before the quota does, so give the smallest member more memory";
+  }
   if (!hint.empty()) {
     line.fields.emplace_back("hint", std::move(hint));
   }
@@ -113,15 +118,20 @@ void QuotaMonitor::log(StepContext& ctx, std::string level, std::string message,
 std::optional<kv::Error> QuotaMonitor::check_join(const kv::JoinRequest& join) const {
   const Member* existing = raft_.configuration().find(join.id);
   const kv::QuotaStatus& status = state_.store().quota().status();
-  if (join.quota_bytes == 0 || (existing != nullptr && existing->storage_id == join.storage_id) ||
-      status.used_bytes() - status.used_bytes() / 100 <= join.quota_bytes) {
+  const auto fits = [](std::uint64_t used, std::uint64_t quota) {
+    return quota == 0 || used - used / 100 <= quota;
+  };
+  const bool fits_memory = fits(status.memory_bytes, join.quota_bytes);
+  if ((existing != nullptr && existing->storage_id == join.storage_id) ||
+      (fits_memory && (!status.is_strict || fits(status.used_bytes(), join.strict_quota_bytes)))) {
     return std::nullopt;
   }
   return kv::Error{kv::ErrorCode::conflict,
                    "server " + join.id.text + " is too small for this cluster: its quota is " +
-                       std::to_string(join.quota_bytes) + " bytes, but the store holds " +
-                       std::to_string(status.used_bytes()) + " bytes, of which " +
-                       std::to_string(status.history_bytes) +
+                       std::to_string(fits_memory ? join.strict_quota_bytes : join.quota_bytes) +
+                       " bytes, but the store holds " +
+                       std::to_string(fits_memory ? status.used_bytes() : status.memory_bytes) +
+                       " bytes, of which " + std::to_string(status.history_bytes) +
                        " are history; give the server more memory or a larger -quota-bytes, or "
                        "delete keys and compact first"};
 }

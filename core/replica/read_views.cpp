@@ -32,7 +32,7 @@ void ReadViews::start(StepContext& ctx, PendingId pending_id, const HashKey& has
     return open(ctx,
                 {pending_id,
                  kv::TxnRead(txn->txn, revisions),
-                 kv::result_budget(txn->is_paged),
+                 kv::result_budget(txn->paging == kv::Paging::pinned),
                  revisions.current,
                  state_.index()});
   }
@@ -50,7 +50,7 @@ void ReadViews::start(StepContext& ctx, PendingId pending_id, const HashKey& has
        {pending_id,
         kv::RangeRead(range.range,
                       {range.limit, point, range.mode, range.keys_only, range.counts_values}),
-        kv::result_budget(range.is_paged),
+        kv::result_budget(range.paging == kv::Paging::pinned),
         revisions.current,
         state_.index(),
         hash_key});

@@ -40,9 +40,18 @@ constexpr std::size_t entries_per_apply_event_max = 256;
 // The number of peers whose wrong clocks are logged.
 constexpr std::size_t clock_warnings_max = 64;
 
-// Returns true if the request makes the leader write to its disk.
-bool needs_disk_space(const kv::Request& request) {
-  return !is_read_only(request) && !std::holds_alternative<kv::TransferRequest>(request);
+// Returns true if the response would show this member's applied state without asking a leader.
+bool needs_recovery(const kv::Request& request) {
+  return is_local_read(request) || std::holds_alternative<kv::WatchRequest>(request);
+}
+
+// The disk reserve is for the requests that can free space, and for the logins and the
+// administration that these need.
+bool has_disk_space_for(const kv::Request& request, DiskSpace space) {
+  if (space == DiskSpace::none) {
+    return is_read_only(request) || std::holds_alternative<kv::TransferRequest>(request);
+  }
+  return space == DiskSpace::enough || !adds_data(request);
 }
 
 }  // namespace
@@ -74,6 +83,11 @@ class Replica::Impl {
  private:
   const HashKey& hash_key() const { return raft_.configuration().hash_key; }
 
+  // Clients may have seen later revisions than those that a recovering member has.
+  Revisions visible_revisions() const {
+    return has_recovered_ ? state_.store().revisions() : Revisions{.current = Revision{}};
+  }
+
   // Inputs.
   void on_message(StepContext& ctx, raft::ReceivedMessage& received);
   void on_peer_link_change(StepContext& ctx, const raft::PeerLinkChange& link);
@@ -84,6 +98,8 @@ class Replica::Impl {
 
   // The route of a request.
   void on_client_request(StepContext& ctx, ClientRequest client_request);
+  // Returns the response to a status request or a local member list, and nullopt for all others.
+  std::optional<kv::Response> describe_member(const kv::Request& request, Instant now) const;
   void on_forward_request(StepContext& ctx,
                           const raft::Message& message,
                           Duration timeout,
@@ -92,6 +108,8 @@ class Replica::Impl {
   std::optional<kv::Error> check_admission(const kv::Request& request) const;
   // Returns true if writes and linearizable reads must wait for added voters to start and catch up.
   bool awaits_voters() const;
+  // Returns true if `request` must wait until this member has recovered, or for added voters.
+  bool must_hold(const kv::Request& request) const;
   void dispatch(StepContext& ctx, PendingId pending_id);
   void dispatch_queued(StepContext& ctx);
   // Passes a pending request to the component that executes its kind on the leader.
@@ -125,7 +143,7 @@ class Replica::Impl {
   AdmissionControl admission_{options_};
   RequestTracer tracer_{recorder_};
   Responder responder_{identity_.cluster, raft_, state_, pending_, tracer_, options_};
-  Forwarder forwarder_{identity_.node, raft_, state_, pending_, responder_};
+  Forwarder forwarder_{identity_.node, options_, raft_, state_, pending_, responder_};
   Proposer proposer_{options_, raft_, state_, pending_, responder_};
   TxnResultReader txn_results_{state_.store(), pending_, responder_};
   Lessor lessor_{options_, raft_, state_};
@@ -139,11 +157,13 @@ class Replica::Impl {
   SnapshotSender snapshot_sender_{options_, raft_, state_};
   SnapshotManager snapshots_;
   LeaderTracker leader_;
-  Index sliced_commit_index_;                     // The commit index at the last apply_committed().
-  std::optional<Instant> next_slice_;             // When unfinished work continues.
-  bool has_caught_up_ = false;                    // is_caught_up() has been true.
-  bool has_recovered_ = false;                    // has_applied_leader_commit() has been true.
-  bool has_held_requests_ = false;                // A request is queued because of awaits_voters().
+  const Index initial_last_index_ = raft_.log().last_index();
+  const Term initial_last_term_ = raft_.log().last_term();
+  Index sliced_commit_index_;          // The commit index at the last apply_committed().
+  std::optional<Instant> next_slice_;  // When unfinished work continues.
+  bool has_caught_up_ = false;         // is_caught_up() has been true.
+  bool has_recovered_ = false;
+  bool has_held_requests_ = false;                // A request is queued because of must_hold().
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
 };
 
@@ -261,10 +281,12 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   }
   quota_.fill_status(response);
   response.disk_space = raft_.disk_space();
+  response.is_disk_stalled = raft_.is_disk_stalled(now);
   const std::optional<Index> leader_commit =
       raft_.is_leader() ? raft_.commit_index() : raft_.recent_leader_commit();
   response.recent_leader_commit = leader_commit.value_or(Index{});
   response.caught_up = is_caught_up();
+  response.is_recovering = !has_recovered_;
   return response;
 }
 
@@ -279,10 +301,13 @@ bool Replica::Impl::is_caught_up() const {
 }
 
 // A leader's commit index may be too low until it has committed an entry of its term (thesis §6.4).
+// A delayed message has an old commit index too, so the log that this member started with must also
+// have been applied, or replaced in a later term.
 bool Replica::Impl::has_applied_leader_commit() const {
   const std::optional<Position> applied = raft_.log().position_at(state_.index());
-  return is_caught_up() && applied && applied->term == raft_.term() &&
-         (raft_.is_leader() || applied->index >= raft_.recent_leader_commit());
+  return applied && applied->term == raft_.term() &&
+         (applied->index >= initial_last_index_ || applied->term > initial_last_term_) &&
+         (raft_.is_leader() || (is_caught_up() && applied->index >= raft_.recent_leader_commit()));
 }
 
 // ---- Inputs ----
@@ -367,6 +392,11 @@ void Replica::Impl::on_disk_space_change(StepContext& ctx, const DiskSpaceChange
                                      {"free", std::to_string(change.free_bytes)}}});
   }
   raft_.set_disk_space(ctx, change.space);
+  // Delayed writes were accepted while there was more space.
+  for (const PendingId pending_id : pending_.in_phase<phase::Delayed>()) {
+    pending_.set_phase(pending_id, phase::Queued{});
+  }
+  dispatch_queued(ctx);
 }
 
 // Records an external event. The replica's own state is first filled into a NodeStart or NodeStat.
@@ -421,23 +451,35 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
 
 // ---- The route of a request ----
 
-void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_request) {
-  // The users may have changed since the request was authorized.
-  if (client_request.guard && state_.store().is_stale(*client_request.guard)) {
-    return responder_.respond_to_client(ctx, client_request.id, stale_auth_error());
-  }
-  if (const auto* query = std::get_if<kv::StatusRequest>(&client_request.request)) {
-    kv::StatusResponse response = status(ctx.now.mono);
+std::optional<kv::Response> Replica::Impl::describe_member(const kv::Request& request,
+                                                           Instant now) const {
+  if (const auto* query = std::get_if<kv::StatusRequest>(&request)) {
+    kv::StatusResponse response = status(now);
+    response.revisions = visible_revisions();
     if (const std::optional<Position> entry = raft_.log().position_at(query->entry_index)) {
       response.entry = {
           entry->index, entry->term, export_log_hash(hash_key(), entry->index, entry->log_hash)};
     }
-    return responder_.respond_to_client(ctx, client_request.id, std::move(response));
+    return response;
   }
-  if (const auto* query = std::get_if<kv::MembersRequest>(&client_request.request);
+  if (const auto* query = std::get_if<kv::MembersRequest>(&request);
       query != nullptr && query->consistency == kv::ReadConsistency::local) {
-    return responder_.respond_to_client(
-        ctx, client_request.id, membership_.member_list(ctx.now.mono, query->committed_only));
+    return membership_.member_list(now, query->committed_only);
+  }
+  return std::nullopt;
+}
+
+void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_request) {
+  // The users may have changed since the request was authorized. A recovering member cannot tell,
+  // so the requests that it holds are checked when they are served.
+  if (has_recovered_ && client_request.guard && state_.store().is_stale(*client_request.guard)) {
+    return responder_.respond_to_client(ctx, client_request.id, stale_auth_error());
+  }
+  if (std::optional<kv::Response> response =
+          describe_member(client_request.request, ctx.now.mono)) {
+    responder_.respond_to_client(ctx, client_request.id, *std::move(response));
+    ctx.out.responses.back().revisions = visible_revisions();
+    return;
   }
   if (std::optional<kv::Error> error = check_admission(client_request.request)) {
     return responder_.respond_to_client(ctx, client_request.id, *std::move(error));
@@ -455,16 +497,7 @@ void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_req
             .insert(0, "op.");
   }
   tracer_.trace_request(ctx, request);
-  const bool is_local = is_local_read(request.request);
-  const bool is_watch = std::holds_alternative<kv::WatchRequest>(request.request);
-  const PendingId pending_id = pending_.add(std::move(request));
-  if (is_watch) {
-    start_watch(ctx, pending_id);
-  } else if (is_local) {
-    reads_.serve(ctx, pending_id);
-  } else {
-    dispatch(ctx, pending_id);
-  }
+  dispatch(ctx, pending_.add(std::move(request)));
 }
 
 void Replica::Impl::on_forward_request(StepContext& ctx,
@@ -500,13 +533,28 @@ bool Replica::Impl::awaits_voters() const {
   return raft_.configuration().awaits_voters() || (self != nullptr && self->is_pending_voter());
 }
 
-// Executes or forwards a queued request. It stays queued while no leader is known, and while this
-// member is transferring its leadership.
+// A read of the users does not wait for added voters, because removing such a voter needs it.
+bool Replica::Impl::must_hold(const kv::Request& request) const {
+  if (needs_recovery(request)) {
+    return !has_recovered_;
+  }
+  return (is_write(request) || is_key_read(request)) &&
+         !std::holds_alternative<kv::GetAuthRequest>(request) && awaits_voters();
+}
+
+// Serves, executes or forwards a queued request. A request for the leader stays queued while no
+// leader is known, and while this member is transferring its leadership.
 void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
-  if (awaits_voters() &&
-      (is_write(pending_.at(pending_id).request) || is_key_read(pending_.at(pending_id).request))) {
+  const kv::Request& request = pending_.at(pending_id).request;
+  if (must_hold(request)) {
     has_held_requests_ = true;
     return;
+  }
+  if (std::holds_alternative<kv::WatchRequest>(request)) {
+    return start_watch(ctx, pending_id);
+  }
+  if (is_local_read(request)) {
+    return reads_.serve(ctx, pending_id);
   }
   const LeaderView view = leader_.current_view();
   if (view.is_leader) {
@@ -516,7 +564,7 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   } else if (pending_.at(pending_id).origin) {
     responder_.respond(
         ctx, pending_id, kv::Error{kv::ErrorCode::not_leader, "this server is not the leader"});
-  } else if (view.leader && is_key_read(pending_.at(pending_id).request)) {
+  } else if (view.leader && is_key_read(request)) {
     reads_.start_linearizable(ctx, pending_id);
   } else if (view.leader) {
     forwarder_.forward(ctx, pending_id, *view.leader);
@@ -531,13 +579,14 @@ void Replica::Impl::dispatch_queued(StepContext& ctx) {
 
 void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& pending = pending_.at(pending_id);
-  if (raft_.disk_space() != DiskSpace::enough && needs_disk_space(pending.request)) {
+  if (!has_disk_space_for(pending.request, raft_.disk_space())) {
     return responder_.respond(
         ctx,
         pending_id,
         kv::Error{kv::ErrorCode::no_space,
                   "the disk of the leader " + identity_.node.text +
-                      " is full, and no other server could take over; free some space there"});
+                      " is full, and no other server could take over; free some space there, or "
+                      "delete keys and compact the history"});
   }
   // Membership changes have no other check. Reads and writes are checked again when they take
   // effect.
@@ -587,7 +636,11 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
 }
 
 void Replica::Impl::start_watch(StepContext& ctx, PendingId pending_id) {
-  const auto& request = std::get<kv::WatchRequest>(pending_.at(pending_id).request);
+  const PendingRequest& pending = pending_.at(pending_id);
+  if (pending.guard && state_.store().is_stale(*pending.guard)) {
+    return responder_.respond(ctx, pending_id, stale_auth_error());
+  }
+  const auto& request = std::get<kv::WatchRequest>(pending.request);
   if (auto response = watches_.watch(pending_id, request, ctx.now.mono, leader_.is_lost())) {
     responder_.respond(ctx, pending_id, *std::move(response));
   } else {
@@ -614,7 +667,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     apply_committed(ctx);
   }
   has_caught_up_ = has_caught_up_ || is_caught_up();
-  has_recovered_ = has_recovered_ || has_applied_leader_commit();
+  has_recovered_ = has_recovered_ || (has_applied_leader_commit() && !awaits_voters());
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
   lessor_.advance(ctx);
   const kv::History& history = state_.store().history();
@@ -638,7 +691,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
       ctx, leader_.contact() == LeaderContact::present && !snapshots_.is_receiving());
   txn_results_.advance(ctx, options_.apply_slice_work, is_tick);
   membership_.advance(ctx);
-  if (has_held_requests_ && !awaits_voters()) {
+  if (has_held_requests_ && has_recovered_ && !awaits_voters()) {
     has_held_requests_ = false;
     dispatch_queued(ctx);
   }
@@ -754,8 +807,13 @@ void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& p
 
 void Replica::Impl::expire_requests(StepContext& ctx) {
   for (const PendingId pending_id : pending_.expired(ctx.now.mono)) {
+    const kv::Request& request = pending_.at(pending_id).request;
+    // A client waits for the users before its own request is submitted.
+    const bool reads_users = std::holds_alternative<kv::GetAuthRequest>(request);
     if (std::holds_alternative<phase::Watching>(pending_.at(pending_id).phase)) {
       responder_.respond(ctx, pending_id, watches_.expire(pending_id, ctx.now.mono));
+    } else if (!has_recovered_ && (needs_recovery(request) || reads_users)) {
+      responder_.respond(ctx, pending_id, recovering_error(leader_.view().has_leader()));
     } else {
       responder_.respond_timed_out(ctx, pending_id, leader_.view().has_leader());
     }

@@ -57,6 +57,9 @@
 //     lag behind the commit index, and a transaction can be partly applied. Reads see the state at
 //     the applied index. A step that completes a partly applied entry starts no other one, so work
 //     that needs the state between two entries, such as a snapshot, never starves.
+//   * A member starts from its last snapshot, which is older than what it has served before. It is
+//     therefore *recovering* until a leader has brought it up to date (has_recovered()), and holds
+//     local reads, watches and reads of the users until then. It still reports its status.
 //   * A member serves a linearizable read only after a quorum has confirmed the leader, and after
 //     it has applied the read index. Only such a confirmed leader renews a lease.
 //
@@ -110,7 +113,7 @@ class Replica {
   // Returns the users, roles and tokens in this member's applied state. Valid until the next step.
   const kv::AuthRecord& auth() const;
   // Returns true once this member has applied every entry that its leader had committed when this
-  // member started. It stays true without a leader.
+  // member started, and its cluster waits for no added voter. It stays true without a leader.
   bool has_recovered() const;
   // Returns the approximate size of what `request` would read from this member's applied state; see
   // kv::estimate_response_bytes().

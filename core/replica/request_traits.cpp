@@ -2,17 +2,38 @@
 
 #include "core/overloaded.hpp"
 
+#include <algorithm>
+
 namespace graftd::replica {
+
+namespace {
+
+bool txn_adds_data(const kv::Txn& txn) {
+  const auto adds = [](const kv::Operation& operation) {
+    const auto* nested = std::get_if<kv::NestedTxn>(&operation);
+    return nested != nullptr ? txn_adds_data(nested->nested.front())
+                             : kv::key_written_by(operation) != nullptr ||
+                                   std::holds_alternative<kv::GrantLeaseOp>(operation);
+  };
+  return std::ranges::any_of(txn.then_ops, adds) || std::ranges::any_of(txn.else_ops, adds);
+}
+
+}  // namespace
+
+bool adds_data(const kv::Request& request) {
+  const auto* txn = std::get_if<kv::TxnRequest>(&request);
+  return txn != nullptr ? txn_adds_data(txn->txn) : std::holds_alternative<kv::PutRequest>(request);
+}
 
 bool is_read_only_txn(const kv::Request& request) {
   const auto* txn = std::get_if<kv::TxnRequest>(&request);
   return txn != nullptr && kv::is_read_only(txn->txn);
 }
 
-bool is_paged(const kv::Request& request) {
+kv::Paging paging_of(const kv::Request& request) {
   const auto* range = std::get_if<kv::RangeRequest>(&request);
   const auto* txn = std::get_if<kv::TxnRequest>(&request);
-  return (range != nullptr && range->is_paged) || (txn != nullptr && txn->is_paged);
+  return range != nullptr ? range->paging : txn != nullptr ? txn->paging : kv::Paging::none;
 }
 
 std::optional<kv::SessionKey> find_session_key(const kv::Request& request) {

@@ -9,11 +9,19 @@ namespace graftd::replica {
 // Returns true for a put, a delete, a transaction that can write, or a change of the users.
 bool is_write(const kv::Request& request);
 
+// Returns true for a put, and for a transaction with a put or a lease grant in any branch.
+bool adds_data(const kv::Request& request);
+
 // Returns true for a transaction that only reads, and therefore does not enter the log.
 bool is_read_only_txn(const kv::Request& request);
 
-// Returns true if the client reads a large result page by page; see kv::RangeRequest::is_paged.
-bool is_paged(const kv::Request& request);
+// Returns how a range read or a transaction treats a large result; Paging::none for other requests.
+kv::Paging paging_of(const kv::Request& request);
+
+// Returns true if the client reads a large result page by page; see kv::Paging::pinned.
+inline bool is_paged(const kv::Request& request) {
+  return paging_of(request) == kv::Paging::pinned;
+}
 
 // Returns true for reads, watches, keep-alives and queries about the cluster.
 bool is_read_only(const kv::Request& request);

@@ -25,15 +25,27 @@ Revision oldest_rest(const kv::TxnResult& txn, Revision oldest) {
   return oldest;
 }
 
-// Returns the revision that the client needs to read the rest of `response`, or 0 if it needs none.
-Revision revision_to_pin(const kv::Request& request, const kv::Response& response) {
+// Returns the revision at which the rest of `response` can be read, or 0 if it is complete.
+Revision revision_of_rest(const kv::Response& response) {
   if (const auto* range = std::get_if<kv::RangeResponse>(&response)) {
-    const auto* read = std::get_if<kv::RangeRequest>(&request);
-    const bool is_first_page = read != nullptr && read->is_paged && !read->continue_at;
-    return is_first_page && range->result.rest_at ? range->result.rest_at->revision : Revision{};
+    return range->result.rest_at ? range->result.rest_at->revision : Revision{};
   }
   const auto* txn = std::get_if<kv::TxnResponse>(&response);
-  return txn != nullptr && is_paged(request) ? oldest_rest(txn->result, {}) : Revision{};
+  return txn != nullptr ? oldest_rest(txn->result, {}) : Revision{};
+}
+
+// Returns the revision that the client needs to read the rest of `response`, or 0 if it needs none.
+Revision revision_to_pin(const kv::Request& request, const kv::Response& response) {
+  const auto* read = std::get_if<kv::RangeRequest>(&request);
+  const bool is_further_page = read != nullptr && read->continue_at;
+  return is_paged(request) && !is_further_page ? revision_of_rest(response) : Revision{};
+}
+
+kv::Response result_too_large(const kv::Request& request) {
+  if (is_write(request)) {
+    return kv::UnknownOutcome{"the transaction was applied, but its results are too large"};
+  }
+  return kv::Error{kv::ErrorCode::bad_request, "the result is too large; read it in pages"};
 }
 
 }  // namespace
@@ -89,6 +101,9 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
     raft_.record_send(ctx, message);
     ctx.out.messages.push_back(std::move(message));
     return;
+  }
+  if (paging_of(request.request) == kv::Paging::none && revision_of_rest(response) != Revision{}) {
+    response = result_too_large(request.request);
   }
   tracer_.trace_response(ctx, request, response);
   const Revision pinned = revision_to_pin(request.request, response);

@@ -110,8 +110,7 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
   return (is_check_time && (entries >= options_.snapshot_threshold ||
                             state_.store().revisions().compacted > saved_compacted_)) ||
          unsaved_bytes_ >= options_.snapshot_bytes_max ||
-         state_.store().unsaved_count() >= unsaved_versions_max ||
-         state_.store().has_unsaved_auth();
+         state_.store().unsaved_count() >= unsaved_versions_max;
 }
 
 void SnapshotManager::save(StepContext& ctx) {

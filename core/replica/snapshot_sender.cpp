@@ -173,8 +173,8 @@ Revision SnapshotSender::oldest_pinned(Instant now) const {
   Revision needed{json_safe_limit};
   // An extension is optional, so it keeps only a limited amount of compacted history in memory.
   const kv::Quota& quota = state_.store().quota();
-  const bool has_room = quota.pinned_bytes() <=
-                        std::max(quota.status().limit_bytes / 4, options_.follower_log_bytes_max());
+  const bool has_room = quota.pinned_bytes() <= std::max(quota.status().memory_limit_bytes / 4,
+                                                         options_.follower_log_bytes_max());
   for (const auto& [peer, transfer] : transfers_) {
     const raft::Progress* progress = raft_.progress_of(peer);
     const bool needs_history =

@@ -45,7 +45,8 @@ BackupStream::BackupStream(SubmitFunction submit, std::int64_t time_us)
 }
 
 // The linearizable read brings this member up to date. Without a leader, this member's state is the
-// best backup available, so a failure of that read is ignored.
+// best backup available, so a failure of that read is ignored. The replica rejects the next read if
+// that state is only a snapshot from before a restart.
 void BackupStream::start(StartCallback done) {
   on_started_ = std::move(done);
   const kv::RangeRequest barrier{.range = kv::single_key_range(""), .mode = kv::RangeMode::count};
@@ -128,7 +129,7 @@ void BackupStream::read_chunk_after(Duration delay, Revision current, ChunkCallb
 void BackupStream::read_chunk(ChunkCallback on_chunk) {
   kv::RangeRequest request{.range = remaining_, .limit = keys_per_chunk_};
   request.consistency = kv::ReadConsistency::local;
-  request.is_paged = true;
+  request.paging = kv::Paging::pinned;
   request.continue_at = kv::ReadPoint{header_.revision};
   submit_(std::move(request),
           request_timeout,

@@ -71,7 +71,7 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
 
   // Chooses the backup's revision and passes the encoded header, or an error response, to `done`.
   // If a leader is reachable, the backup contains all writes committed before this call; otherwise
-  // it contains this member's local state. Call it once.
+  // it contains this member's local state, unless the member is recovering. Call it once.
   void start(StartCallback done);
   // Reads the next chunk of keys and passes it to `on_chunk`, after a short pause if clients are
   // writing. Requires: start() has succeeded, and the previous chunk has been delivered and was not

@@ -261,9 +261,10 @@ std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view b
   if (!quota_bytes) {
     return http::bad_request("\"quota_bytes\" must be a number of bytes, at most 1 TiB");
   }
-  const std::string strict_quota = extract_field(pairs, "strict_quota").value_or("false");
-  if (strict_quota != "true" && strict_quota != "false") {
-    return http::bad_request(R"("strict_quota" must be "true" or "false")");
+  const std::optional<std::uint64_t> strict_quota_bytes =
+      parse_quota(extract_field(pairs, "strict_quota_bytes").value_or("0"));
+  if (!strict_quota_bytes) {
+    return http::bad_request("\"strict_quota_bytes\" must be a number of bytes, at most 1 TiB");
   }
   if (role != "voter" && role != "learner") {
     return http::bad_request(
@@ -274,7 +275,7 @@ std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view b
   if (unknown != pairs.end()) {
     return http::bad_request(
         fmt::format("\"{}\" is not a valid field; valid fields: id, addr, haddr, storage_id, role, "
-                    "quota_bytes, strict_quota",
+                    "quota_bytes, strict_quota_bytes",
                     unknown->key));
   }
   return kv::JoinRequest{.id = {id},
@@ -283,7 +284,7 @@ std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view b
                          .storage_id = *storage_id,
                          .stay_learner = role == "learner",
                          .quota_bytes = *quota_bytes,
-                         .strict_quota = strict_quota == "true"};
+                         .strict_quota_bytes = *strict_quota_bytes};
 }
 
 std::variant<kv::JoinRequest, http::Response> parse_add_member_body(std::string_view body,

@@ -29,8 +29,8 @@ http::Request make_join_request(const kv::JoinRequest& join, Duration timeout) {
   if (join.quota_bytes != 0) {
     body["quota_bytes"] = std::to_string(join.quota_bytes);
   }
-  if (join.strict_quota) {
-    body["strict_quota"] = "true";
+  if (join.strict_quota_bytes != 0) {
+    body["strict_quota_bytes"] = std::to_string(join.strict_quota_bytes);
   }
   if (join.stay_learner) {
     body["role"] = "learner";

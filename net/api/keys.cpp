@@ -150,7 +150,8 @@ ParseResult parse_delete(const RouteRequest& input) {
 
 ParseResult parse_range(const RouteRequest& input) {
   const std::string* prefix = find_parameter(input, "prefix");
-  kv::RangeRequest request{.range = kv::prefix_range(prefix == nullptr ? "" : *prefix)};
+  kv::RangeRequest request{.range = kv::prefix_range(prefix == nullptr ? "" : *prefix),
+                           .paging = kv::Paging::truncated};
   if (const std::string* after = find_parameter(input, "after")) {
     request.range.from = std::max(request.range.from, *kv::single_key_range(*after).to);
   }

@@ -11,16 +11,13 @@ namespace {
 
 // One call of read_lease_pages(). The callback of the pending page owns it.
 struct LeasePageReader : std::enable_shared_from_this<LeasePageReader> {
-  explicit LeasePageReader(auth::Authorizer& owner) : authorizer(owner) {}
-
   void read_page() {
-    authorizer.submit(auth_context.get(),
-                      kv::Request(request),
-                      authorizer.callbacks().now() + timeout,
-                      auth::RequestOrigin(origin),
-                      [self = shared_from_this()](const replica::ClientResponse& result) {
-                        self->on_page(result);
-                      });
+    auth_context->submit(kv::Request(request),
+                         auth_context->authorizer().now() + timeout,
+                         auth::RequestOrigin(origin),
+                         [self = shared_from_this()](const replica::ClientResponse& result) {
+                           self->on_page(result);
+                         });
   }
 
   void on_page(const replica::ClientResponse& result) {
@@ -59,7 +56,6 @@ struct LeasePageReader : std::enable_shared_from_this<LeasePageReader> {
     }
   }
 
-  auth::Authorizer& authorizer;
   std::shared_ptr<auth::AuthContext> auth_context;
   kv::LeasesRequest request;
   Duration timeout{};
@@ -71,13 +67,12 @@ struct LeasePageReader : std::enable_shared_from_this<LeasePageReader> {
 
 }  // namespace
 
-void read_lease_pages(auth::Authorizer& authorizer,
-                      std::shared_ptr<auth::AuthContext> auth_context,
+void read_lease_pages(std::shared_ptr<auth::AuthContext> auth_context,
                       kv::LeasesRequest request,
                       Duration timeout,
                       auth::RequestOrigin origin,
                       auth::ResponseCallback done) {
-  const auto reader = std::make_shared<LeasePageReader>(authorizer);
+  const auto reader = std::make_shared<LeasePageReader>();
   reader->auth_context = std::move(auth_context);
   reader->request = std::move(request);
   reader->timeout = timeout;

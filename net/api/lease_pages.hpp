@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/request.hpp"
-#include "net/auth/authorizer.hpp"
+#include "net/auth/auth_context.hpp"
 
 #include <memory>
 
@@ -13,10 +13,9 @@ namespace graftd::api {
 // `timeout`.
 //
 // The pages are read at different times. The result has every item that existed throughout, and may
-// or may not have those that were added or removed meanwhile. `auth_context` may be null, as for
-// auth::Authorizer::submit(). The collected pages are charged to `origin.account`, if there is one.
-void read_lease_pages(auth::Authorizer& authorizer,
-                      std::shared_ptr<auth::AuthContext> auth_context,
+// or may not have those that were added or removed meanwhile. The collected pages are charged to
+// `origin.account`, if there is one.
+void read_lease_pages(std::shared_ptr<auth::AuthContext> auth_context,
                       kv::LeasesRequest request,
                       Duration timeout,
                       auth::RequestOrigin origin,

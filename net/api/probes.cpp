@@ -4,6 +4,7 @@
 #include "core/kv/alarms.hpp"
 #include "core/kv/request.hpp"
 #include "core/replica/effects.hpp"
+#include "core/replica/errors.hpp"
 #include "net/api/responses.hpp"
 
 #include <fmt/core.h>
@@ -99,7 +100,25 @@ std::string readiness_warning(const kv::StatusResponse& status) {
   if (status.quota.alarms.has(kv::AlarmType::no_space)) {
     return "the NOSPACE alarm is active, so writes that add data are rejected";
   }
-  return status.disk_space == DiskSpace::enough ? "" : "the disk is full";
+  return status.disk_space != DiskSpace::enough ? "the disk is full"
+         : status.is_disk_stalled               ? "the disk has stalled"
+                                                : "";
+}
+
+// Returns why /health fails although the member may serve reads, or an empty string. A probe that
+// excludes the NOSPACE alarm, or that asks only for a local read, is a liveness probe, and
+// restarting the member would not repair its disk.
+std::string write_obstacle(const ProbeState& probe, const kv::StatusResponse& status) {
+  for (const kv::AlarmType alarm : probe.checked_alarms) {
+    if (status.quota.alarms.has(alarm)) {
+      return fmt::format("ALARM {}", kv::name_of(alarm));
+    }
+    if (alarm == kv::AlarmType::no_space && status.disk_space != DiskSpace::enough) {
+      return "DISK FULL";
+    }
+  }
+  const bool is_stalled = status.is_disk_stalled && status.disk_space != DiskSpace::none;
+  return is_stalled && probe.is_selected[linearizable_read] ? "DISK STALLED" : "";
 }
 
 // Records the checks that `status` decides. Returns true if a linearizable read has to follow.
@@ -112,13 +131,12 @@ bool check_status(ProbeState& probe, const kv::StatusResponse& status) {
                                                    : "this node is not a member of a cluster yet";
   }
   probe.warning = readiness_warning(status);
-  for (const kv::AlarmType alarm : probe.checked_alarms) {
-    if (status.quota.alarms.has(alarm)) {
-      probe.health_reason = fmt::format("ALARM {}", kv::name_of(alarm));
-      return false;
-    }
+  if (status.is_recovering) {
+    probe.failures[serializable_read] =
+        replica::recovering_error(status.leader.has_value()).message;
   }
-  if (!probe.is_selected[linearizable_read]) {
+  probe.health_reason = probe.is_health ? write_obstacle(probe, status) : "";
+  if (!probe.health_reason.empty() || !probe.is_selected[linearizable_read]) {
     return false;
   }
   if (!has_leader_contact(status)) {
@@ -142,7 +160,8 @@ std::string_view visible_failure(const ProbeState& probe, std::size_t check) {
 }
 
 http::Response render_health(const ProbeState& probe) {
-  const std::string_view failure = visible_failure(probe, linearizable_read);
+  const std::string_view failure = visible_failure(
+      probe, probe.is_selected[linearizable_read] ? linearizable_read : serializable_read);
   if (probe.health_reason.empty() && failure.empty()) {
     return {.headers = {{"Content-Type", "application/json"}},
             .body = R"({"health":"true","reason":""})"};
@@ -210,6 +229,7 @@ void Prober::handle(const Call& call, Duration loop_stall, const http::Responder
   auto on_status = [this, probe, respond](const replica::ClientResponse& result) mutable {
     const auto* status = std::get_if<kv::StatusResponse>(&result.body);
     if (status == nullptr) {
+      probe.route.is_anonymous = false;  // The node is starting, which is no secret.
       probe.failures.fill(probe_failure(result.body));
       return respond(render_probe(probe));
     }

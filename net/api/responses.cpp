@@ -108,6 +108,8 @@ std::string status_json(const kv::StatusResponse& status, const NodeInfo& node) 
       {"quota_member", status.quota_member.text},
       {"used_bytes", status.quota.used_bytes()},
       {"history_bytes", status.quota.history_bytes},
+      {"memory_quota_bytes", status.quota.memory_limit_bytes},
+      {"memory_used_bytes", status.quota.memory_bytes},
       {"alarm",
        status.quota.alarms.has(kv::AlarmType::corrupt)    ? json::value("CORRUPT")
        : status.quota.alarms.has(kv::AlarmType::no_space) ? json::value("NOSPACE")
@@ -122,6 +124,7 @@ std::string status_json(const kv::StatusResponse& status, const NodeInfo& node) 
       {"leader_changes", status.leader_changes},
       {"refused_messages", status.rejected_messages},
       {"caught_up", status.caught_up},
+      {"recovering", status.is_recovering},
       {"disk_space", graftd::name_of(status.disk_space)},
       {"log_hash", to_hex(status.log_hash.value)},
       {"state_hash", to_hex(status.state_hash.value)},

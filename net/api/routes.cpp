@@ -309,6 +309,13 @@ bool list_contains(std::string_view name, std::string_view list) {
          (fmt::format(" {} ", list)).find(fmt::format(" {} ", name)) != std::string::npos;
 }
 
+// Returns nullopt if `text` is not a valid value of the parameter `timeout`.
+std::optional<Duration> parse_timeout(const std::string& text, const Limits& limits) {
+  const std::optional<Duration> timeout = parse_duration_param(text);
+  return timeout && *timeout > Duration::zero() && *timeout <= limits.timeout_max ? timeout
+                                                                                  : std::nullopt;
+}
+
 // Sets the timeout and trace ID of `call`. Returns a 400 response if one of them is invalid, or if
 // the query has a parameter other than `timeout` and those in `parameters`.
 std::optional<http::Response> parse_common_options(Call& call,
@@ -324,8 +331,8 @@ std::optional<http::Response> parse_common_options(Call& call,
   }
   call.timeout = input.limits.timeout_default;
   if (const std::string* text = find_parameter(input, "timeout")) {
-    const std::optional<Duration> timeout = parse_duration_param(*text);
-    if (!timeout || *timeout <= Duration::zero() || *timeout > input.limits.timeout_max) {
+    const std::optional<Duration> timeout = parse_timeout(*text, input.limits);
+    if (!timeout) {
       return http::bad_request("timeout must be a duration like 500ms, 1.5s or 1m, and at most " +
                                format_seconds(input.limits.timeout_max));
     }
@@ -406,6 +413,15 @@ std::variant<Call, http::Response> parse_request(http::Request request, const Li
 auth::RequiredPermission required_permission_for(const http::Request& request) {
   const Route* const route = find_route(request);
   return route == nullptr ? auth::RequiredPermission::none : route->required;
+}
+
+Duration timeout_of(const http::Request& request, const Limits& limits) {
+  for (const auto& [name, value] : http::split_query(request.query).value_or(http::Headers())) {
+    if (name == "timeout") {
+      return parse_timeout(value, limits).value_or(limits.timeout_default);
+    }
+  }
+  return limits.timeout_default;
 }
 
 std::vector<RouteInfo> list_routes() {

@@ -60,6 +60,10 @@ struct Limits {
   std::size_t client_id_bytes_max = 64;                // The client name in an Idempotency-Key.
   Duration timeout_default = std::chrono::seconds(5);  // Applies if ?timeout is absent.
   Duration timeout_max = std::chrono::minutes(1);      // Also limits a watch's ?progress_interval.
+
+  // Returns the most JSON values that a body may have. An operation has at most three fields. The
+  // margin lets the store report a count that is only slightly too high.
+  std::size_t json_values_max() const { return 16 * (pairs_max + 1); }
 };
 
 // Identifies the operation of an HTTP route, which determines how it is served and rendered. The
@@ -142,6 +146,9 @@ struct Call {
 // Returns the permission that the route of `request` requires. Returns `none` if no route matches,
 // because parse_request() then only produces a 404, 405 or OPTIONS response.
 auth::RequiredPermission required_permission_for(const http::Request& request);
+
+// Returns the parameter `timeout` of `request`, or the default if it is absent or invalid.
+Duration timeout_of(const http::Request& request, const Limits& limits);
 
 // Matches `request` to a route and validates it. Returns the Call to execute, or a finished
 // response: a 4xx error, or the response to OPTIONS. HEAD is treated as GET.

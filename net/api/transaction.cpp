@@ -282,11 +282,8 @@ http::Response render_precondition_failed(const kv::TxnResponse& txn) {
 std::string format_etag(Revision revision) { return fmt::format("\"{}\"", revision.value); }
 
 ParseResult parse_txn_request(const RouteRequest& input) {
-  // An operation has at most three fields. The margin lets the store report a count that is only
-  // slightly too high.
-  constexpr std::size_t values_per_operation = 16;
-  if (net::has_more_json_values_than(input.http_request.body,
-                                     values_per_operation * (input.limits.pairs_max + 1))) {
+  const std::size_t values_max = input.limits.json_values_max();
+  if (net::count_json_values(input.http_request.body, values_max) > values_max) {
     return http::bad_request(
         fmt::format("the transaction is too large: the limit is {} comparisons and operations; "
                     "nothing was written",
@@ -300,7 +297,7 @@ ParseResult parse_txn_request(const RouteRequest& input) {
   }
   try {
     TxnFieldReader fields(std::move(body), "a transaction", input.limits);
-    kv::TxnRequest request;
+    kv::TxnRequest request{.txn = {}, .paging = kv::Paging::truncated};
     request.txn.comparisons = parse_array(fields, "if", parse_comparison, input.limits);
     request.txn.then_ops = parse_array(fields, "then", parse_operation, input.limits);
     request.txn.else_ops = parse_array(fields, "else", parse_operation, input.limits);

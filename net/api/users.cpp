@@ -235,7 +235,7 @@ void handle_auth_call(Call call,
     respond(std::move(response));
   };
   const auth::AuthOperation op{auth_context,
-                               auth_context->authorizer().callbacks().now() + call.timeout,
+                               auth_context->authorizer().now() + call.timeout,
                                [respond_with_route](const kv::Response& failure) {
                                  respond_with_route(render_failure(failure));
                                }};
@@ -255,10 +255,9 @@ void handle_login(const AuthCall& call) {
 void handle_whoami(const AuthCall& call) {
   auth::AuthContext& auth_context = *call.op.context;
   const auth::ActiveAuthState& active = auth_context.authorizer().current_state();
-  const auto permissions = active.permissions.find(auth_context.user());
+  const auth::Permissions* permissions = active.permissions_of(auth_context.user());
   json::object object =
-      to_json(auth_context.user(),
-              permissions == active.permissions.end() ? auth::Permissions{} : permissions->second);
+      to_json(auth_context.user(), permissions == nullptr ? auth::Permissions{} : *permissions);
   object["auth_enabled"] = active.state.auth_enabled;
   respond_json(call, object);
 }
@@ -354,7 +353,7 @@ void handle_create_token(const AuthCall& call) {
   }
   auth::AccessToken token{.user = *user};
   if (ttl) {
-    token.expires_at = call.op.context->authorizer().callbacks().wall_now() + lifetime;
+    token.expires_at = call.op.context->authorizer().wall_now() + lifetime;
   }
   const auto prepare = [user, roles](auth::AuthState& state) {
     return roles ? ensure_user(state, *user, *roles) : std::nullopt;

@@ -110,14 +110,12 @@ std::optional<kv::Error> WatchStream::start(const kv::WatchRequest& request,
     const auto self = weak.lock();
     return self != nullptr && self->step();
   });
-  if (auth_context != nullptr) {
-    auth_context->on_access_revoked([weak = weak_from_this()](const kv::Error& error) {
-      if (const auto self = weak.lock()) {
-        self->error_ = error;
-        self->watch_->run();
-      }
-    });
-  }
+  auth_context->on_access_revoked([weak = weak_from_this()](const kv::Error& error) {
+    if (const auto self = weak.lock()) {
+      self->error_ = error;
+      self->watch_->run();
+    }
+  });
   return watch_->add(0,
                      {.range = request.range,
                       .start_revision = request.start_revision,

@@ -45,7 +45,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
       : feed_(std::move(feed)), account_(std::move(account)), format_(format) {}
 
   // Starts to watch what `request` selects. Returns nullopt, or an error of WatchSet::add(), which
-  // also describes `state`. `auth_context` is null if the client needed no authentication.
+  // also describes `state`. `auth_context` is the authenticated client.
   std::optional<kv::Error> start(const kv::WatchRequest& request,
                                  const std::shared_ptr<auth::AuthContext>& auth_context,
                                  const replica::ClientResponse& state);

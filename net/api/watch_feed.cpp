@@ -45,11 +45,9 @@ WatchFeed::WatchFeed(auth::Authorizer& authorizer, WatchFeedOptions options)
 }
 
 void WatchFeed::read_revisions(Revision keep_from, auth::ResponseCallback done) {
-  const auth::Callbacks& callbacks = authorizer_.callbacks();
-  callbacks.submit(kv::WatchRequest{.range = {}, .is_continuation = true, .keep_from = keep_from},
-                   callbacks.now() + feed_poll_timeout,
-                   {},
-                   std::move(done));
+  authorizer_.read_changes({.range = {}, .is_continuation = true, .keep_from = keep_from},
+                           feed_poll_timeout,
+                           std::move(done));
 }
 
 // ---- Watches ----
@@ -133,28 +131,24 @@ std::optional<SharedBatch> WatchFeed::read_recent(const WatchCursor& watch, std:
 
 // ---- The long poll ----
 
-// The request bypasses the Authorizer, because the feed serves the watches of all users.
 void WatchFeed::poll() {
-  const auth::Callbacks& callbacks = authorizer_.callbacks();
   const bool has_lost_leader = options_.leader_contact() == replica::LeaderContact::lost;
   is_polling_ = true;
-  callbacks.submit(
-      kv::WatchRequest{.range = {},
-                       .start_revision = end_revision_,
-                       .prev_kv = true,
-                       .is_continuation = true,
-                       .require_leader = !has_lost_leader,
-                       .bytes_max = std::numeric_limits<std::uint64_t>::max(),
-                       .feed_id = feed_id_,
-                       .accepts_parts = true,
-                       .resume_at = resume_at_},
-      callbacks.now() + (has_lost_leader ? leaderless_poll_timeout : feed_poll_timeout),
-      {},
-      [weak = weak_from_this()](const replica::ClientResponse& result) {
-        if (const auto self = weak.lock()) {
-          self->on_poll_result(result);
-        }
-      });
+  authorizer_.read_changes(kv::WatchRequest{.range = {},
+                                            .start_revision = end_revision_,
+                                            .prev_kv = true,
+                                            .is_continuation = true,
+                                            .require_leader = !has_lost_leader,
+                                            .bytes_max = std::numeric_limits<std::uint64_t>::max(),
+                                            .feed_id = feed_id_,
+                                            .accepts_parts = true,
+                                            .resume_at = resume_at_},
+                           has_lost_leader ? leaderless_poll_timeout : feed_poll_timeout,
+                           [weak = weak_from_this()](const replica::ClientResponse& result) {
+                             if (const auto self = weak.lock()) {
+                               self->on_poll_result(result);
+                             }
+                           });
 }
 
 void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
@@ -230,11 +224,10 @@ void WatchFeed::stop() {
   resume(std::exchange(upcoming_, {}));
   schedule_all();
   // A request without a start revision releases the history that the replica keeps for this feed.
-  const auth::Callbacks& callbacks = authorizer_.callbacks();
-  callbacks.submit(kv::WatchRequest{.range = {}, .is_continuation = true, .feed_id = feed_id_},
-                   callbacks.now() + feed_poll_timeout,
-                   {},
-                   [](const replica::ClientResponse& /*result*/) {});
+  authorizer_.read_changes(
+      kv::WatchRequest{.range = {}, .is_continuation = true, .feed_id = feed_id_},
+      feed_poll_timeout,
+      [](const replica::ClientResponse& /*result*/) {});
 }
 
 void WatchFeed::dispatch() {
@@ -311,7 +304,7 @@ void WatchFeed::cancel_timer(WatchSet& set) {
 
 void WatchFeed::request_slice() {
   if (!std::exchange(is_slice_requested_, true)) {
-    authorizer_.callbacks().post([weak = weak_from_this()] {
+    authorizer_.post([weak = weak_from_this()] {
       if (const auto self = weak.lock()) {
         self->run_slice();
       }
@@ -323,7 +316,7 @@ void WatchFeed::run_slice() {
   work_left_ = slice_work;
   const bool is_freed = free_dropped();
   dispatch();
-  const Instant now = authorizer_.callbacks().now();
+  const Instant now = authorizer_.now();
   while (!timers_.empty() && timers_.begin()->first <= now) {
     WatchSet& set = *timers_.begin()->second;
     cancel_timer(set);
@@ -351,21 +344,19 @@ void WatchFeed::start_reads() {
       continue;
     }
     ++reads_in_flight_;
-    const auth::Callbacks& callbacks = authorizer_.callbacks();
-    callbacks.submit(*std::move(request),
-                     callbacks.now() + feed_poll_timeout,
-                     {},
-                     [weak = weak_from_this(),
-                      weak_set = std::weak_ptr(set)](const replica::ClientResponse& result) {
-                       if (const auto self = weak.lock()) {
-                         --self->reads_in_flight_;
-                         self->update_header(result);
-                         self->request_slice();
-                       }
-                       if (const auto reader = weak_set.lock()) {
-                         reader->finish_read(result);
-                       }
-                     });
+    authorizer_.read_changes(*std::move(request),
+                             feed_poll_timeout,
+                             [weak = weak_from_this(), weak_set = std::weak_ptr(set)](
+                                 const replica::ClientResponse& result) {
+                               if (const auto self = weak.lock()) {
+                                 --self->reads_in_flight_;
+                                 self->update_header(result);
+                                 self->request_slice();
+                               }
+                               if (const auto reader = weak_set.lock()) {
+                                 reader->finish_read(result);
+                               }
+                             });
   }
 }
 

@@ -41,8 +41,7 @@ WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
       auth_context_(std::move(auth_context)),
       account_(std::move(account)),
       step_(std::move(step)),
-      client_(auth_context_ != nullptr && !auth_context_->user().empty() ? auth_context_->user()
-                                                                         : account_->address()),
+      client_(!auth_context_->user().empty() ? auth_context_->user() : account_->address()),
       charge_(account_->charge(net::Resource::memory, set_overhead)),
       auth_revision_(feed_->authorizer_.current_state().revision),
       token_check_at_(now() + token_check_interval) {
@@ -104,7 +103,7 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   const std::size_t bytes =
       watch_overhead + range.from.capacity() + (range.to ? range.to->capacity() : 0);
   std::optional<kv::Error> error = check_size(bytes);
-  if (error || (error = authorize(range))) {
+  if (error || (error = auth_context_->authorize_watch(range))) {
     return error;
   }
   const bool is_new = !count_charge;
@@ -164,12 +163,8 @@ bool WatchSet::remove(std::int64_t id) {
 
 // ---- Authorization ----
 
-std::optional<kv::Error> WatchSet::authorize(const kv::KeyRange& range) {
-  return auth_context_ != nullptr ? auth_context_->authorize_watch(range) : std::nullopt;
-}
-
 bool WatchSet::reauthorize_next() {
-  if (auth_context_ == nullptr || watches_.empty()) {
+  if (watches_.empty()) {
     return false;
   }
   // A pass is completed before the next one starts, so that frequent changes cannot prevent it.
@@ -197,7 +192,7 @@ bool WatchSet::reauthorize_next() {
   }
   WatchCursor& watch = next_watch->second;
   if (watch.state != WatchCursor::State::failed) {
-    if (std::optional<kv::Error> denial = authorize(watch.options.range)) {
+    if (std::optional<kv::Error> denial = auth_context_->authorize_watch(watch.options.range)) {
       fail(watch, *std::move(denial));
     }
   }
@@ -296,7 +291,7 @@ std::optional<WatchOutput> WatchSet::next() {
     return std::nullopt;
   }
   WatchCursor& watch = watches_.at(output->id);
-  if (std::optional<kv::Error> denial = authorize(watch.options.range)) {
+  if (std::optional<kv::Error> denial = auth_context_->authorize_watch(watch.options.range)) {
     fail(watch, *std::move(denial));
     return next();
   }

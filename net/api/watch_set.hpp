@@ -45,7 +45,7 @@ struct WatchOutput {
 // Must be owned by a shared_ptr. Destroying the set releases all that its watches hold.
 class WatchSet : public std::enable_shared_from_this<WatchSet> {
  public:
-  // `auth_context` is null if the client needed no authentication. `step` must not own this object.
+  // `auth_context` is the authenticated client. `step` must not own this object.
   WatchSet(std::shared_ptr<WatchFeed> feed,
            std::shared_ptr<auth::AuthContext> auth_context,
            std::shared_ptr<net::ClientAccount> account,
@@ -126,7 +126,6 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
                                   net::Charge count_charge);
   // Returns a `bad_request` error if there is no room for a watch that takes `bytes` of memory.
   std::optional<kv::Error> check_size(std::size_t bytes) const;
-  std::optional<kv::Error> authorize(const kv::KeyRange& range);
   // Authorizes one watch again if the users or roles have changed, or a token may have expired.
   // Returns true if there was a watch to check.
   bool reauthorize_next();
@@ -153,7 +152,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   // Returns the watch for which `read` was started, or null if that watch has changed since.
   WatchCursor* watch_of(const Read& read);
 
-  Instant now() const { return feed_->authorizer_.callbacks().now(); }
+  Instant now() const { return feed_->authorizer_.now(); }
 
   const std::shared_ptr<WatchFeed> feed_;
   const std::shared_ptr<auth::AuthContext> auth_context_;

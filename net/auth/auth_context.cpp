@@ -1,8 +1,10 @@
 #include "net/auth/auth_context.hpp"
 
 #include "core/ascii.hpp"
+#include "core/ensure.hpp"
 #include "core/entry.hpp"
 #include "core/overloaded.hpp"
+#include "net/password_hash.hpp"
 
 #include <fmt/core.h>
 
@@ -11,6 +13,9 @@
 
 namespace graftd::auth {
 namespace {
+
+// The time that a request gets after a change of the users, if its client waits that long.
+constexpr Duration resubmit_timeout = std::chrono::seconds(5);
 
 constexpr std::string_view bearer_prefix = "bearer ";  // RFC 6750 §2.1
 // Anything longer is not a token, and is neither hashed nor looked up through the leader.
@@ -101,6 +106,22 @@ bool has_session(const kv::Request& request) {
       request);
 }
 
+// The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
+// and are not issued again after a restore.
+void assign_random_lease_id(kv::Request& request) {
+  auto* txn_request = std::get_if<kv::TxnRequest>(&request);
+  if (txn_request == nullptr) {
+    return;
+  }
+  kv::Txn& txn = txn_request->txn;
+  const auto grants_lease = [](const std::vector<kv::Operation>& operations) {
+    return !operations.empty() && std::holds_alternative<kv::GrantLeaseOp>(operations.front());
+  };
+  if (grants_lease(txn.then_ops) || grants_lease(txn.else_ops)) {
+    txn.new_lease_id = {1 + net::secure_random_number() % (json_safe_limit - 1)};
+  }
+}
+
 replica::ClientResponse make_response(kv::Response body) { return {.body = std::move(body)}; }
 
 }  // namespace
@@ -126,28 +147,50 @@ AuthContext::AuthContext(Authorizer& authorizer,
 
 // ---- Authentication ----
 
-void AuthContext::authenticate(AuthCallback done) {
+// Operators need the status most while a member has no leader. Injected faults must be removable
+// then too, because they may be the reason.
+AuthSource AuthContext::required_source() const {
+  switch (required_) {
+    case RequiredPermission::none:
+      return AuthSource::none;
+    case RequiredPermission::authenticated:
+    case RequiredPermission::observe:
+    case RequiredPermission::chaos:
+      return AuthSource::own_log;
+    case RequiredPermission::keys:
+    case RequiredPermission::join:
+    case RequiredPermission::admin:
+      break;
+  }
+  return AuthSource::cluster;
+}
+
+void AuthContext::authenticate(AuthCallback done, Duration timeout) {
   if (required_ == RequiredPermission::none || is_member_request()) {
     return finish_authentication(done);
   }
-  // Under etcd's rules, the empty auth state of a node that is still loading would allow everyone.
-  const AuthService& service = authorizer_.service();
-  if (service.is_loaded() || !service.has_etcd_rules() || !is_status_route()) {
+  if (authorizer_.current_state().source >= required_source()) {
     return refresh_and_authenticate(std::move(done));
   }
-  authorizer_.await_startup(
-      requester(), [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
-        failure ? done(failure) : self->refresh_and_authenticate(done);
-      });
+  const Instant deadline = authorizer_.now() + timeout;
+  auto resume = [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
+    failure ? done(failure) : self->refresh_and_authenticate(done);
+  };
+  if (required_source() == AuthSource::cluster) {
+    return authorizer_.refresh_state(deadline, std::move(resume));
+  }
+  authorizer_.read_header(deadline, [resume](const replica::ClientResponse& response) {
+    const auto* error = std::get_if<kv::Error>(&response.body);
+    resume(error != nullptr ? AuthResult(*error) : std::nullopt);
+  });
 }
 
 void AuthContext::refresh_and_authenticate(AuthCallback done) {
   // A token that is missing or expired here may have been issued or extended on another member.
   const AccessToken* token = find_token();
   const bool is_doubtful_token =
-      token == nullptr ? !token_id_.empty() : token->is_expired(authorizer_.callbacks().wall_now());
-  if (!needs_fresh_auth_state() &&
-      !(is_doubtful_token && authorizer_.current_state().state.auth_enabled)) {
+      token == nullptr ? !token_id_.empty() : token->is_expired(authorizer_.wall_now());
+  if (!is_doubtful_token || !authorizer_.current_state().state.auth_enabled) {
     return finish_authentication(done);
   }
   authorizer_.try_refresh_state(
@@ -177,28 +220,6 @@ Requester AuthContext::requester() const {
       .penalty = client != nullptr ? client->failed_logins() : 0};
 }
 
-bool AuthContext::is_status_route() const {
-  return required_ == RequiredPermission::observe || required_ == RequiredPermission::authenticated;
-}
-
-// The auth state of a node that has just started may predate the enabling of authentication or the
-// revocation of a token. Status routes are exempt, because operators need them most when a node
-// cannot reach a leader, unless the exemption could open them to clients without credentials.
-bool AuthContext::needs_fresh_auth_state() {
-  const AuthService& service = authorizer_.service();
-  if (service.has_caught_up()) {
-    return false;
-  }
-  if (authorizer_.current_state().state.auth_enabled) {
-    return !is_status_route();
-  }
-  if (service.has_etcd_rules()) {
-    return !is_status_route() || service.may_enable_auth();
-  }
-  return service.tls_mode() == TlsMode::required &&
-         !(has_certificate() && required_ == RequiredPermission::observe);
-}
-
 // A permission that was just granted may not have been applied on this member yet.
 bool AuthContext::claim_refresh_before_denial(const kv::Error& denial) {
   return denial.code == kv::ErrorCode::forbidden && !std::exchange(has_refreshed_, true);
@@ -206,7 +227,7 @@ bool AuthContext::claim_refresh_before_denial(const kv::Error& denial) {
 
 void AuthContext::finish_authentication(const AuthCallback& done) {
   const AccessToken* token = find_token();
-  const WallInstant now = token != nullptr ? authorizer_.callbacks().wall_now() : WallInstant{};
+  const WallInstant now = token != nullptr ? authorizer_.wall_now() : WallInstant{};
   if (token != nullptr && !token->is_expired(now) &&
       authorizer_.verify_secret(token_secret_, *token)) {
     user_ = token->user;
@@ -219,7 +240,11 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
     identify_account(authorizer_.current_state().trust_of(*credentials_.certificate));
   }
   if (!is_trusted_ && !authorizer_.service().requires_credentials()) {
-    identify_account(net::Trust::user);
+    // A listener may offer nothing but the routes that need no permission.
+    is_trusted_ = true;
+    if (required_ != RequiredPermission::none) {
+      identify_account(net::Trust::user);
+    }
   }
   if (AuthResult error = authorize_route()) {
     if (claim_refresh_before_denial(*error)) {
@@ -230,9 +255,10 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
     }
     return done(audit_denial(*std::move(error)));
   }
-  if (is_administrative(required_) && !authorizer_.can_skip_auth()) {
+  if (is_administrative(required_) && authorizer_.service().audits_allowed_requests()) {
     audit(AuditKind::allowed_request, action_);
   }
+  is_authenticated_ = true;
   done(std::nullopt);
 }
 
@@ -254,7 +280,7 @@ const AccessToken* AuthContext::find_token() {
 bool AuthContext::is_token_still_accepted() {
   const AccessToken* token = find_token();
   return token != nullptr && token->user == user_ &&
-         (token->from_login || !token->is_expired(authorizer_.callbacks().wall_now()));
+         (token->from_login || !token->is_expired(authorizer_.wall_now()));
 }
 
 void AuthContext::record_token_use(WallInstant now) {
@@ -290,15 +316,14 @@ AuthResult AuthContext::authorize_route() {
 }
 
 AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
-  const auto permissions = active.permissions.find(user_);
-  if (permissions == active.permissions.end() && !has_token() &&
-      credentials_.certificate->is_member) {
+  const Permissions* permissions = active.permissions_of(user_);
+  if (permissions == nullptr && !has_token() && credentials_.certificate->is_member) {
     return kv::Error{kv::ErrorCode::forbidden,
                      fmt::format("the certificate belongs to member {}, which may only observe and "
                                  "join; pass a client's certificate directory to -certs",
                                  user_)};
   }
-  if (permissions == active.permissions.end()) {
+  if (permissions == nullptr) {
     return kv::Error{
         kv::ErrorCode::forbidden,
         fmt::format("the certificate belongs to {}, who is not a user; an administrator can create "
@@ -307,7 +332,7 @@ AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
                     user_)};
   }
   // In etcd, a user needs no key grant to open a watch stream or to hold a lease.
-  if (satisfies(permissions->second, required_) ||
+  if (satisfies(*permissions, required_) ||
       (required_ == RequiredPermission::keys && authorizer_.service().has_etcd_rules())) {
     return std::nullopt;
   }
@@ -325,8 +350,8 @@ AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
 const Permissions* AuthContext::key_restrictions() {
   static const Permissions none;
   const ActiveAuthState& active = authorizer_.current_state();
-  const auto found = active.permissions.find(user_);
-  const Permissions& permissions = found == active.permissions.end() ? none : found->second;
+  const Permissions* found = active.permissions_of(user_);
+  const Permissions& permissions = found == nullptr ? none : *found;
   return active.state.auth_enabled && !permissions.admin ? &permissions : nullptr;
 }
 
@@ -347,7 +372,20 @@ AuthResult AuthContext::authorize_watch(const kv::KeyRange& range) {
   return error ? AuthResult(audit_denial(*error)) : std::nullopt;
 }
 
-void AuthContext::submit(PendingRequest&& pending) {
+void AuthContext::submit(kv::Request&& request,
+                         Instant deadline,
+                         RequestOrigin&& origin,
+                         ResponseCallback&& done) {
+  ensure(is_authenticated_, "a client is authenticated before its requests are submitted");
+  if (!exclude_empty_key(request)) {
+    return authorizer_.post_error(
+        {kv::ErrorCode::bad_request, "a key must have at least one character"}, std::move(done));
+  }
+  assign_random_lease_id(request);
+  authorize({std::move(request), deadline, std::move(origin), std::move(done)});
+}
+
+void AuthContext::authorize(PendingRequest&& pending) {
   const auto* join = std::get_if<kv::JoinRequest>(&pending.request);
   if (join != nullptr && is_member_request() && join->id.text != user_) {
     return authorizer_.post_error(
@@ -366,7 +404,7 @@ void AuthContext::submit(PendingRequest&& pending) {
       return authorizer_.try_refresh_state(
           requester(),
           [self = shared_from_this(), pending = std::move(pending)](
-              const AuthResult& /*failure*/) mutable { self->submit(std::move(pending)); });
+              const AuthResult& /*failure*/) mutable { self->authorize(std::move(pending)); });
     }
     return authorizer_.post_error(audit_denial(*std::move(error)), std::move(pending.done));
   }
@@ -377,7 +415,7 @@ void AuthContext::submit(PendingRequest&& pending) {
       permissions != nullptr && std::ranges::none_of(permissions->grants, &KeyGrant::write)) {
     txn->session.reset();
   }
-  if (is_administrative(required_) && !authorizer_.can_skip_auth()) {
+  if (is_administrative(required_) && authorizer_.service().audits_allowed_requests()) {
     if (const std::string action = describe_admin_action(pending.request); !action.empty()) {
       audit_allowed(action);
     }
@@ -414,7 +452,7 @@ void AuthContext::forward(PendingRequest&& pending, KeyAccess access) {
   }
   kv::Request request = pending.request;
   const Instant deadline = pending.deadline;
-  authorizer_.callbacks().submit(
+  authorizer_.callbacks_.submit(
       std::move(request),
       deadline,
       std::move(origin),
@@ -428,9 +466,14 @@ void AuthContext::on_response(PendingRequest&& pending,
                               const KeyAccess& access,
                               const replica::ClientResponse& response) {
   const auto* rejection = std::get_if<kv::Error>(&response.body);
-  if (rejection != nullptr && rejection->code == kv::ErrorCode::auth_changed &&
-      authorizer_.callbacks().now() < pending.deadline) {
-    return resubmit(std::move(pending));
+  if (rejection != nullptr && rejection->code == kv::ErrorCode::auth_changed) {
+    // A request that is part of a burst may have waited for its turn beyond its first deadline.
+    const Instant now = authorizer_.now();
+    pending.deadline = std::max(pending.deadline,
+                                std::min(pending.origin.client_deadline, now + resubmit_timeout));
+    if (now < pending.deadline) {
+      return resubmit(std::move(pending));
+    }
   }
   if (rejection != nullptr && rejection->code == kv::ErrorCode::forbidden) {
     audit_denial(*rejection);  // The replica denied the request, so it has not been audited yet.
@@ -452,7 +495,7 @@ void AuthContext::resubmit(PendingRequest&& pending) {
   const bool has_newer_state = authorizer_.current_state().revision > pending.auth_revision;
   AuthCallback next = [self = shared_from_this(),
                        pending = std::move(pending)](const AuthResult& error) mutable {
-    error ? pending.done(make_response(*error)) : self->submit(std::move(pending));
+    error ? pending.done(make_response(*error)) : self->authorize(std::move(pending));
   };
   auto identify = [self = shared_from_this(), next = std::move(next)](const AuthResult& failure) {
     const bool is_unidentified = self->has_token() && self->user_.empty();
@@ -501,7 +544,7 @@ void AuthContext::audit(AuditKind kind, std::string action, const std::string& d
                                .remote_address = credentials_.remote_address,
                                .action = std::move(action),
                                .denial_reason = denial.substr(0, denial.rfind("; "))},
-                              authorizer_.callbacks().now());
+                              authorizer_.now());
 }
 
 }  // namespace graftd::auth

@@ -22,12 +22,12 @@
 //     allowed it. The replica rejects a stale guard, and the request is authorized again.
 //   * Before a member rejects an unknown token or denies an identified user, it reads the auth
 //     state through the leader once, because the token or the permission may be new.
-//   * A restarted member that has not caught up yet reads the auth state through the leader
-//     first, if authentication is enabled or TLS is required. Status requests are exempt.
+//   * Until a member has recovered, it has only the users in its own log (AuthSource). They
+//     authorize the routes that describe the member itself, and all other requests wait.
 //
-// Passwords are stored only as scrypt hashes (bcrypt if they come from etcd), and token secrets as
-// SHA-256 hashes. scrypt is slow, so it runs on a worker thread that clients share fairly. Denials
-// and administrative actions are written to the audit log.
+// Passwords are stored only as bcrypt hashes, and token secrets as SHA-256 hashes. bcrypt is slow,
+// so it runs on a worker thread that clients share fairly. Denials and administrative actions are
+// written to the audit log.
 //
 // A login token that is in use is extended in the background. Its expiry is checked only when a
 // request is authenticated, so open streams outlive it. Expired login tokens stay in the auth state
@@ -67,7 +67,7 @@ struct Credentials {
 // on its behalf. Both APIs use this class, so a permission means the same in each.
 //
 // Access is checked in two steps: authenticate() identifies the client and checks the permission
-// that the route requires, then Authorizer::submit() checks the keys and leases of each request.
+// that the route requires, then submit() checks the keys and leases of each request.
 //
 // A token identifies the user; without a token, the name in the certificate does. While
 // authentication is disabled, a node that requires TLS serves only clients with a certificate, and
@@ -89,14 +89,22 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
               std::string action);
 
   // Authenticates the client by its token or certificate, and also authorizes the route: the client
-  // must have required_permission(). Key access is checked later, by Authorizer::submit(), so call
+  // must have required_permission(). Key access is checked later, by submit(), so call
   // this first.
   //
   // `done` receives nullopt on success, `unauthenticated` or `forbidden` on denial, or another
   // error, such as `busy` or `quorum_timeout`, if the check could not be made. Denials and allowed
   // administrative requests are written to the audit log. `done` runs before this call returns
-  // unless the leader must be queried.
-  void authenticate(AuthCallback done);
+  // unless the leader must be queried, or the node is starting, for which it waits up to `timeout`.
+  void authenticate(AuthCallback done, Duration timeout = Authorizer::startup_timeout);
+
+  // Authorizes `request` for this client and passes it to the replica. `done` runs later with the
+  // response; a denied request gets a kv::Error and has no effect. A lease that the request grants
+  // without an ID gets a random one. Requires: authenticate() has succeeded.
+  void submit(kv::Request&& request,
+              Instant deadline,
+              RequestOrigin&& origin,
+              ResponseCallback&& done);
 
   // For a route that needs no credentials: passes true to `done` if the client would be allowed on
   // a route that requires a user. Unlike is_trusted(), it may query the leader about a new token.
@@ -186,12 +194,10 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
     Revision auth_revision{};  // The revision of the auth state that allowed the request.
   };
 
-  // Returns true if this route is served without a leader even by a node that has not caught up.
-  bool is_status_route() const;
-  // Continues authenticate(), and reads the leader's auth state first if that is necessary.
+  // Returns the least source of the users with which this route may be authorized.
+  AuthSource required_source() const;
+  // Continues authenticate(), and reads the leader's auth state first if the token may be new.
   void refresh_and_authenticate(AuthCallback done);
-  // Returns true if the node has not caught up and this route needs the leader's auth state.
-  bool needs_fresh_auth_state();
   // Returns true if the caller should reload the users and roles through the leader and check
   // again, instead of reporting `denial`. Only a `forbidden` error qualifies. Returning true uses
   // up this context's only such refresh, so all later calls return false.
@@ -223,8 +229,8 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Runs the on_access_revoked() callback if the route is no longer allowed.
   void reauthorize();
   // Authorizes the request and passes it to forward(), or responds with the denial.
-  void submit(PendingRequest&& pending);
-  // Calls submit() again with a newer auth state, after the replica has rejected a stale guard.
+  void authorize(PendingRequest&& pending);
+  // Calls authorize() again with a newer auth state, after the replica has rejected a stale guard.
   void resubmit(PendingRequest&& pending);
   // Builds the guard that the replica checks. If the request uses leases, the guard lists the key
   // ranges that the user may access, because only the replica knows the keys of a lease.
@@ -243,6 +249,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   std::string token_id_;
   std::string_view token_secret_;  // Points into credentials_.authorization.
   std::string user_;
+  bool is_authenticated_ = false;  // authenticate() has succeeded.
   bool is_trusted_ = false;
   bool has_refreshed_ = false;  // The auth state has been refreshed before a denial.
   std::function<void(const kv::Error&)> on_access_revoked_;

@@ -175,7 +175,7 @@ std::optional<kv::Error> check_lockout(const AuthState& before,
   }
   const auto is_usable_admin = [&](const auto& user) {
     const auto belongs_to_user = [&](const auto& token) { return token.second.user == user.first; };
-    return effective_permissions(after, user.second).admin &&
+    return is_administrator(after, user.second) &&
            (user.first == acting_user || !user.second.password_hash.empty() ||
             std::ranges::any_of(after.tokens, belongs_to_user));
   };

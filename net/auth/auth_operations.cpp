@@ -15,9 +15,7 @@ constexpr std::size_t token_id_digits = 12;
 // The Requester::user of clients that are known to be administrators. It is not a valid user name.
 constexpr std::string_view administrators_turn = "an administrator";
 
-const Callbacks& callbacks_of(const AuthOperation& op) {
-  return op.context->authorizer().callbacks();
-}
+Authorizer& authorizer_of(const AuthOperation& op) { return op.context->authorizer(); }
 
 // Returns a callback that runs `next` on success and passes an error to `op.fail`.
 AuthCallback on_success(const AuthOperation& op, std::function<void()> next) {
@@ -78,7 +76,7 @@ void write_auth_state(const AuthOperation& op,
 // Returns `op` with its deadline postponed by the time since `queued_at`. A client that has waited
 // its turn for a hash must not then fail for lack of time.
 AuthOperation after_waiting(AuthOperation op, Instant queued_at) {
-  op.deadline += callbacks_of(op).now() - queued_at;
+  op.deadline += authorizer_of(op).now() - queued_at;
   return op;
 }
 
@@ -97,8 +95,8 @@ std::optional<IssuedToken> find_shared_token(Authorizer& authorizer, const std::
   const std::string bearer_token = authorizer.service().shared_login_token(user);
   const auto& tokens = authorizer.current_state().state.tokens;
   const auto found = tokens.find(bearer_token.substr(0, bearer_token.find('.')));
-  if (found == tokens.end() || found->second.is_expired(authorizer.callbacks().wall_now() +
-                                                        authorizer.service().login_ttl() / 2)) {
+  if (found == tokens.end() ||
+      found->second.is_expired(authorizer.wall_now() + authorizer.service().login_ttl() / 2)) {
     return std::nullopt;
   }
   return IssuedToken{found->first, bearer_token, found->second};
@@ -126,14 +124,14 @@ void issue_login_token(const AuthOperation& op,
     return op.fail(op.context->audit_failed_login(*error));
   }
   op.context->on_logged_in();
-  const WallInstant now = callbacks_of(op).wall_now();
+  const WallInstant now = authorizer_of(op).wall_now();
   const bool is_shared =
       login.reuse_token || has_too_many_logins(authorizer.current_state().state, login.user, now);
   if (const auto shared = is_shared ? find_shared_token(authorizer, login.user) : std::nullopt) {
     op.context->audit_allowed("logged in with token " + shared->id);
     return done(*shared);
   }
-  if (!authorizer.service().try_count_new_login(login.user, callbacks_of(op).now())) {
+  if (!authorizer.service().try_count_new_login(login.user, authorizer_of(op).now())) {
     return op.fail(op.context->audit_failed_login(
         {kv::ErrorCode::busy, "this user logs in too often; reuse a token, or wait a second"}));
   }
@@ -151,7 +149,28 @@ void issue_login_token(const AuthOperation& op,
               });
 }
 
-// Checks the password on the hash thread, and calls issue_login_token() if it is correct.
+// In its turn, a login also finds the token that an earlier one of the same user has issued.
+void queue_login(const AuthOperation& op,
+                 Instant queued_at,
+                 const LoginRequest& login,
+                 const std::string& hash,
+                 const TokenCallback& done) {
+  authorizer_of(op).run_login_in_turn([=](const std::function<void()>& on_finished) {
+    const auto fail = [fail = op.fail, on_finished](const kv::Response& failure) {
+      on_finished();
+      fail(failure);
+    };
+    issue_login_token(after_waiting({op.context, op.deadline, fail}, queued_at),
+                      login,
+                      hash,
+                      [done, on_finished](const IssuedToken& token) {
+                        on_finished();
+                        done(token);
+                      });
+  });
+}
+
+// Checks the password on the hash thread, and calls queue_login() if it is correct.
 void check_password(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done) {
   Authorizer& authorizer = op.context->authorizer();
   const std::string hash = password_hash_of(authorizer.current_state().state, login.user);
@@ -169,12 +188,12 @@ void check_password(const AuthOperation& op, const LoginRequest& login, const To
   authorizer.run_hash_job(
       requester,
       account,
-      [matches, hash, password = login.password] {
-        *matches = net::verify_password(password, hash);
+      [matches, hash, password = login.password, cost = authorizer.service().bcrypt_cost()] {
+        *matches = net::verify_password(password, hash, cost);
       },
-      [=, queued_at = callbacks_of(op).now()](const AuthResult& failure) {
+      [=, queued_at = authorizer_of(op).now()](const AuthResult& failure) {
         if (!failure && *matches) {
-          return issue_login_token(after_waiting(op, queued_at), login, hash, done);
+          return queue_login(op, queued_at, login, hash, done);
         }
         if (!failure && account != nullptr) {
           account->count_failed_login();
@@ -207,9 +226,9 @@ void update_auth_state(const AuthOperation& op,
     if (error) {
       return op.fail(*error);
     }
-    prune_tokens(after, callbacks_of(op).wall_now());
+    prune_tokens(after, authorizer_of(op).wall_now());
     write_auth_state(op, before, after, done, [=] {
-      if (callbacks_of(op).now() >= op.deadline) {
+      if (authorizer_of(op).now() >= op.deadline) {
         return op.fail(
             kv::Error{kv::ErrorCode::busy, "users or roles were changed concurrently; try again"});
       }
@@ -223,10 +242,13 @@ void hash_new_password(const AuthOperation& op,
                        std::function<void(const std::string& hash)> done) {
   const std::size_t bytes_min =
       op.context->authorizer().service().has_etcd_rules() ? 0 : password_bytes_min;
-  if (password.size() < bytes_min || password.size() > password_bytes_max) {
-    return op.fail(kv::Error{
-        kv::ErrorCode::bad_request,
-        fmt::format("a password must be {} to {} bytes long", bytes_min, password_bytes_max)});
+  if (password.size() < bytes_min || password.size() > net::bcrypt_password_bytes_max ||
+      password.find('\0') != std::string::npos) {
+    return op.fail(kv::Error{kv::ErrorCode::bad_request,
+                             fmt::format("a password must be {} to {} bytes long and have no NUL "
+                                         "byte, because bcrypt would ignore the rest",
+                                         bytes_min,
+                                         net::bcrypt_password_bytes_max)});
   }
   // Only administrators set passwords. They get their own turn, apart from guessers of their names.
   Requester requester = op.context->requester();
@@ -235,7 +257,9 @@ void hash_new_password(const AuthOperation& op,
   op.context->authorizer().run_hash_job(
       requester,
       op.context->account(),
-      [hash, password = std::move(password)] { *hash = net::hash_password(password); },
+      [hash, password = std::move(password), cost = authorizer_of(op).service().bcrypt_cost()] {
+        *hash = net::hash_password(password, cost);
+      },
       on_success(op, [hash, done = std::move(done)] { done(*hash); }));
 }
 
@@ -259,15 +283,17 @@ void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallb
     return op.fail(op.context->audit_failed_login(invalid_login_error()));
   }
   Authorizer& authorizer = op.context->authorizer();
-  authorizer.try_refresh_state(
-      op.context->requester(), on_success(op, [=, &authorizer] {
-        if (!authorizer.current_state().state.auth_enabled) {
-          return op.fail(
-              kv::Error{kv::ErrorCode::conflict,
-                        "authentication is not enabled because this cluster has no administrator"});
-        }
-        check_password(op, login, done);
-      }));
+  const AuthCallback on_refreshed = on_success(op, [=, &authorizer] {
+    if (!authorizer.current_state().state.auth_enabled) {
+      return op.fail(
+          kv::Error{kv::ErrorCode::conflict,
+                    "authentication is not enabled because this cluster has no administrator"});
+    }
+    check_password(op, login, done);
+  });
+  authorizer.current_state().source == AuthSource::cluster
+      ? authorizer.try_refresh_state(op.context->requester(), on_refreshed)
+      : authorizer.refresh_state(op.deadline, on_refreshed);
 }
 
 }  // namespace graftd::auth

@@ -19,7 +19,7 @@ namespace graftd::auth {
 constexpr std::size_t separate_logins_max = 64;
 // Minimum length of a new password, except under etcd's rules.
 constexpr std::size_t password_bytes_min = 8;
-// Maximum length of a password, both when it is set and at login.
+// Maximum length of a password at login. Old versions of etcd accepted more than bcrypt reads.
 constexpr std::size_t password_bytes_max = 1024;
 
 // The arguments that all asynchronous auth operations share: the client, the deadline and the
@@ -55,7 +55,8 @@ void update_auth_state(const AuthOperation& op,
                        const std::function<void()>& done);
 
 // Hashes `password` on the hash worker and passes the hash to `done`. Calls `op.fail` with
-// `bad_request` if the password is too short or too long, or with `busy` if the hash queue is full.
+// `bad_request` if the password is too short or bcrypt would truncate it, or with `busy` if the
+// hash queue is full.
 void hash_new_password(const AuthOperation& op,
                        std::string password,
                        std::function<void(const std::string& hash)> done);

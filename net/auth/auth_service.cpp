@@ -5,15 +5,38 @@
 
 namespace graftd::auth {
 
+namespace {
+
+bool is_superseded(const ActiveAuthState& active, AuthSource source, Revision revision) {
+  return active.source == AuthSource::cluster
+             ? source != active.source || revision <= active.revision
+             : source < active.source;
+}
+
+std::shared_ptr<const UserPermissions> compute_permissions(const AuthState& state) {
+  const auto permissions = std::make_shared<UserPermissions>();
+  for (const auto& [name, user] : state.users) {
+    permissions->emplace(name, effective_permissions(state, user));
+  }
+  return permissions;
+}
+
+}  // namespace
+
+const Permissions* ActiveAuthState::permissions_of(std::string_view user) const {
+  const auto found = permissions->find(user);
+  return found != permissions->end() ? &found->second : nullptr;
+}
+
 net::Trust ActiveAuthState::trust_of(std::string_view user) const {
   if (!state.auth_enabled) {
     return net::Trust::user;
   }
-  const auto found = permissions.find(user);
-  if (found == permissions.end()) {
+  const Permissions* found = permissions_of(user);
+  if (found == nullptr) {
     return net::Trust::anonymous;
   }
-  return found->second.admin ? net::Trust::admin : net::Trust::user;
+  return found->admin ? net::Trust::admin : net::Trust::user;
 }
 
 net::Trust ActiveAuthState::trust_of(const net::PeerIdentity& certificate) const {
@@ -23,36 +46,38 @@ net::Trust ActiveAuthState::trust_of(const net::PeerIdentity& certificate) const
 AuthService::AuthService(AccessPolicy policy, std::function<void(const AuditRecord&)> audit_sink)
     : policy_(policy), audit_log_(std::move(audit_sink)) {}
 
-bool AuthService::identify(net::ClientAccount& account,
+void AuthService::identify(net::ClientAccount& account,
                            const net::PeerIdentity& certificate) const {
-  if (!accepts_name_in(certificate)) {
-    return false;
+  if (accepts_name_in(certificate)) {
+    account.identify(certificate.name, current_state()->trust_of(certificate));
+  } else if (!is_auth_enabled_) {
+    account.identify("", net::Trust::user);
   }
-  const net::Trust trust = current_state()->trust_of(certificate);
-  if (trust != net::Trust::anonymous) {
-    account.identify(certificate.name, trust);
-  }
-  return trust != net::Trust::anonymous;
 }
 
-void AuthService::update_state(Revision revision, std::string_view encoded) {
-  if (revision.value <= revision_) {
+void AuthService::update_state(AuthSource source, const kv::AuthRecord& record) {
+  const std::shared_ptr<const ActiveAuthState> previous = current_state();
+  if (is_superseded(*previous, source, record.revision)) {
     return;
   }
-  ActiveAuthState next{.revision = revision, .state = decode_auth_state(encoded)};
-  for (const auto& [name, user] : next.state.users) {
-    next.permissions.emplace(name, effective_permissions(next.state, user));
+  ActiveAuthState next{
+      .source = source,
+      .revision = source == AuthSource::cluster ? record.revision : Revision{},
+      .state = record.revision == Revision{} ? AuthState{} : decode_auth_state(record.bytes),
+      .permissions = previous->permissions};
+  if (next.state.users != previous->state.users || next.state.roles != previous->state.roles) {
+    next.permissions = compute_permissions(next.state);
   }
   {
     const std::lock_guard lock(mutex_);
-    if (revision.value <= revision_) {
+    if (is_superseded(*current_state_, source, record.revision)) {
       return;
     }
     std::erase_if(logins_,
                   [&](const auto& entry) { return !next.state.users.contains(entry.first); });
     is_auth_enabled_ = next.state.auth_enabled;
     current_state_ = std::make_shared<ActiveAuthState>(std::move(next));
-    revision_ = revision.value;
+    ++generation_;
   }
   on_change_();
 }

@@ -1,10 +1,12 @@
 #pragma once
 
+#include "core/kv/auth_record.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/auth/audit_log.hpp"
 #include "net/auth/auth_state.hpp"
 #include "net/auth/hash_queue.hpp"
 #include "net/client_budget.hpp"
+#include "net/password_hash.hpp"
 #include "net/peer_identity.hpp"
 
 #include <atomic>
@@ -17,13 +19,29 @@
 
 namespace graftd::auth {
 
+// Where a node has its users, roles and tokens from, in the order of a start.
+enum class AuthSource : std::uint8_t {
+  none,     // The node is loading its data, and allows nothing that needs a permission.
+  own_log,  // The node is recovering. Users may have changed while it was down.
+  cluster,  // The node has recovered, and follows the cluster's changes.
+};
+
+// The effective permissions of all users, by name.
+using UserPermissions = std::map<std::string, Permissions, std::less<>>;
+
 // One revision of the cluster's users, roles and tokens, with each user's effective permissions
 // precomputed. A node authorizes requests against the newest one that it knows.
 struct ActiveAuthState {
-  // The kv::AuthRecord::revision, or 0 if no auth state has been stored.
+  AuthSource source = AuthSource::none;
+  // The kv::AuthRecord::revision, or 0 if no auth state has been stored. It is also 0 unless the
+  // source is the cluster, so that the replica accepts no guard from an unconfirmed state.
   Revision revision{};
-  AuthState state{};
-  std::map<std::string, Permissions, std::less<>> permissions{};  // By user name.
+  AuthState state{.auth_enabled = true};
+  // Shared with the previous revision if only tokens have changed. Never null.
+  std::shared_ptr<const UserPermissions> permissions = std::make_shared<UserPermissions>();
+
+  // Returns the permissions of `user`, or null if there is no such user.
+  const Permissions* permissions_of(std::string_view user) const;
 
   // Returns the trust in a client that has proved to be `user`. While authentication is enabled, a
   // name that is not a user stays anonymous.
@@ -43,6 +61,7 @@ struct AccessPolicy {
   // If false, a client certificate only admits the connection, and the client must log in.
   bool certificates_name_users = true;
   Duration login_ttl = login_ttl_default;
+  int bcrypt_cost = net::bcrypt_cost_default;  // For new passwords.
 };
 
 // The authentication resources that all threads of a node share: the current auth state, the worker
@@ -55,8 +74,8 @@ class AuthService {
   static constexpr Duration new_login_interval = std::chrono::seconds(1);
   static constexpr std::int64_t new_login_burst = 64;
 
-  // Creates the service with an empty auth state. `audit_sink` receives the audit records on the
-  // thread that calls audit(), so it must be thread-safe.
+  // Creates the service with the source AuthSource::none. `audit_sink` receives the audit records
+  // on the thread that calls audit(), so it must be thread-safe.
   AuthService(AccessPolicy policy, std::function<void(const AuditRecord&)> audit_sink);
   AuthService(const AuthService&) = delete;
   AuthService& operator=(const AuthService&) = delete;
@@ -66,6 +85,8 @@ class AuthService {
 
   // Returns how long a login token is valid after it was issued or last extended.
   Duration login_ttl() const { return policy_.login_ttl; }
+
+  int bcrypt_cost() const { return policy_.bcrypt_cost; }
 
   AccessRules rules() const { return policy_.rules; }
 
@@ -80,20 +101,23 @@ class AuthService {
   bool starts_open() const { return has_etcd_rules() || tls_mode() != TlsMode::required; }
 
   // Returns true if clients must present a certificate or a token. Takes no lock.
-  bool requires_credentials() const {
-    return !starts_open() || may_enable_auth() || is_auth_enabled_;
+  bool requires_credentials() const { return !starts_open() || is_auth_enabled_; }
+
+  // Returns true if allowed administrative requests are worth an audit record. They are not on a
+  // node that has neither TLS nor users, nor etcd's rules.
+  bool audits_allowed_requests() const {
+    return has_etcd_rules() || tls_mode() != TlsMode::disabled ||
+           current_state()->revision != Revision{};
   }
 
-  // Calls ClientAccount::identify() for the owner of a verified `certificate`, and returns true.
-  // Returns false instead if authentication is enabled and the owner is neither a user nor a
-  // member, or if accepts_name_in() is false. Call it on the connection's thread, for example after
-  // the TLS handshake.
-  bool identify(net::ClientAccount& account, const net::PeerIdentity& certificate) const;
+  // Calls ClientAccount::identify() for the owner of a verified `certificate`, unless
+  // authentication is enabled and the certificate names neither a user nor a member. Call it on the
+  // connection's thread, for example after the TLS handshake.
+  void identify(net::ClientAccount& account, const net::PeerIdentity& certificate) const;
 
-  // Decodes `encoded`, the bytes of the kv::AuthRecord with the revision `revision`, makes it
-  // the current auth state and runs the change callback. Does nothing unless `revision` is newer
-  // than the current one.
-  void update_state(Revision revision, std::string_view encoded);
+  // Decodes `record`, makes it the current auth state and runs the change callback. Does nothing
+  // if `source` precedes the current one, or if the cluster's state is not newer than the current.
+  void update_state(AuthSource source, const kv::AuthRecord& record);
 
   // Sets the callback that runs after each change of the auth state, on the thread that called
   // update_state(). Call this before other threads use the service.
@@ -106,34 +130,11 @@ class AuthService {
   // Flushes the audit log and runs the tick callback. Call it about once a second.
   void on_tick();
 
-  // Returns the revision of the current auth state, or 0 if none is known. Takes no lock.
-  Revision revision() const { return {revision_.load()}; }
+  // Returns a number that grows with each change of current_state(). Takes no lock.
+  std::uint64_t generation() const { return generation_; }
 
   // Returns an immutable snapshot of the current auth state; never null.
   std::shared_ptr<const ActiveAuthState> current_state() const;
-
-  // Records that this node has read its snapshot and its log. `log_enables_auth` is true if
-  // authentication is enabled in a log entry after the snapshot.
-  void mark_loaded(bool log_enables_auth) {
-    log_enables_auth_ = log_enables_auth;
-    is_loaded_ = true;
-  }
-
-  // Returns true after mark_loaded(). Until then the auth state is empty.
-  bool is_loaded() const { return is_loaded_; }
-
-  // Returns true if authentication is enabled in a recovered log entry that may not be applied yet.
-  bool may_enable_auth() const { return log_enables_auth_ && !has_caught_up_; }
-
-  // Records that this node has caught up with a leader since it started. A node starts with the
-  // auth state of its last snapshot, which may be outdated. Once it has caught up, its auth state
-  // is at least as new as it was before the restart.
-  void mark_caught_up() { has_caught_up_ = true; }
-
-  // Returns true once this node has caught up with a leader since it started (see
-  // mark_caught_up()). Until then its users, roles and tokens may be older than they were before
-  // the restart.
-  bool has_caught_up() const { return has_caught_up_; }
 
   // Returns the queue for password hashes. Stop it before destroying an Authorizer, because the
   // jobs refer to it.
@@ -165,11 +166,8 @@ class AuthService {
   AuditLog audit_log_;
   std::function<void()> on_change_ = [] {};
   std::function<void()> on_tick_ = [] {};
-  std::atomic<std::uint64_t> revision_ = 0;
-  std::atomic<bool> is_loaded_ = false;
-  std::atomic<bool> log_enables_auth_ = false;
-  std::atomic<bool> has_caught_up_ = false;
-  std::atomic<bool> is_auth_enabled_ = false;
+  std::atomic<std::uint64_t> generation_ = 0;
+  std::atomic<bool> is_auth_enabled_ = true;
 
   mutable std::mutex mutex_;
   std::shared_ptr<const ActiveAuthState> current_state_ = std::make_shared<ActiveAuthState>();

@@ -118,10 +118,16 @@ Permissions effective_permissions(const AuthState& state, const User& user) {
   return combined;
 }
 
-bool has_administrator(const AuthState& state) {
-  return std::ranges::any_of(state.users, [&](const auto& entry) {
-    return effective_permissions(state, entry.second).admin;
+bool is_administrator(const AuthState& state, const User& user) {
+  return std::ranges::any_of(user.roles, [&](const std::string& name) {
+    const Permissions* role = find_role(state, name);
+    return role != nullptr && role->admin;
   });
+}
+
+bool has_administrator(const AuthState& state) {
+  return std::ranges::any_of(
+      state.users, [&](const auto& entry) { return is_administrator(state, entry.second); });
 }
 
 bool has_root_user(const AuthState& state) {

@@ -86,7 +86,10 @@ const Permissions* find_role(const AuthState& state, std::string_view name);
 // key, as can_read() and can_write() require.
 Permissions effective_permissions(const AuthState& state, const User& user);
 
-// Returns true if at least one user has a role with the admin permission.
+// Returns true if `user` has a role with the admin permission.
+bool is_administrator(const AuthState& state, const User& user);
+
+// Returns true if at least one user is an administrator.
 bool has_administrator(const AuthState& state);
 
 // Returns true if the user "root" exists and has the role "root", which etcd's rules require while

@@ -19,26 +19,11 @@ bool is_worth_extending(const AccessToken& token, WallInstant new_expiry, Durati
          token.is_expired(new_expiry - std::min<Duration>(ttl / 3, std::chrono::hours(1)));
 }
 
-// The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
-// and are not issued again after a restore.
-void assign_random_lease_id(kv::Request& request) {
-  auto* txn_request = std::get_if<kv::TxnRequest>(&request);
-  if (txn_request == nullptr) {
-    return;
-  }
-  kv::Txn& txn = txn_request->txn;
-  const auto grants_lease = [](const std::vector<kv::Operation>& operations) {
-    return !operations.empty() && std::holds_alternative<kv::GrantLeaseOp>(operations.front());
-  };
-  if (grants_lease(txn.then_ops) || grants_lease(txn.else_ops)) {
-    txn.new_lease_id = {1 + net::secure_random_number() % (json_safe_limit - 1)};
-  }
-}
-
 }  // namespace
 
 const ActiveAuthState& Authorizer::current_state() {
-  if (current_state_ == nullptr || current_state_->revision != service_.revision()) {
+  if (current_state_ == nullptr || generation_ != service_.generation()) {
+    generation_ = service_.generation();
     current_state_ = service_.current_state();
     const auto& tokens = current_state_->state.tokens;
     // Keep cached secrets only for the tokens that still exist.
@@ -50,20 +35,16 @@ const ActiveAuthState& Authorizer::current_state() {
   return *current_state_;
 }
 
-void Authorizer::submit(AuthContext* auth_context,
-                        kv::Request&& request,
-                        Instant deadline,
-                        RequestOrigin&& origin,
-                        ResponseCallback&& done) {
-  if (!exclude_empty_key(request)) {
-    return post_error({kv::ErrorCode::bad_request, "a key must have at least one character"},
-                      std::move(done));
-  }
-  assign_random_lease_id(request);
-  if (auth_context == nullptr) {
-    return callbacks_.submit(std::move(request), deadline, std::move(origin), std::move(done));
-  }
-  auth_context->submit({std::move(request), deadline, std::move(origin), std::move(done)});
+void Authorizer::read_header(Instant deadline, ResponseCallback done) {
+  callbacks_.submit(kv::MembersRequest{kv::ReadConsistency::local},
+                    deadline,
+                    {},
+                    [done = std::move(done)](replica::ClientResponse response) {
+                      if (!std::holds_alternative<kv::Error>(response.body)) {
+                        response.body = kv::NotFound{};
+                      }
+                      done(response);
+                    });
 }
 
 void Authorizer::post_error(kv::Error error, ResponseCallback done) {
@@ -73,14 +54,13 @@ void Authorizer::post_error(kv::Error error, ResponseCallback done) {
 void Authorizer::refresh_state(Instant deadline, AuthCallback done) {
   auto on_response = [this, done = std::move(done)](const replica::ClientResponse& response) {
     if (const auto* found = std::get_if<kv::GetResponse>(&response.body)) {
-      service_.update_state(found->mod_revision, found->value);
+      service_.update_state(AuthSource::cluster, {found->mod_revision, found->value});
     } else if (const auto* error = std::get_if<kv::Error>(&response.body)) {
       return done(*error);
     } else {
       return done(kv::Error{kv::ErrorCode::quorum_timeout,
                             "timed out waiting for a leader to confirm the current permissions"});
     }
-    service_.mark_caught_up();
     done(std::nullopt);
   };
   callbacks_.submit(kv::GetAuthRequest{}, deadline, {}, std::move(on_response));
@@ -101,9 +81,7 @@ void Authorizer::start_shared_refresh() {
     return;
   }
   is_refreshing_ = true;
-  // Every request waits for this read until the node has started, so it gets a request's timeout.
-  const bool is_starting = service_.has_etcd_rules() && !service_.has_caught_up();
-  refresh_state(callbacks_.now() + (is_starting ? startup_timeout : refresh_timeout),
+  refresh_state(callbacks_.now() + refresh_timeout,
                 [this, waiters = waiting_refreshes_.pop_all()](const AuthResult& failure) {
                   for (const AuthCallback& waiter : waiters) {
                     waiter(failure);
@@ -111,27 +89,6 @@ void Authorizer::start_shared_refresh() {
                   is_refreshing_ = false;
                   start_shared_refresh();
                 });
-}
-
-// All waiting calls share one local request, to which the node responds once it has started.
-void Authorizer::await_startup(const Requester& requester, AuthCallback done) {
-  const bool is_first = awaiting_startup_.empty();
-  if (const auto dropped = awaiting_startup_.push(requester, std::move(done))) {
-    (*dropped)(too_many_attempts_error());
-  }
-  if (!is_first) {
-    return;
-  }
-  auto on_response = [this](const replica::ClientResponse& response) {
-    const auto* error = std::get_if<kv::Error>(&response.body);
-    for (const AuthCallback& waiter : awaiting_startup_.pop_all()) {
-      waiter(error != nullptr ? AuthResult(*error) : std::nullopt);
-    }
-  };
-  callbacks_.submit(kv::MembersRequest{kv::ReadConsistency::local},
-                    callbacks_.now() + startup_timeout,
-                    {},
-                    on_response);
 }
 
 void Authorizer::write_state(Revision expected_revision,
@@ -142,7 +99,7 @@ void Authorizer::write_state(Revision expected_revision,
   auto on_response =
       [this, record, done = std::move(done)](const replica::ClientResponse& response) {
         if (std::holds_alternative<kv::AppliedResponse>(response.body)) {
-          service_.update_state(record.revision, record.bytes);
+          service_.update_state(AuthSource::cluster, record);
         }
         done(response);
       };
@@ -178,6 +135,24 @@ void Authorizer::run_hash_job(const Requester& requester,
   };
   service_.hash_queue().submit(
       requester, {std::move(account), run, [finish] { finish(too_many_attempts_error()); }});
+}
+
+void Authorizer::run_login_in_turn(std::function<void(std::function<void()>)> login) {
+  logins_.push_back(std::move(login));
+  if (logins_.size() == 1) {
+    start_next_login();
+  }
+}
+
+void Authorizer::start_next_login() {
+  logins_.front()([this] {
+    post([this] {
+      logins_.pop_front();
+      if (!logins_.empty()) {
+        start_next_login();
+      }
+    });
+  });
 }
 
 // An expired token must stay expired, even on a member whose clock is behind.

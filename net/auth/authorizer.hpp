@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -33,6 +34,9 @@ struct RequestOrigin {
   // The client's connection; null for a request that the node makes on its own behalf.
   std::shared_ptr<net::ClientAccount> account{};
   RequestPurpose purpose = RequestPurpose::ordinary;
+  // How long the client itself waits. Until then, the time that the request spends in a queue that
+  // advances does not count toward its deadline.
+  Instant client_deadline{};
   // Set by AuthContext when it allows the request. Lets the replica reject the request if the users
   // and roles have changed since then.
   std::optional<kv::AuthGuard> guard{};
@@ -66,9 +70,11 @@ struct IssuedToken {
   AccessToken stored;        // The entry in AuthState::tokens.
 };
 
-// The entry point through which one server thread submits client requests to the replica. It also
-// holds what the AuthContexts of that thread share: a snapshot of the auth state, a cache of
-// verified secrets, the login tokens to extend, and the open streams.
+// One server thread's only path to the replica. A client's request takes it through
+// AuthContext::submit(), and so never without an authorization decision. The requests that the node
+// makes for itself each have a method here. This class also holds what the AuthContexts of its
+// thread share: a snapshot of the auth state, a cache of verified secrets, the login tokens to
+// issue and to extend, and the open streams.
 //
 // Not thread-safe: only its own thread may call it, and its `done` callbacks run on that thread.
 // Call HashQueue::stop() before destroying it, because hash jobs refer to it.
@@ -76,7 +82,7 @@ class Authorizer {
  public:
   // How long try_refresh_state() waits for the leader to confirm the auth state.
   static constexpr Duration refresh_timeout = std::chrono::seconds(1);
-  // How long a request waits for a node with etcd's access rules to start.
+  // How long a request without a timeout of its own waits for the node to load or to recover.
   static constexpr Duration startup_timeout = std::chrono::seconds(5);
   // Maximum number of try_refresh_state() calls that wait for the next read.
   static constexpr std::size_t waiting_refreshes_max = 4096;
@@ -96,42 +102,35 @@ class Authorizer {
   // Returns the service that holds the node's users, roles, tokens and audit log for all threads.
   AuthService& service() { return service_; }
 
-  // Returns the functions through which this object reads the clocks, submits requests to the
-  // replica and posts tasks to its own thread.
-  const Callbacks& callbacks() const { return callbacks_; }
+  // These call the Callbacks of the same names.
+  Instant now() const { return callbacks_.now(); }
+
+  WallInstant wall_now() const { return callbacks_.wall_now(); }
+
+  void post(std::function<void()> task) const { callbacks_.post(std::move(task)); }
 
   // Returns the newest auth state that this node knows, without contacting the leader. The
   // reference is valid until the next call of this function.
   const ActiveAuthState& current_state();
 
-  // Returns true if every client is allowed, so that submit() needs no AuthContext. That is the
-  // case while TLS is disabled and this node has never seen stored users, roles or tokens.
-  // Under etcd's rules it is never the case, because another member may enable authentication at
-  // any time.
-  bool can_skip_auth() const {
-    return !service_.has_etcd_rules() && service_.tls_mode() == TlsMode::disabled &&
-           service_.revision() == Revision{};
+  // Reads changes for the watch feed, which serves all users and checks their permissions itself.
+  void read_changes(kv::WatchRequest request, Duration timeout, ResponseCallback done) {
+    callbacks_.submit(std::move(request), now() + timeout, {}, std::move(done));
   }
 
-  // Authorizes `request` for the client of `auth_context` and passes it to the replica. `done` runs
-  // later with the response; a denied request gets a kv::Error and has no effect.
-  //
-  // `auth_context` must have been authenticated. It may be null while can_skip_auth() is true,
-  // which skips authorization. A lease that the request grants without an ID gets a random one.
-  void submit(AuthContext* auth_context,
-              kv::Request&& request,
-              Instant deadline,
-              RequestOrigin&& origin,
-              ResponseCallback&& done);
+  // Passes `done` a response that has only this member's term and revisions, or an error. It needs
+  // no leader, but waits until the node has loaded its data.
+  void read_header(Instant deadline, ResponseCallback done);
+
   // Schedules `done` to run on this thread with `error` as the response. As with a response from
   // the replica, `done` never runs before this call returns.
   void post_error(kv::Error error, ResponseCallback done);
 
   // ---- Reading and writing the auth state ----
 
-  // Brings this node's copy of the users, roles and tokens up to date with a linearizable read, and
-  // then calls AuthService::mark_caught_up(). `done` receives nullopt on success, or an error such
-  // as `quorum_timeout` if the read fails or does not finish by `deadline`.
+  // Brings this node's state, including the users, roles and tokens, up to date with a linearizable
+  // read, which waits until the node has recovered. `done` receives nullopt on success, or an error
+  // such as `quorum_timeout` if the read fails or does not finish by `deadline`.
   void refresh_state(Instant deadline, AuthCallback done);
   // Brings this node's copy of the users, roles and tokens up to date with a linearizable read.
   // Unlike refresh_state(), it runs one read at a time, and all calls that arrive during a read
@@ -139,9 +138,6 @@ class Authorizer {
   // success, an error after at most twice refresh_timeout, or `busy` if too many calls are waiting
   // and `requester` has the most.
   void try_refresh_state(const Requester& requester, AuthCallback done);
-  // Calls `done` with nullopt once this node has loaded its store, which needs no leader. `done`
-  // receives an error if the node does not start in time, or `busy` as in try_refresh_state().
-  void await_startup(const Requester& requester, AuthCallback done);
 
   // Replaces the auth state of `expected_revision` with `state` by compare-and-swap. `done`
   // receives the replica's response: a kv::AppliedResponse, or `auth_changed` if another update
@@ -164,7 +160,11 @@ class Authorizer {
                     std::function<void()> job,
                     AuthCallback done);
 
-  // ---- Extending login tokens ----
+  // ---- Login tokens ----
+
+  // Runs `login` once all earlier ones have called their argument, which `login` must also do,
+  // exactly once. Concurrent logins would conflict, since each replaces the whole auth state.
+  void run_login_in_turn(std::function<void(std::function<void()> on_finished)> login);
 
   // Records a use of `token`, whose ID is `id`, at `now`. A valid login token is extended in the
   // background, and an expired one is kept from being pruned. Other tokens do not change.
@@ -186,6 +186,9 @@ class Authorizer {
   void reauthorize_streams();
 
  private:
+  friend class AuthContext;
+
+  void start_next_login();
   // Starts one read for all waiting try_refresh_state() calls, unless one is in flight.
   void start_shared_refresh();
   // Starts to write pending_extensions_, unless a write is in flight or has started recently.
@@ -196,15 +199,18 @@ class Authorizer {
   AuthService& service_;
   const Callbacks callbacks_;
   std::shared_ptr<const ActiveAuthState> current_state_;
+  std::uint64_t generation_ = 0;  // Of current_state_, or older.
 
   FairQueue<AuthCallback> waiting_refreshes_{waiting_refreshes_max};
   bool is_refreshing_ = false;
-  FairQueue<AuthCallback> awaiting_startup_{waiting_refreshes_max};
 
   // The verified secrets of existing tokens, by their hashes. Saves a hash for each request.
   std::map<std::string, std::string> verified_secrets_;
   std::map<std::uint64_t, AuthCallback> hash_job_callbacks_;  // By job ID.
   std::uint64_t last_job_id_ = 0;
+
+  // The first one is running. Their clients have proved a password, and count toward the budget.
+  std::deque<std::function<void(std::function<void()>)>> logins_;
 
   // The new expiry of login tokens, by token ID. An entry stays until the auth state reflects it.
   std::map<std::string, WallInstant> pending_extensions_;

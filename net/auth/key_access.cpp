@@ -130,7 +130,12 @@ struct AccessCollector {
             [&](const kv::GetRequest& get) {
               access.read_ranges.push_back(kv::single_key_range(get.key));
             },
-            [&](const kv::RangeRequest& range) { access.read_ranges.push_back(range.range); },
+            [&](const kv::RangeRequest& range) {
+              // Only HashKV asks for a hash. It is keyed and covers all keys, so it reveals none.
+              if (range.mode != kv::RangeMode::hash) {
+                access.read_ranges.push_back(range.range);
+              }
+            },
             [&](const kv::WatchRequest& watch) { access.read_ranges.push_back(watch.range); },
             [&](const kv::PutRequest& put) {
               for (const kv::PutOp& op : put.pairs) {

@@ -54,19 +54,18 @@ struct AuthCall {
       : context(service_context.shared_from_this()),
         respond(responder),
         op{service_context.auth_context(),
-           service_context.authorizer().callbacks().now() + ServiceContext::request_timeout,
+           service_context.authorizer().now() + ServiceContext::request_timeout,
            [responder](const kv::Response& body) { responder(to_auth_status(body)); }} {}
 
   // Adds a header to `response` and sends it. The header is read without the client's credentials,
   // because this call may have revoked the client's own permissions.
   void send_response(ProtoResponse response = {}) const {
-    const auto anonymous = context->with_auth_context(nullptr);
-    anonymous->submit(
-        kv::StatusRequest{},
-        [anonymous, responder = respond, response](const replica::ClientResponse& result) mutable {
-          anonymous->write_header(*response.mutable_header(), result);
-          responder(std::move(response));
-        });
+    context->authorizer().read_header(op.deadline,
+                                      [self = context, responder = respond, response](
+                                          const replica::ClientResponse& result) mutable {
+                                        self->write_header(*response.mutable_header(), result);
+                                        responder(std::move(response));
+                                      });
   }
 
   // Applies `edit` to the replicated auth state, then sends an empty response or the error.

@@ -179,13 +179,12 @@ void handle_member_list(ServiceContext& context,
     if (!linearizable) {
       return send_member_list(*self, is_complete, false, respond);
     }
-    self->with_auth_context(nullptr)->submit(
-        kv::GetRequest{"leader-probe"},
-        [self, is_complete, respond](const replica::ClientResponse& result) {
-          std::holds_alternative<kv::Error>(result.body)
-              ? respond(to_grpc_status(result.body))
-              : send_member_list(*self, is_complete, true, respond);
-        });
+    auth::Authorizer& authorizer = self->authorizer();
+    authorizer.refresh_state(authorizer.now() + ServiceContext::request_timeout,
+                             [self, is_complete, respond](const auth::AuthResult& failure) {
+                               failure ? respond(to_grpc_status(*failure))
+                                       : send_member_list(*self, is_complete, true, respond);
+                             });
   };
   // Patroni lists the members before it logs in. etcd 3.6.6 sends such a client the complete list.
   context.authorizer().service().has_etcd_rules()

@@ -162,7 +162,9 @@ void call_method(const Method& method,
                  const std::shared_ptr<ServiceContext>& context,
                  const http::Request& request,
                  const http::Responder& respond) {
-  auto parsed = parse_json_requests(request.body, method, context->options());
+  const auto memory = std::make_shared<net::Charge>();
+  auto parsed =
+      parse_json_requests(request.body, method, context->options(), *request.account, *memory);
   if (const auto* error = std::get_if<grpc::Status>(&parsed)) {
     return respond(json_error_response(*error));
   }
@@ -171,7 +173,8 @@ void call_method(const Method& method,
       .credentials = gateway_credentials(*context, request),
       .requires_leader = has_leader != nullptr && *has_leader == "true",
       .auth_context = std::static_pointer_cast<auth::AuthContext>(request.auth_context),
-      .wire_format = WireFormat::json};
+      .wire_format = WireFormat::json,
+      .charges = method.is_long_lived() ? nullptr : memory};
   const std::shared_ptr<Handler> handler = Handler::open(method, context, std::move(options));
   const CountedHandler counted(method, *context, handler);
   for (std::unique_ptr<ProtoMessage>& message : std::get<JsonRequests>(parsed)) {
@@ -206,8 +209,7 @@ void authenticate_gateway_request(const std::shared_ptr<ServiceContext>& context
                                   const http::Request& request,
                                   const http::Admission& admission) {
   const Method* method = request.method == "POST" ? method_for(request.path) : nullptr;
-  if (method == nullptr || (method->required == auth::RequiredPermission::keys &&
-                            context->authorizer().can_skip_auth())) {
+  if (method == nullptr) {
     return admission.accept();
   }
   const auto auth_context = std::make_shared<auth::AuthContext>(

@@ -37,12 +37,12 @@ grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context) {
                                         metadata.authorization,
                                         metadata.account},
                         .requires_leader = metadata.requires_leader,
+                        .timeout = metadata.timeout,
                         .wire_format = WireFormat::protobuf,
                         .charges = metadata.charges};
     return grpc::AcceptedCall{.call = Handler::open(*method, context, std::move(options)),
                               .is_streaming = method->is_long_lived(),
-                              .is_public = method->required == auth::RequiredPermission::none &&
-                                           !context->authorizer().can_skip_auth(),
+                              .is_public = method->required == auth::RequiredPermission::none,
                               .counters = context->counters_of(*method)};
   };
 }

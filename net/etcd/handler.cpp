@@ -5,6 +5,8 @@
 #include "net/etcd/methods.hpp"
 #include "net/etcd/request_limits.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace graftd::etcd {
@@ -14,6 +16,9 @@ namespace {
 // each.
 constexpr std::size_t buffered_bytes_max = 2 << 20;
 constexpr std::size_t buffered_request_overhead = 128;
+
+// Stands for no timeout, and does not overflow the clock.
+constexpr Duration timeout_max = std::chrono::years(10);
 
 grpc::Status no_leader_error() { return etcd_error(grpc::StatusCode::unavailable, "no leader"); }
 
@@ -35,16 +40,23 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
                                        CallOptions options) {
   std::shared_ptr<Handler> handler = method.make_handler();
   handler->method_ = &method;
-  handler->context_ = context->with_account(options.credentials.account);
-  handler->account_ = options.credentials.account;
+  handler->was_authenticated_ = options.auth_context != nullptr;
+  auth::Authorizer& authorizer = context->authorizer();
+  handler->context_ = context->for_client(
+      handler->was_authenticated_ ? std::move(options.auth_context)
+                                  : std::make_shared<auth::AuthContext>(
+                                        authorizer,
+                                        std::move(options.credentials),
+                                        required_permission(method, authorizer.service().rules()),
+                                        std::string(method.name)),
+      authorizer.now() + std::min(options.timeout.value_or(timeout_max), timeout_max));
   handler->charges_ = std::move(options.charges);
   handler->wire_format_ = options.wire_format;
-  handler->start(std::move(options));
+  handler->start(options.requires_leader);
   return handler;
 }
 
-void Handler::start(CallOptions options) {
-  const bool requires_leader = options.requires_leader;
+void Handler::start(bool requires_leader) {
   const replica::LeaderContact contact =
       requires_leader ? context_->options().leader_contact() : replica::LeaderContact::present;
   // When the leader crashes, its clients reopen their streams on other members in the middle of the
@@ -53,42 +65,20 @@ void Handler::start(CallOptions options) {
   if (contact != replica::LeaderContact::present && !awaits_election) {
     return abort(no_leader_error());
   }
-  const bool ends_with_leader = requires_leader && method_->is_long_lived();
-  if (method_->required == auth::RequiredPermission::keys &&
-      context_->authorizer().can_skip_auth() && !ends_with_leader) {
-    is_running_ = true;  // Authentication is disabled, so the call needs no auth context.
-    if (account_ != nullptr && account_->trust() == net::Trust::anonymous) {
-      account_->identify("", net::Trust::user);
-    }
-    return;
-  }
-  const auth::RequiredPermission required =
-      required_permission(*method_, context_->authorizer().service().rules());
-  was_authenticated_ = options.auth_context != nullptr;
-  auto auth_context = was_authenticated_
-                          ? std::move(options.auth_context)
-                          : std::make_shared<auth::AuthContext>(context_->authorizer(),
-                                                                std::move(options.credentials),
-                                                                required,
-                                                                std::string(method_->name));
-  const auto anonymous =
-      std::exchange(context_, context_->with_auth_context(std::move(auth_context)));
-  if (ends_with_leader) {
+  if (requires_leader && method_->is_long_lived()) {
     on_leader_lost_ =
         std::make_shared<std::function<void()>>(if_alive([this] { abort(no_leader_error()); }));
     context_->bind_to_leader(on_leader_lost_);
   }
-  awaits_election ? await_election(*anonymous) : authenticate();
+  awaits_election ? await_election() : authenticate();
 }
 
-void Handler::await_election(ServiceContext& anonymous) {
-  const auto on_read = [this](const replica::ClientResponse& result) {
-    const bool has_leader = std::holds_alternative<kv::GetResponse>(result.body) ||
-                            std::holds_alternative<kv::NotFound>(result.body);
-    has_leader ? authenticate() : abort(no_leader_error());
-  };
-  anonymous.submit(
-      kv::GetRequest{"leader-probe"}, context_->options().election_timeout, if_alive(on_read));
+void Handler::await_election() {
+  auth::Authorizer& authorizer = context_->authorizer();
+  authorizer.refresh_state(authorizer.now() + context_->options().election_timeout,
+                           if_alive([this](const auth::AuthResult& failure) {
+                             failure ? abort(no_leader_error()) : authenticate();
+                           }));
 }
 
 void Handler::authenticate() {
@@ -125,16 +115,22 @@ grpc::Status denial_status(const auth::AuthContext& client, const kv::Error& err
 }
 
 void Handler::deny(const kv::Error& error) {
-  const auto& client = context_->auth_context();
-  abort(client != nullptr ? denial_status(*client, error) : to_grpc_status(error));
+  abort(denial_status(*context_->auth_context(), error));
 }
 
 // ---- requests ----
 
 void Handler::on_message(std::string_view bytes) {
   std::unique_ptr<ProtoMessage> request(method_->request_prototype().New());
-  if (std::optional<grpc::Status> error = parse_request(bytes, context_->options(), *request)) {
+  net::Charge memory;
+  if (std::optional<grpc::Status> error =
+          parse_request(bytes, context_->options(), account(), memory, *request)) {
     return abort(*std::move(error));
+  }
+  // A long-lived call keeps only what it charges itself.
+  if (memory.amount() > 0 && !method_->is_long_lived()) {
+    charges_ = std::make_shared<std::pair<std::shared_ptr<const void>, net::Charge>>(
+        charges_, std::move(memory));
   }
   on_parsed_message(std::move(request));
 }
@@ -190,11 +186,8 @@ void Handler::accept_requests() {
 
 std::shared_ptr<const void> Handler::try_charge_request(std::size_t bytes) const {
   auto charges = std::make_shared<grpc::CallCharges>();
-  if (account_ == nullptr) {
-    return charges;
-  }
-  charges->request = account_->try_charge(net::Resource::requests);
-  charges->request_bytes = account_->try_charge(net::Resource::request_bytes, bytes);
+  charges->request = account().try_charge(net::Resource::requests);
+  charges->request_bytes = account().try_charge(net::Resource::request_bytes, bytes);
   return charges->request && charges->request_bytes ? charges : nullptr;
 }
 
@@ -225,7 +218,7 @@ void Handler::send_message(const ProtoMessage& response) {
 }
 
 void Handler::send_encoded(grpc::Output response) {
-  if (account_ == nullptr || !account_->is_evicted()) {
+  if (!account().is_evicted()) {
     send_output(std::move(response));
   } else {
     finish({grpc::StatusCode::unavailable, "graftd: the connection is being closed"});

@@ -70,8 +70,9 @@ struct CallOptions {
   // True if the client sent etcd's "hasleader: true" metadata, which asks the member to fail the
   // call while it has no leader.
   bool requires_leader = false;
-  // Set if the transport has already authenticated the client for this method. `credentials` then
-  // only supplies the account.
+  std::optional<Duration> timeout{};  // How long the client waits; nullopt for no limit.
+  // Set if the transport has already authenticated the client for this method. `credentials` is
+  // then unused.
   std::shared_ptr<auth::AuthContext> auth_context{};
   WireFormat wire_format = WireFormat::protobuf;
   // Optional. What the transport has charged for the call. It is held until the handler and all
@@ -122,7 +123,7 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
 
   // Returns the account of the client's connection, to which the handler charges what it holds.
   // Not available in constructors.
-  net::ClientAccount& account() const { return *account_; }
+  net::ClientAccount& account() const { return *context_->account(); }
 
   // Counts a request of `bytes` toward the client's share until the result is released. Returns
   // null if the share is used up. For long-lived calls, which the transport does not count.
@@ -189,11 +190,11 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Called when is_half_closed() becomes true while the call is running.
   virtual void on_requests_done() {}
 
-  // Checks the leader requirement and begins authentication, unless the call needs none.
-  void start(CallOptions options);
-  // Authenticates the client if a linearizable read through `anonymous` succeeds within an election
-  // timeout, and aborts the call otherwise.
-  void await_election(ServiceContext& anonymous);
+  // Checks the leader requirement and begins authentication.
+  void start(bool requires_leader);
+  // Authenticates the client if a linearizable read succeeds within an election timeout, and aborts
+  // the call otherwise.
+  void await_election();
   void authenticate();
   void on_authenticated();
   // Passes `request` to the method, followed by the buffered requests until the method pauses.
@@ -211,12 +212,11 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
 
   const Method* method_ = nullptr;
   std::shared_ptr<ServiceContext> context_;
-  std::shared_ptr<net::ClientAccount> account_;
   std::shared_ptr<const void> charges_;
   // Registered with ServiceContext::bind_to_leader(), which holds only a weak pointer to it.
   std::shared_ptr<std::function<void()>> on_leader_lost_;
 
-  bool is_running_ = false;         // The client has been authenticated, or does not need to be.
+  bool is_running_ = false;         // The client has been authenticated.
   bool was_authenticated_ = false;  // By the transport; see CallOptions::auth_context.
   bool is_half_closed_ = false;
   bool is_paused_ = false;

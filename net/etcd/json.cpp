@@ -285,16 +285,22 @@ void append_message(std::string& out, const ProtoMessage& message) {
 
 std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view body,
                                                              const Method& method,
-                                                             const Options& options) {
+                                                             const Options& options,
+                                                             net::ClientAccount& account,
+                                                             net::Charge& memory) {
   constexpr std::size_t values_per_streamed_request = 4;
   const ProtoMessage& prototype = method.request_prototype();
   const std::size_t values_max = method.is_streaming
                                      ? json_requests_max * values_per_streamed_request
                                      : request_fields_max(options);
-  if (net::has_more_json_values_than(body, values_max) &&
-      (!may_have_nested_txn(body, prototype) ||
-       net::has_more_json_values_than(body, nested_txn_fields_max(options)))) {
+  const std::size_t nested_max = std::max(values_max, nested_txn_fields_max(options));
+  const std::size_t values = net::count_json_values(body, nested_max);
+  if (values > nested_max || (values > values_max && !may_have_nested_txn(body, prototype))) {
     return too_many_fields_error(prototype);
+  }
+  memory = account.try_charge_fields(values);
+  if (!memory) {
+    return out_of_memory_error(account);
   }
   std::string_view remaining =
       body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));

@@ -24,10 +24,13 @@ using JsonRequests = std::vector<std::unique_ptr<ProtoMessage>>;
 // Parses `body`, a sequence of JSON objects, into requests of `method`, ignoring unknown fields. An
 // empty body counts as "{}". A unary method uses only the first object. Returns INVALID_ARGUMENT if
 // an object is malformed, is nested more than 32 levels deep, has a bytes field that is not padded
-// standard base64, or exceeds a limit of request_limits.hpp. Values are counted before parsing.
+// standard base64, or exceeds a limit of request_limits.hpp. Before parsing, the values are
+// counted and charged to `account`, in `memory`.
 std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view body,
                                                              const Method& method,
-                                                             const Options& options);
+                                                             const Options& options,
+                                                             net::ClientAccount& account,
+                                                             net::Charge& memory);
 
 // Serializes `message` in protobuf's JSON mapping, with the field names of the .proto file.
 std::string to_json(const ProtoMessage& message);

@@ -42,8 +42,7 @@ std::vector<std::pair<Duration, LeaseId>> sort_by_expiry(
 void read_leases(ServiceContext& context,
                  kv::LeasesRequest request,
                  ServiceContext::ResponseCallback done) {
-  api::read_lease_pages(context.authorizer(),
-                        context.auth_context(),
+  api::read_lease_pages(context.auth_context(),
                         std::move(request),
                         ServiceContext::request_timeout,
                         {.op_id = {}, .account = context.account()},
@@ -127,8 +126,8 @@ class KeepAliveHandler final
         waiting_.capacity() * sizeof(LeaseId) + renewed_.capacity() * sizeof(kv::LeaseRenewal);
     if (memory_) {
       memory_.resize(bytes);
-    } else if (context().account() != nullptr) {
-      memory_ = context().account()->charge(net::Resource::memory, bytes);
+    } else {
+      memory_ = account().charge(net::Resource::memory, bytes);
     }
   }
 

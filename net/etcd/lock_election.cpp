@@ -2,6 +2,7 @@
 
 #include "core/json_writer.hpp"
 #include "net/api/watch_set.hpp"
+#include "net/etcd/range_output.hpp"
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
 #include "net/etcd/submit_txn.hpp"
@@ -65,11 +66,68 @@ bool is_compacted(const kv::Response& body) {
   return error != nullptr && error->code == kv::ErrorCode::compacted;
 }
 
-// Returns the key with the lowest create revision, or null if `kvs` is empty.
-const kv::KeyValue* oldest_key(const std::vector<kv::KeyValue>& kvs) {
-  const auto found = std::ranges::min_element(
-      kvs, {}, [](const kv::KeyValue& kv) { return kv.versioned.metadata.create_revision; });
-  return found == kvs.end() ? nullptr : &*found;
+Revision created_at(const kv::KeyValue& kv) { return kv.versioned.metadata.create_revision; }
+
+// What is known about the contenders for a lock or an election at one revision. There may be any
+// number of them, so only two keys are kept.
+struct Contenders {
+  Revision own_revision{};  // The create revision of the reader's key, or 0 if it has none.
+  std::string own_key{};
+  bool has_own_key = false;
+  std::optional<kv::KeyValue> oldest{};
+  std::optional<kv::KeyValue> predecessor{};  // The last key that was created before the reader's.
+  replica::ClientResponse result{};  // The first page without its keys, or the failed response.
+
+  void add(const kv::KeyValue& kv) {
+    has_own_key = has_own_key || (kv.key == own_key && created_at(kv) == own_revision);
+    if (!oldest || created_at(kv) < created_at(*oldest)) {
+      oldest = kv;
+    }
+    if (created_at(kv) < own_revision &&
+        (!predecessor || created_at(kv) > created_at(*predecessor))) {
+      predecessor = kv;
+    }
+  }
+
+  // Returns null if the read has failed.
+  const kv::RangeResponse* range() const { return std::get_if<kv::RangeResponse>(&result.body); }
+};
+
+using ContendersCallback = std::function<void(const Contenders&)>;
+
+// Reads the page that `request` asks for and all later ones, and adds their keys to `contenders`.
+void read_contenders(ServiceContext& context,
+                     kv::RangeRequest request,
+                     Contenders contenders,
+                     ContendersCallback done) {
+  const bool is_first = !request.continue_at;
+  request.paging = kv::Paging::pinned;
+  request.counts_values = false;
+  auto on_page = [self = context.shared_from_this(),
+                  is_first,
+                  pages = PageCursor({.range = request.range}),
+                  contenders = std::move(contenders),
+                  done = std::move(done)](const replica::ClientResponse& result) mutable {
+    const auto* page = std::get_if<kv::RangeResponse>(&result.body);
+    if (is_first || page == nullptr) {
+      contenders.result = result;
+    }
+    if (page == nullptr) {
+      return done(contenders);
+    }
+    std::get<kv::RangeResponse>(contenders.result.body).result = {};
+    for (const kv::KeyValue& kv : page->result.kvs) {
+      contenders.add(kv);
+    }
+    pages.advance(page->result);
+    pages.has_next()
+        ? read_contenders(*self, pages.next_request(), std::move(contenders), std::move(done))
+        : done(contenders);
+  };
+  context.submit(std::move(request),
+                 ServiceContext::request_timeout,
+                 std::move(on_page),
+                 is_first ? auth::RequestPurpose::ordinary : auth::RequestPurpose::next_page);
 }
 
 // One contender for a lock or an election. It creates its key, waits until no older key remains
@@ -106,12 +164,12 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     }
     kv::TxnRequest grant;
     grant.txn.then_ops.emplace_back(kv::GrantLeaseOp{{}, default_lease_ttl});
-    submit<kv::TxnResponse>(
+    context_->submit(
         std::move(grant),
-        ServiceContext::request_timeout,
-        [](Waiter& self, const replica::ClientResponse&, const kv::TxnResponse& granted) {
-          self.lease = std::get<kv::GrantLeaseResult>(granted.result.results.front()).id;
-          self.create_key();
+        [weak = weak_from_this(), charges = charges_](const replica::ClientResponse& result) {
+          if (const auto self = weak.lock()) {
+            self->on_lease_granted(result.body);
+          }
         });
   }
 
@@ -121,25 +179,16 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   Revision create_revision;
 
  private:
-  // Submits `request` and calls `on_success` if the outcome is an `Expected`. After a compaction
-  // the waiters are read again; any other outcome ends the wait.
-  template <class Expected, class Callback>
-  void submit(kv::Request request, Duration timeout, Callback on_success) {
-    context_->submit(std::move(request),
-                     timeout,
-                     [weak = weak_from_this(), charges = charges_, on_success](
-                         const replica::ClientResponse& result) {
-                       const auto self = weak.lock();
-                       if (self == nullptr) {
-                         return;
-                       }
-                       if (const auto* expected = std::get_if<Expected>(&result.body)) {
-                         return on_success(*self, result, *expected);
-                       }
-                       self->on_failure(result.body);
-                     });
+  void on_lease_granted(const kv::Response& body) {
+    const auto* granted = std::get_if<kv::TxnResponse>(&body);
+    if (granted == nullptr) {
+      return finish(to_grpc_status(body));
+    }
+    lease = std::get<kv::GrantLeaseResult>(granted->result.results.front()).id;
+    create_key();
   }
 
+  // After a compaction the waiters are read again; any other failure ends the wait.
   void on_failure(const kv::Response& body) {
     is_compacted(body) ? read_waiters() : finish(to_grpc_status(body));
   }
@@ -194,33 +243,29 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   }
 
   void read_waiters() {
-    submit<kv::RangeResponse>(
-        kv::RangeRequest{.range = waiter_range(name)},
-        ServiceContext::request_timeout,
-        [](Waiter& self, const replica::ClientResponse& result, const kv::RangeResponse& range) {
-          self.on_waiters(result, range);
-        });
+    read_contenders(*context_,
+                    {.range = waiter_range(name)},
+                    {.own_revision = create_revision, .own_key = key},
+                    [weak = weak_from_this()](const Contenders& waiters) {
+                      if (const auto self = weak.lock()) {
+                        self->on_waiters(waiters);
+                      }
+                    });
   }
 
   // Finishes if this waiter's key is the oldest or is missing. Otherwise watches only the key
   // created just before it, so that each deletion wakes only one waiter.
-  void on_waiters(const replica::ClientResponse& result, const kv::RangeResponse& range) {
-    const kv::KeyValue* predecessor = nullptr;
-    bool has_own_key = false;
-    for (const kv::KeyValue& kv : range.result.kvs) {
-      const Revision revision = kv.versioned.metadata.create_revision;
-      has_own_key = has_own_key || (kv.key == key && revision == create_revision);
-      if (revision < create_revision &&
-          (predecessor == nullptr || revision > predecessor->versioned.metadata.create_revision)) {
-        predecessor = &kv;
-      }
+  void on_waiters(const Contenders& waiters) {
+    if (waiters.range() == nullptr) {
+      return on_failure(waiters.result.body);
     }
-    if (!has_own_key) {
+    if (!waiters.has_own_key) {
       return finish(grpc::Status{grpc::StatusCode::unknown, "mutex: session is expired"});
     }
-    must_withdraw_ = predecessor != nullptr;
-    predecessor == nullptr ? finish(result)
-                           : await_delete(predecessor->key, range.revision.next(), result);
+    must_withdraw_ = waiters.predecessor.has_value();
+    waiters.predecessor
+        ? await_delete(waiters.predecessor->key, waiters.range()->revision.next(), waiters.result)
+        : finish(waiters.result);
   }
 
   void await_delete(const std::string& predecessor_key,
@@ -377,15 +422,18 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     const kv::ReadConsistency consistency =
         revision == Revision{} ? kv::ReadConsistency::linearizable : kv::ReadConsistency::local;
     is_watching_ = false;
-    context().submit(
-        kv::RangeRequest{.range = *candidates_, .revision = revision, .consistency = consistency},
-        if_alive([this](const replica::ClientResponse& result) {
-          const auto* range = std::get_if<kv::RangeResponse>(&result.body);
-          range != nullptr ? on_candidates(result, *range) : on_failure(result.body);
-        }));
+    read_contenders(context(),
+                    {.range = *candidates_, .revision = revision, .consistency = consistency},
+                    {},
+                    if_alive([this](const Contenders& candidates) { on_candidates(candidates); }));
   }
 
-  void on_candidates(const replica::ClientResponse& result, const kv::RangeResponse& range) {
+  void on_candidates(const Contenders& candidates) {
+    const replica::ClientResponse& result = candidates.result;
+    if (candidates.range() == nullptr) {
+      return on_failure(result.body);
+    }
+    const kv::RangeResponse& range = *candidates.range();
     if (watch_ == nullptr) {
       watch_ = context().make_watch_set(account(), while_alive([this] { return check_change(); }));
     }
@@ -394,8 +442,8 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
       return on_failure(*error);
     }
     is_watching_ = true;
-    const kv::KeyValue* leader = oldest_key(range.result.kvs);
-    if (leader != nullptr && leader->versioned.mod_revision != sent_revision_) {
+    const std::optional<kv::KeyValue>& leader = candidates.oldest;
+    if (leader && leader->versioned.mod_revision != sent_revision_) {
       sent_revision_ = leader->versioned.mod_revision;
       send_leader(*leader, result, range.revision);
     }
@@ -463,20 +511,21 @@ void handle_proclaim(ServiceContext& context,
 void handle_leader(ServiceContext& context,
                    const pb::LeaderRequest& request,
                    const Responder<pb::LeaderResponse>& respond) {
-  context.submit(
-      kv::RangeRequest{.range = waiter_range(request.name())},
-      [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
-        const auto* range = std::get_if<kv::RangeResponse>(&result.body);
-        if (range == nullptr) {
-          return respond(to_grpc_status(result.body));
+  read_contenders(
+      context,
+      {.range = waiter_range(request.name())},
+      {},
+      [self = context.shared_from_this(), respond](const Contenders& candidates) {
+        if (candidates.range() == nullptr) {
+          return respond(to_grpc_status(candidates.result.body));
         }
-        const kv::KeyValue* leader = oldest_key(range->result.kvs);
-        if (leader == nullptr) {
+        if (!candidates.oldest) {
           return respond(grpc::Status{grpc::StatusCode::unknown, "election: no leader"});
         }
         pb::LeaderResponse response;
-        self->write_header(*response.mutable_header(), result, range->revision);
-        write_key_value(*response.mutable_kv(), *leader);
+        self->write_header(
+            *response.mutable_header(), candidates.result, candidates.range()->revision);
+        write_key_value(*response.mutable_kv(), *candidates.oldest);
         respond(std::move(response));
       });
 }

@@ -119,15 +119,23 @@ void handle_status(ServiceContext& context,
         static_cast<std::int64_t>(std::max<std::uint64_t>(status.quota.used_bytes(), 1)));
     response.set_dbsizeinuse(response.dbsize());
     response.set_dbsizequota(static_cast<std::int64_t>(status.quota.limit_bytes));
-    response.set_raftindex(status.commit_index.value);
+    // A recovering member knows no commit index. Operators compare the logs of such members in
+    // order to choose the one from which to force a new cluster.
+    response.set_raftindex((status.is_recovering ? status.last_index : status.commit_index).value);
     response.set_raftappliedindex(status.applied_index.value);
-    response.set_raftterm(status.term.value);
+    response.set_raftterm((status.is_recovering ? status.last_term : status.term).value);
     response.set_islearner(status.is_member && !status.is_voter);
     response.mutable_downgradeinfo()->set_enabled(false);
     if (status.leader) {
       response.set_leader(status.leader_member_id);
     } else {
       response.add_errors("etcdserver: no leader");
+    }
+    if (status.is_recovering) {
+      response.add_errors("graftd: this member is recovering");
+    }
+    if (status.disk_space != DiskSpace::enough) {
+      response.add_errors("graftd: the disk is full");
     }
     for (const kv::Alarm& alarm : status.quota.alarms.all()) {
       // This is the protobuf text format of an AlarmMember, as etcd prints it.
@@ -155,10 +163,10 @@ void handle_alarm(ServiceContext& context,
   const kv::Alarm alarm{static_cast<kv::AlarmType>(type), request.memberid()};
   const auto change = activates ? raise_alarm : disarm_alarm;
   const auto admin = context.auth_context()->requiring(auth::RequiredPermission::admin);
-  admin->authenticate([self = context.with_auth_context(admin), change, alarm, respond](
-                          const auth::AuthResult& error) {
-    error ? respond(to_grpc_status(*error)) : change(*self, alarm, respond);
-  });
+  admin->authenticate(
+      [self = context.for_client(admin), change, alarm, respond](const auth::AuthResult& error) {
+        error ? respond(to_grpc_status(*error)) : change(*self, alarm, respond);
+      });
 }
 
 void handle_defragment(ServiceContext& /*context*/,
@@ -175,8 +183,6 @@ void handle_hash(ServiceContext& context,
   });
 }
 
-// The keyed hash of all keys reveals nothing about them, so the caller needs only the method's
-// permission, and the read is made without its credentials.
 void handle_hash_kv(ServiceContext& context,
                     const pb::HashKVRequest& request,
                     const Responder<pb::HashKVResponse>& respond) {
@@ -199,14 +205,13 @@ void handle_hash_kv(ServiceContext& context,
   };
   const Revision revision{
       static_cast<std::uint64_t>(std::max<std::int64_t>(request.revision(), 0))};
-  context.with_auth_context(nullptr)->submit(
-      kv::RangeRequest{.range = kv::prefix_range(""),
-                       .revision = revision,
-                       .consistency = kv::ReadConsistency::local,
-                       .mode = kv::RangeMode::hash,
-                       .is_paged = true},
-      scan_timeout,
-      on_read);
+  context.submit(kv::RangeRequest{.range = kv::prefix_range(""),
+                                  .revision = revision,
+                                  .consistency = kv::ReadConsistency::local,
+                                  .mode = kv::RangeMode::hash,
+                                  .paging = kv::Paging::pinned},
+                 scan_timeout,
+                 on_read);
 }
 
 }  // namespace graftd::etcd

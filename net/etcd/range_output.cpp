@@ -67,7 +67,7 @@ kv::RangeRequest PageCursor::next_request() const {
   return {.range = range_,
           .limit = limit_,
           .consistency = kv::ReadConsistency::local,
-          .is_paged = true,
+          .paging = kv::Paging::pinned,
           .continue_at = point_};
 }
 

@@ -26,7 +26,7 @@ kv::RangeRequest first_page_request(const pb::RangeRequest& request, kv::RangeOp
                                                 : kv::ReadConsistency::linearizable,
           .mode = read.mode,
           .keys_only = !RangeOptions(request).needs_values(),
-          .is_paged = true};
+          .paging = kv::Paging::pinned};
 }
 
 class RangeHandler final : public ResultHandler {

@@ -40,6 +40,8 @@ class FieldScanner {
     return in.ok() ? Result::ok : Result::malformed;
   }
 
+  std::size_t fields() const { return fields_; }
+
  private:
   using Field = google::protobuf::FieldDescriptor;
 
@@ -144,13 +146,18 @@ std::optional<grpc::Status> check_request_size(const google::protobuf::Message& 
   return fits ? std::nullopt : std::optional(request_too_large_error());
 }
 
+grpc::Status out_of_memory_error(const net::ClientAccount& account) {
+  return {grpc::StatusCode::resource_exhausted,
+          "graftd: " + account.describe_refusal(net::Resource::memory)};
+}
+
 std::optional<grpc::Status> parse_request(std::string_view bytes,
                                           const Options& options,
+                                          net::ClientAccount& account,
+                                          net::Charge& memory,
                                           google::protobuf::Message& request) {
-  constexpr std::size_t unscanned_bytes_max = 512;  // Most requests, which cannot be expensive.
-  const bool is_small = bytes.size() <= unscanned_bytes_max;
-  switch (is_small ? FieldScanner::Result::ok
-                   : FieldScanner(options).scan(bytes, *request.GetDescriptor())) {
+  FieldScanner scanner(options);
+  switch (scanner.scan(bytes, *request.GetDescriptor())) {
     case FieldScanner::Result::ok:
       break;
     case FieldScanner::Result::malformed:
@@ -160,10 +167,15 @@ std::optional<grpc::Status> parse_request(std::string_view bytes,
     case FieldScanner::Result::text_too_long:
       return request_too_large_error();
   }
+  memory = account.try_charge_fields(scanner.fields());
+  if (!memory) {
+    return out_of_memory_error(account);
+  }
   if (!parse_message(bytes, request)) {
     return malformed_request_error();
   }
-  if (!is_small) {
+  // Discarding visits the message by reflection, which is too slow for every small request.
+  if (constexpr std::size_t kept_bytes_max = 512; bytes.size() > kept_bytes_max) {
     request.DiscardUnknownFields();
   }
   return check_request_size(request, bytes.size(), options);

@@ -41,11 +41,16 @@ std::optional<grpc::Status> check_request_size(const google::protobuf::Message& 
                                                std::size_t bytes,
                                                const Options& options);
 
+// Returns the error for a request for which `account` has refused the memory.
+grpc::Status out_of_memory_error(const net::ClientAccount& account);
+
 // Parses `bytes`, in protobuf's binary format, into `request` and drops unknown fields. Returns an
-// error if the request is malformed or exceeds a limit. The fields are counted first, because two
-// bytes of input can make the parser allocate a hundred.
+// error if the request is malformed or exceeds a limit. Two bytes of input can make the parser
+// allocate a hundred, so the fields are first counted and charged to `account`, in `memory`.
 std::optional<grpc::Status> parse_request(std::string_view bytes,
                                           const Options& options,
+                                          net::ClientAccount& account,
+                                          net::Charge& memory,
                                           google::protobuf::Message& request);
 
 }  // namespace graftd::etcd

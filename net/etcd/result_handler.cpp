@@ -48,9 +48,8 @@ void ResultHandler::send_response(const replica::ClientResponse& result, bool wa
 }
 
 void ResultHandler::read_page(kv::RangeRequest request, PageCallback on_page) {
-  const net::ClientAccount* client = context().account().get();
   const bool checks_socket = ++pages_read_ % pages_per_disconnect_check == 0 && sent_bytes_ == 0;
-  if (client != nullptr && (checks_socket ? client->is_abandoned() : client->is_gone())) {
+  if (checks_socket ? account().is_abandoned() : account().is_gone()) {
     return fail({grpc::StatusCode::unavailable, "graftd: the connection is being closed"});
   }
   const auto on_response = [this,
@@ -130,9 +129,6 @@ void ResultHandler::send_next_piece() {
 
 // Only a sorted range grows after the first charge.
 bool ResultHandler::charge_response(bool may_refuse) {
-  if (context().account() == nullptr) {
-    return true;
-  }
   const std::size_t bytes = response_encoder_.held_bytes();
   if (!charge_) {
     charge_ = account().charge(net::Resource::memory, bytes);

@@ -24,17 +24,11 @@ ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
   std::call_once(silenced, [] { google::protobuf::SetLogHandler(nullptr); });
 }
 
-std::shared_ptr<ServiceContext> ServiceContext::with_auth_context(
-    std::shared_ptr<auth::AuthContext> auth_context) const {
+std::shared_ptr<ServiceContext> ServiceContext::for_client(
+    std::shared_ptr<auth::AuthContext> client, Instant client_deadline) const {
   auto context = std::make_shared<ServiceContext>(*this);
-  context->auth_context_ = std::move(auth_context);
-  return context;
-}
-
-std::shared_ptr<ServiceContext> ServiceContext::with_account(
-    std::shared_ptr<net::ClientAccount> account) const {
-  auto context = std::make_shared<ServiceContext>(*this);
-  context->account_ = std::move(account);
+  context->auth_context_ = std::move(client);
+  context->client_deadline_ = client_deadline;
   return context;
 }
 
@@ -42,11 +36,11 @@ void ServiceContext::submit(kv::Request request,
                             Duration timeout,
                             ResponseCallback done,
                             auth::RequestPurpose purpose) {
-  authorizer_.submit(auth_context_.get(),
-                     std::move(request),
-                     authorizer_.callbacks().now() + timeout,
-                     {.op_id = {}, .account = account_, .purpose = purpose},
-                     std::move(done));
+  auth_context_->submit(
+      std::move(request),
+      authorizer_.now() + timeout,
+      {.op_id = {}, .account = account(), .purpose = purpose, .client_deadline = client_deadline_},
+      std::move(done));
 }
 
 std::shared_ptr<api::WatchSet> ServiceContext::make_watch_set(net::ClientAccount& account,
@@ -134,13 +128,9 @@ grpc::Status to_grpc_status(const kv::Error& error) {
   return {grpc::StatusCode::invalid_argument, "graftd: " + error.message};
 }
 
-// A write with an unknown outcome may have been applied, so its status must not be one that clients
-// consider safe to retry.
 grpc::Status to_grpc_status(const kv::Response& body) {
-  if (const auto* error = std::get_if<kv::Error>(&body)) {
-    return to_grpc_status(*error);
-  }
-  return {grpc::StatusCode::unknown, "context deadline exceeded"};
+  const auto* error = std::get_if<kv::Error>(&body);
+  return to_grpc_status(error != nullptr ? *error : kv::Error{kv::ErrorCode::quorum_timeout, ""});
 }
 
 }  // namespace graftd::etcd

@@ -2,7 +2,7 @@
 
 #include "core/replica/effects.hpp"
 #include "net/api/watch_feed.hpp"
-#include "net/auth/authorizer.hpp"
+#include "net/auth/auth_context.hpp"
 #include "net/grpc/call.hpp"
 #include "net/grpc/call_stats.hpp"
 
@@ -52,9 +52,9 @@ struct Options {
   bool has_leader() const { return leader_contact() == replica::LeaderContact::present; }
 };
 
-// Gives etcd handlers access to the replica: it submits their requests through the authorizer and
-// fills in response headers. Each HTTP worker thread has one context without credentials, from
-// which with_account() and with_auth_context() derive a copy for each call.
+// Gives etcd handlers access to the replica: it submits their requests with the client's
+// permissions and fills in response headers. Each HTTP worker thread has one context without a
+// client, which can submit nothing, and from which for_client() derives a copy for each call.
 //
 // Not thread-safe: use it only on its Authorizer's thread. Must be owned by a shared_ptr.
 class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
@@ -65,25 +65,20 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // The default time limit for one request to the replica.
   static constexpr Duration request_timeout = std::chrono::seconds(5);
 
-  // Creates a context without credentials, whose requests are not checked against any user's
-  // permissions. `authorizer` must outlive this object and its copies.
+  // Creates a context without a client. `authorizer` must outlive this object and its copies.
   ServiceContext(auth::Authorizer& authorizer, Options options);
 
-  // Returns a copy of this context whose requests are checked against the permissions of the client
-  // in `auth_context`. If `auth_context` is null, the copy skips the permission checks.
-  std::shared_ptr<ServiceContext> with_auth_context(
-      std::shared_ptr<auth::AuthContext> auth_context) const;
+  // Returns a copy of this context for the requests of `client`, which waits for its responses
+  // until `client_deadline`.
+  std::shared_ptr<ServiceContext> for_client(std::shared_ptr<auth::AuthContext> client,
+                                             Instant client_deadline = {}) const;
 
-  // Returns a copy of this context whose requests are scheduled and charged as those of the
-  // connection `account`, which may be null.
-  std::shared_ptr<ServiceContext> with_account(std::shared_ptr<net::ClientAccount> account) const;
-
-  // Returns the account of the client's connection, or null if there is none.
-  const std::shared_ptr<net::ClientAccount>& account() const { return account_; }
-
-  // Returns the client on whose behalf requests are submitted. Null means that requests skip the
-  // permission checks.
+  // Returns the client on whose behalf requests are submitted. This function, account() and
+  // submit() require a context from for_client().
   const std::shared_ptr<auth::AuthContext>& auth_context() const { return auth_context_; }
+
+  // Returns the account of the client's connection.
+  const std::shared_ptr<net::ClientAccount>& account() const { return auth_context_->account(); }
 
   // Returns the Authorizer through which this context submits requests to the replica.
   auth::Authorizer& authorizer() { return authorizer_; }
@@ -139,9 +134,9 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
 
   auth::Authorizer& authorizer_;
   std::shared_ptr<auth::AuthContext> auth_context_;
-  std::shared_ptr<net::ClientAccount> account_;
+  Instant client_deadline_{};
   Options options_;
-  // These are shared with the copies that with_auth_context() makes.
+  // These are shared with the copies that for_client() makes.
   std::shared_ptr<api::WatchFeed> watch_feed_;
   std::shared_ptr<LeaderBoundStreams> leader_bound_ = std::make_shared<LeaderBoundStreams>();
   std::shared_ptr<std::vector<grpc::MethodCounters>> counters_;  // In the order of all_methods().
@@ -155,7 +150,7 @@ grpc::Status etcd_error(grpc::StatusCode code, std::string_view text);
 grpc::Status to_grpc_status(const kv::Error& error);
 // Converts a replica response that is not the expected result to an error status. A kv::Error
 // becomes the equivalent etcd error. Anything else means that the outcome is unknown, and becomes
-// UNKNOWN with "context deadline exceeded".
+// etcd's timeout, UNAVAILABLE with "request timed out", after which its client repeats no write.
 grpc::Status to_grpc_status(const kv::Response& body);
 
 }  // namespace graftd::etcd

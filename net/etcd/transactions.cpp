@@ -17,7 +17,7 @@ namespace {
 class DeleteRangeHandler final : public ResultHandler {
   void dispatch(const ProtoMessage& message) override {
     request_ = static_cast<const pb::DeleteRangeRequest&>(message);
-    kv::TxnRequest txn{.txn = {}, .is_paged = true};
+    kv::TxnRequest txn{.txn = {}, .paging = kv::Paging::pinned};
     if (ValidationError error = add_operation(txn.txn.then_ops, request_)) {
       return finish(*std::move(error));
     }
@@ -42,11 +42,10 @@ class DeleteRangeHandler final : public ResultHandler {
 class TxnHandler final : public ResultHandler {
   void dispatch(const ProtoMessage& message) override {
     const auto& request = static_cast<const pb::TxnRequest&>(message);
-    kv::TxnRequest txn{.txn = {}, .is_paged = true};
+    kv::TxnRequest txn{.txn = {}, .paging = kv::Paging::pinned};
     if (ValidationError error = convert_txn(txn.txn, request, context().options().txn_ops_max)) {
       return finish(*std::move(error));
     }
-    charge_operations(txn.txn);
     can_write_ = !kv::is_read_only(txn.txn);
     if (!can_write_ && is_serializable(request)) {
       txn.consistency = kv::ReadConsistency::local;
@@ -66,18 +65,6 @@ class TxnHandler final : public ResultHandler {
     add_result_fields(response(), request_, txn->result, txn->revision);
     pb::TxnRequest().Swap(&request_);
     send_response(result, can_write_);
-  }
-
-  // The transport charges a request by its encoded size, but an operation of a few bytes takes
-  // hundreds in memory.
-  void charge_operations(const kv::Txn& txn) {
-    constexpr std::size_t operation_bytes = 512;
-    constexpr std::size_t uncharged_max = 128;
-    const std::size_t count = kv::count_operations(txn);
-    if (count > uncharged_max && context().account() != nullptr) {
-      operations_charge_ =
-          context().account()->charge(net::Resource::memory, count * operation_bytes);
-    }
   }
 
   // Copies what determines the response, which excludes the comparisons and the values.
@@ -101,7 +88,6 @@ class TxnHandler final : public ResultHandler {
   }
 
   pb::TxnRequest request_;
-  net::Charge operations_charge_;
   bool can_write_ = false;
 };
 

@@ -127,7 +127,7 @@ struct AcceptedCall {
   // starts immediately and does not count toward Limits::active_calls_max. Other calls receive
   // exactly one message.
   bool is_streaming = false;
-  // True if the method needs no credentials although other methods do. Its messages are limited to
+  // True if the method needs no credentials. Its messages are limited to
   // Limits::anonymous_message_bytes_max.
   bool is_public = false;
   // Optional. The connection counts the call here (call_stats.hpp).

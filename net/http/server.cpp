@@ -143,7 +143,7 @@ void Server::State::start_session(const net::ListenAddress& address, Socket::Tcp
   const auto session =
       std::make_shared<Session>(shared_from_this(), Socket(std::move(socket)), remote);
   sessions.insert(session);
-  session->start(address.plaintext);
+  session->start(address);
   schedule_sweep();
 }
 

@@ -41,7 +41,8 @@ Session::Session(std::shared_ptr<Server::State> state, Socket socket, std::strin
       remote_(std::move(remote)),
       buffer_(state_->options.header_bytes_max) {}
 
-void Session::start(bool plaintext) {
+void Session::start(const net::ListenAddress& listener) {
+  allows_http2_ = state_->http2_handler && !listener.http1_only;
   const auto on_evicted = [&loop = state_->loop, weak = weak_from_this()](net::Resource) {
     boost::asio::post(loop, [weak] {
       if (const std::shared_ptr<Session> session = weak.lock()) {
@@ -61,12 +62,12 @@ void Session::start(bool plaintext) {
   account_->set_socket(socket_.next_layer().native_handle());
   set_timeout(state_->options.header_timeout);
   request_deadline_ = SteadyClock::now() + state_->options.request_timeout;
-  if (plaintext || !state_->options.certificates) {
+  if (listener.plaintext || !state_->options.certificates) {
     return read();
   }
   socket_.charge_to(*account_);
   // A connection beyond the limit may make one priority request, which only HTTP/1.1 provides for.
-  const bool offers_http2 = state_->http2_handler && !is_over_limit_;
+  const bool offers_http2 = allows_http2_ && !is_over_limit_;
   socket_.async_handshake(
       state_->options.certificates,
       state_->options.requires_client_certificate ? tls::Role::mutual_server : tls::Role::server,
@@ -159,7 +160,7 @@ bool Session::process_header() {
     }
     return false;
   }
-  if (state_->http2_handler && bytes.starts_with(http2_line)) {
+  if (allows_http2_ && bytes.starts_with(http2_line)) {
     is_over_limit_ ? reject_connection() : upgrade_to_http2();
     return false;
   }

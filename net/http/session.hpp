@@ -93,9 +93,9 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   // ("ip:port").
   Session(std::shared_ptr<Server::State> state, Socket socket, std::string remote);
 
-  // Opens the connection's account, performs the TLS handshake if TLS is configured and
-  // `plaintext` is false, and starts reading the first request.
-  void start(bool plaintext);
+  // Opens the connection's account, performs the TLS handshake if TLS is configured and `listener`
+  // is not plaintext, and starts reading the first request.
+  void start(const net::ListenAddress& listener);
   void admit(std::shared_ptr<Exchange> exchange, std::shared_ptr<void> auth_context) override;
   void respond(std::uint64_t request_id, Response response, net::Charge request_memory) override;
   void write_chunk(std::uint64_t request_id, Chunk chunk) override;
@@ -209,6 +209,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   SteadyClock::time_point transfer_start_;                // Of the current body or blocked write.
   // The budget had no room for the connection, so it may make only a single priority request.
   bool is_over_limit_ = false;
+  bool allows_http2_ = false;
   bool reading_ = false;  // A read is pending; there is at most one.
   bool close_after_response_ = false;
   bool is_head_request_ = false;  // If true, the response body is omitted.

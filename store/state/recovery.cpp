@@ -135,7 +135,7 @@ void load_block(VerifiedState& state, const Block& block) {
 
 // Replays all blocks, and returns the result of SQLite's quick_check. In a large database, a second
 // thread reads ahead and runs the check.
-std::optional<std::string> load_blocks(VerifiedState& state) {
+std::optional<std::string> load_blocks(VerifiedState& state, LoadProgress& progress) {
   const std::uint64_t generation = state.row.generation;
   Statement& query = state.statements.read_blocks.bind(generation, std::uint64_t{0});
   BlockBatch batch = read_block_batch(query, generation);
@@ -143,6 +143,7 @@ std::optional<std::string> load_blocks(VerifiedState& state) {
   const auto load_batch = [&] {
     for (const Block& block : batch.blocks) {
       load_block(state, block);
+      progress.loaded_bytes += block.keys.size() + block.values.size();
     }
   };
   while (!batch.is_last) {
@@ -204,6 +205,7 @@ void create_state_database(DataDirectory& directory, const raft::Identity& ident
 std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& directory,
                                                      const raft::Identity& identity,
                                                      Position log_base) {
+  const LoadProgress::Scope loading(directory.load_progress(), "state.db");
   check_header(directory);
   std::unique_ptr<VerifiedState> state;
   with_read_errors_translated(
@@ -217,7 +219,8 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
         state->row = read_snapshot_row(state->statements.read_snapshot);
         check_origin(directory, state->row, identity, log_base);
         read_records(*state);
-        const std::optional<std::string> page_error = load_blocks(*state);
+        const std::optional<std::string> page_error =
+            load_blocks(*state, directory.load_progress());
         finish_loading(*state);
         check_state_hash(*state);
         if (page_error) {

@@ -111,6 +111,7 @@ class FullDisk(unittest.TestCase):
             node = cluster.nodes[0].start("-disk-reserve", "4000000")
             cluster.wait_leader()
             self.assertEqual(node.put("a", "1").status, 200)
+            self.assertEqual(node.put("old", "1").status, 200)
             for free_bytes in (2_000_000, 0):
                 disk.fill(free_bytes)
                 wait_until("detection of low disk space", lambda: node.status()["disk_space"] != "enough")
@@ -119,6 +120,10 @@ class FullDisk(unittest.TestCase):
                 self.assertIn("free some space", response.json()["error"]["message"])
                 self.assertEqual(node.get("a").json(), {"a": "1"})
                 self.assertEqual(node.get("b").status, 404)
+                self.assertEqual(node.request("GET", "/health").json(), {"health": "false", "reason": "DISK FULL"})
+                self.assertEqual(node.request("GET", "/readyz").status, 200)
+                if free_bytes:  # A delete may use the reserve.
+                    self.assertEqual(node.request("DELETE", "/key/old").status, 200)
                 disk.free()
                 wait_until("a successful write", lambda: node.put("b", "2").status == 200)
                 self.assertEqual(node.request("DELETE", "/key/b").status, 200)

@@ -65,12 +65,14 @@ void add_etcd_storage(metrics::TextWriter& out, const MetricsInput& input) {
             "Equal to the total size, because the store needs no defragmentation.",
             size);
   out.gauge("etcd_debugging_mvcc_keys_total", "Number of keys in the store.", status.keys);
+  const Revisions revisions =
+      status.is_recovering ? Revisions{.current = Revision{}} : status.revisions;
   out.gauge("etcd_debugging_mvcc_current_revision",
             "Latest revision of the store.",
-            status.revisions.current.value);
+            revisions.current.value);
   out.gauge("etcd_debugging_mvcc_compact_revision",
             "Revision of the latest compaction.",
-            status.revisions.compacted.value);
+            revisions.compacted.value);
   out.gauge("etcd_debugging_mvcc_watcher_total",
             "Open watches on this member.",
             std::uint64_t{input.budget.stats().used.watches});

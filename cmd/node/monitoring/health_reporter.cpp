@@ -93,6 +93,7 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
   const kv::StatusResponse& status = inputs.status;
   const Instant now = inputs.now.mono;
   is_disk_full_ = status.disk_space == DiskSpace::none;
+  const bool is_memory_scarcer = status.quota.memory_percent() > status.quota.used_percent();
   diagnosis::MemberReport result{
       .id = status.id.text,
       .role = std::string(status.is_member && !status.is_voter ? "learner"
@@ -101,8 +102,10 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
       .running_us = (now - running_since_).count(),
       .elections = count_elections(status, now),
       .db_bytes = static_cast<std::int64_t>(status.quota.used_bytes()),
-      .live_bytes = static_cast<std::int64_t>(status.quota.binding_bytes()),
-      .quota_bytes = static_cast<std::int64_t>(status.quota.limit_bytes),
+      .live_bytes = static_cast<std::int64_t>(is_memory_scarcer ? status.quota.memory_bytes
+                                                                : status.quota.binding_bytes()),
+      .quota_bytes = static_cast<std::int64_t>(is_memory_scarcer ? status.quota.memory_limit_bytes
+                                                                 : status.quota.limit_bytes),
       .quota_member = status.quota_member.text,
       .disk_full = status.disk_space != DiskSpace::enough};
   if (status.quota.alarms.has(kv::AlarmType::no_space)) {

@@ -247,6 +247,12 @@ void add_quota(metrics::TextWriter& out, const kv::StatusResponse& status) {
   out.gauge("graftd_history_bytes",
             "Part of graftd_quota_used_bytes that a compaction can free.",
             status.quota.history_bytes);
+  out.gauge("graftd_quota_memory_bytes",
+            "Limit on the memory of the data; a second bound beside a strict quota.",
+            status.quota.memory_limit_bytes);
+  out.gauge("graftd_quota_memory_used_bytes",
+            "Memory of the data that counts against graftd_quota_memory_bytes.",
+            status.quota.memory_bytes);
   out.gauge("graftd_quota_alarm",
             "1 if the NOSPACE alarm is active, otherwise 0.",
             bool_to_sample(status.quota.alarms.has(kv::AlarmType::no_space)));

@@ -99,6 +99,22 @@ void Checker::check_snapshot_metadata(const Node& node, const kv::SnapshotMetada
   ledger_.check_configuration(index, metadata.configuration_index, metadata.configuration);
 }
 
+void Checker::on_response(const Node& node, const replica::ClientResponse& response) {
+  if (!std::holds_alternative<kv::GetResponse>(response.body) &&
+      !std::holds_alternative<kv::RangeResponse>(response.body) &&
+      !std::holds_alternative<kv::WatchResponse>(response.body)) {
+    return;
+  }
+  Revision& served = served_revisions_[node.id()];
+  require(response.revisions.current >= served, "a node never goes back in time (R7)", [&] {
+    return fmt::format("{} serves revision {} after {}",
+                       node.id().text,
+                       response.revisions.current.value,
+                       served.value);
+  });
+  served = response.revisions.current;
+}
+
 void Checker::check_quota(const Node& node) {
   const kv::StatusResponse status = node.replica().status(node.now().mono);
   const kv::QuotaStatus& quota = status.quota;

@@ -53,6 +53,10 @@ class Checker {
   // entries and configuration changes, and records the commits in ledger().
   void on_events(const Node& node, const std::vector<event::Event>& events);
 
+  // Checks that a response with keys or changes does not come from an older revision than an
+  // earlier one of the same node, even across restarts.
+  void on_response(const Node& node, const replica::ClientResponse& response);
+
   // Checks that the quota figures of a running node match those that other nodes had at the same
   // applied index, and that its history fits in the quota.
   void check_quota(const Node& node);
@@ -185,6 +189,7 @@ class Checker {
   Ledger ledger_;
   std::vector<NodeView> views_;
   std::vector<Position> last_position_at_start_;
+  std::map<NodeId, Revision> served_revisions_;
   std::map<Term, NodeId> leaders_;
   // Identifies a voter by its storage ID and lost incarnation, so that a wiped or rolled-back disk
   // counts as a different voter.

@@ -226,7 +226,8 @@ const KeyModel::Keys* KeyModel::keys_at(Revision revision) const {
 std::uint64_t KeyModel::live_bytes() const {
   std::uint64_t bytes = leases_.size() * kv::Quota::bytes_per_lease;
   for (const auto& [key, versioned] : *keys_at(current_revision_)) {
-    bytes += kv::Quota::key_cost(key.size(), versioned.value.size(), versioned.metadata.lease);
+    bytes +=
+        kv::Quota::key_cost(key.size(), versioned.value.size(), versioned.metadata.lease).memory;
   }
   return bytes;
 }

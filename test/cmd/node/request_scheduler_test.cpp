@@ -31,17 +31,19 @@ class SchedulerFixture {
             const std::string& key,
             auth::RequestPurpose purpose = auth::RequestPurpose::ordinary,
             http::Mailbox* responses = nullptr) {
-    scheduler_.submit({key.starts_with("large scan")
-                           ? kv::Request(kv::RangeRequest{.range = kv::prefix_range(key)})
-                           : kv::GetRequest{key},
-                       now + std::chrono::seconds(5),
-                       {.op_id = {}, .account = account, .purpose = purpose},
-                       [this, key](const replica::ClientResponse& response) {
-                         if (std::holds_alternative<kv::Error>(response.body)) {
-                           rejected.push_back(key);
-                         }
-                       },
-                       responses});
+    scheduler_.submit(
+        {key.starts_with("large scan")
+             ? kv::Request(kv::RangeRequest{.range = kv::prefix_range(key)})
+         : key == "keep-alive" ? kv::Request(kv::KeepAliveRequest{{{1}}})
+                               : kv::GetRequest{key},
+         now + std::chrono::seconds(5),
+         {.op_id = {}, .account = account, .purpose = purpose, .client_deadline = client_deadline},
+         [this, key](const replica::ClientResponse& response) {
+           if (std::holds_alternative<kv::Error>(response.body)) {
+             rejected.push_back(key);
+           }
+         },
+         responses});
   }
 
   void respond_to_oldest() {
@@ -62,6 +64,7 @@ class SchedulerFixture {
   std::size_t memory_used() const { return budget_->stats().used.memory; }
 
   Instant now{};
+  Instant client_deadline{};
   boost::asio::io_context loop;
   std::vector<std::string> started;
   std::vector<std::string> rejected;
@@ -69,6 +72,9 @@ class SchedulerFixture {
 
  private:
   static std::string key_of(const kv::Request& request) {
+    if (std::holds_alternative<kv::KeepAliveRequest>(request)) {
+      return "keep-alive";
+    }
     const auto* range = std::get_if<kv::RangeRequest>(&request);
     return range != nullptr ? range->range.from : std::get<kv::GetRequest>(request).key;
   }
@@ -127,6 +133,33 @@ TEST_CASE_FIXTURE(SchedulerFixture, "users take turns, however many connections 
   respond_to_oldest();
   respond_to_oldest();
   CHECK(started.back() == "bob");
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "a keep-alive does not wait for its client's other requests") {
+  const Account ann = connect("ann");
+  for (int i = 0; i < 2000; ++i) {
+    read(ann, "small");
+  }
+  read(ann, "keep-alive");
+  CHECK(started.back() == "keep-alive");
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture,
+                  "a queue that advances holds requests for their clients' time") {
+  const Account ann = connect("ann");
+  client_deadline = now + std::chrono::seconds(10);
+  for (int i = 0; i < 1024 + 10; ++i) {
+    read(ann, "small");
+  }
+  for (int round = 0; round < 3; ++round) {
+    now += std::chrono::seconds(3);
+    respond_to_oldest();
+  }
+  CHECK(started.size() == 1024 + 3);
+  CHECK(rejected.empty());
+  now += std::chrono::seconds(3);
+  respond_to_oldest();
+  CHECK(rejected.size() == 7);
 }
 
 TEST_CASE_FIXTURE(SchedulerFixture, "the next page of a read does not wait for new reads") {

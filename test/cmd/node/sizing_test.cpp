@@ -60,7 +60,7 @@ TEST_CASE_FIXTURE(FakeRoot, "the cgroup v1 limit includes ancestors that are not
 TEST_CASE("the default quota leaves room for a second store, the log and the clients") {
   for (const std::uint64_t mebibytes : {200U, 330U, 1000U, 4000U, 64'000U}) {
     const Options options = options_for_memory(mebibytes << 20);
-    CHECK(options.quota_bytes * 26 / 10 + options.client_memory_bytes +
+    CHECK(options.quota_bytes * 3 + options.client_memory_bytes +
               options.replica.follower_log_bytes_max() <=
           mebibytes << 20);
     CHECK(quota_warning(options).empty());

@@ -316,16 +316,25 @@ TEST_CASE("a revision bump compacts all earlier revisions, and writes continue f
             single_key_range("a"), {1002}, false)) == "a=2@1003 ");
 }
 
-TEST_CASE("a clock-based revision bump grows with the clock and stays exact in JSON") {
-  constexpr std::int64_t now_us = 1'800'000'000'000'000;
-  for (const std::uint64_t from :
-       {std::uint64_t{7}, std::uint64_t{now_us} - 5, std::uint64_t{now_us} * 2}) {
-    const Revision first = bumped_revision({from}, {.wall_us = now_us});
-    CHECK(first.value > from);
-    CHECK(bumped_revision({from}, {.wall_us = now_us + 1'000'000}).value ==
-          first.value + 1'000'000);
+TEST_CASE("a clock-based revision bump allows for 50,000 writes per second and keeps 14 digits") {
+  constexpr std::int64_t start_of_2026_us = 1'767'225'600'000'000;
+  constexpr std::int64_t year_us = 31'557'600'000'000;
+  constexpr std::uint64_t limit = 100'000'000'000'000;
+  CHECK(bumped_revision({7}, {.wall_us = start_of_2026_us + 2'000'000}).value == 100'000);
+  // The first and the last clock are wrong.
+  for (const std::int64_t years : {-50, 1, 60, 200}) {
+    const std::int64_t now_us = start_of_2026_us + years * year_us;
+    for (Revision revision : {Revision{7}, Revision{limit / 2}}) {
+      for (std::int64_t restores = 0; restores < 500; ++restores) {
+        const std::int64_t wall_us = now_us + restores * 60'000'000;
+        const Revision next = bumped_revision(revision, {.wall_us = wall_us});
+        REQUIRE(next.value >= revision.value + 2'000'000);
+        REQUIRE(next.value < limit);
+        REQUIRE(bumped_revision(revision, {.wall_us = wall_us + 1000}).value == next.value + 50);
+        revision = {next.value + 1'000'000};
+      }
+    }
   }
-  CHECK(bumped_revision({7}, {.wall_us = -1}).value > 1'000'000'000);
   CHECK(bumped_revision({7}, {.amount = ~std::uint64_t{0}}).value < json_safe_limit);
 }
 

@@ -34,7 +34,7 @@ struct QuotaFixture {
     Configuration configuration;
     configuration.members[{"n0"}].quota_bytes = first;
     configuration.members[{"n1"}].quota_bytes = second;
-    configuration.members[{"n1"}].strict_quota = is_second_strict;
+    configuration.members[{"n1"}].strict_quota_bytes = is_second_strict ? second : 0;
     apply(ChangeConfiguration{configuration});
   }
 
@@ -170,7 +170,7 @@ TEST_CASE_FIXTURE(QuotaFixture, "a strict quota keeps the history and its alarm"
   SUBCASE("transaction") {
     CHECK(execute(PutOp{"a", std::string(679, 'v')}) == TxnError::quota_exceeded);
   }
-  CHECK(usage.used_bytes() == 9161);
+  CHECK(usage.memory_bytes == 9161);
   CHECK(apply(Delete{"a"}) == TxnError::none);
   CHECK(store.revisions().compacted == Revision{});
   apply(CompactHistory{});
@@ -178,6 +178,23 @@ TEST_CASE_FIXTURE(QuotaFixture, "a strict quota keeps the history and its alarm"
   CHECK(put('a') == TxnError::quota_exceeded);
   apply(SetAlarm{usage.alarms.all().at(0), false});
   CHECK(put('a') == TxnError::none);
+}
+
+TEST_CASE_FIXTURE(QuotaFixture, "a strict quota counts encoded bytes, as etcd does") {
+  Configuration configuration;
+  configuration.members[{"n0"}] = {.quota_bytes = 1'000'000, .strict_quota_bytes = 8000};
+  apply(ChangeConfiguration{configuration});
+  CHECK(usage.limit_bytes == 8000);
+  // Each version takes 48 + 4 + 28 bytes, and half of the puts overwrite a key.
+  for (int i = 0; i < 100; ++i) {
+    REQUIRE(execute(PutOp{std::to_string(1000 + i % 50), std::string(28, 'v')}) == TxnError::none);
+  }
+  CHECK(usage.live_bytes == 4000);
+  CHECK(usage.history_bytes == 4000);
+  CHECK(usage.memory_bytes > 3 * usage.used_bytes());
+  CHECK(execute(PutOp{"1000", ""}) == TxnError::quota_exceeded);
+  apply(Delete{"1000"});
+  CHECK(usage.used_bytes() == 8052);
 }
 
 TEST_CASE_FIXTURE(QuotaFixture, "logins do not count toward a strict quota") {

@@ -26,7 +26,7 @@ struct ForwarderFixture : MemberFixture {
     return forwarder.on_reply(ctx, receive({2}, body), body, std::move(response));
   }
 
-  Forwarder forwarder{identity.node, raft, state, pending, responder};
+  Forwarder forwarder{identity.node, options, raft, state, pending, responder};
 };
 
 }  // namespace
@@ -39,6 +39,17 @@ TEST_CASE_FIXTURE(ForwarderFixture,
   CHECK(out.responses.empty());
   forwarder.release_responses(ctx, false);
   CHECK(std::get<kv::AppliedResponse>(response()).index == Index{7});
+}
+
+TEST_CASE_FIXTURE(ForwarderFixture, "a keep-alive is answered at once, or else repeated") {
+  const kv::KeepAliveResponse renewed{{{LeaseId{1}, 10s}}};
+  const PendingId pending_id = forward(kv::KeepAliveRequest{{{1}}});
+  wait(2s);
+  CHECK(reply(renewed, {7}) == pending_id);
+  CHECK(out.responses.empty());
+  forwarder.forward(ctx, pending_id, {"n1"});
+  CHECK_FALSE(reply(renewed, {7}));
+  CHECK(std::holds_alternative<kv::KeepAliveResponse>(response()));
 }
 
 TEST_CASE_FIXTURE(ForwarderFixture, "a request that the known leader rejects waits in the queue") {

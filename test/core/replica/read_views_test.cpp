@@ -66,10 +66,12 @@ TEST_CASE_FIXTURE(ReadViewsFixture, "a read that has timed out gets no further s
 }
 
 TEST_CASE_FIXTURE(ReadViewsFixture, "further pages can be read until their pin ends") {
-  views.start(ctx, add(kv::RangeRequest{.range = kv::prefix_range("k"), .is_paged = true}));
+  views.start(ctx,
+              add(kv::RangeRequest{.range = kv::prefix_range("k"), .paging = kv::Paging::pinned}));
   REQUIRE(page().rest_at);
-  const kv::RangeRequest next{
-      .range = kv::single_key_range("k11499"), .is_paged = true, .continue_at = page().rest_at};
+  const kv::RangeRequest next{.range = kv::single_key_range("k11499"),
+                              .paging = kv::Paging::pinned,
+                              .continue_at = page().rest_at};
   delete_and_compact();
   views.start(ctx, add(next));
   CHECK(page().kvs.size() == 1);
@@ -90,7 +92,7 @@ TEST_CASE_FIXTURE(ReadViewsFixture, "a page within a revision fails once its val
   execute(kv::Delete{"k11499"});
   const kv::RangeRequest before_delete{
       .range = kv::single_key_range("k11499"),
-      .is_paged = true,
+      .paging = kv::Paging::pinned,
       .continue_at = kv::ReadPoint{state.store().revisions().current, 0}};
   views.start(ctx, add(before_delete));
   CHECK(page().kvs.at(0).versioned.value == "v");

@@ -139,8 +139,7 @@ TEST_CASE("G6: a response that does not depend on the disk does not wait for a l
   loop.step(raft::ReceivedMessage{from_peer(raft::VoteRequest{false, false, {9}, {9}}, {9})});
   loop.flush();
   harness.drain_log();
-  loop.step(
-      ClientRequest{{1}, kv::GetRequest{"k", kv::ReadConsistency::local}, Instant::max(), ""});
+  loop.step(ClientRequest{{1}, kv::StatusRequest{}, Instant::max(), ""});
   loop.flush();
   CHECK(harness.drain_log() == "answer ");
 }
@@ -188,8 +187,7 @@ TEST_CASE("a request submitted from a response callback also gets a response") {
   LoopHarness harness;
   Loop loop(harness.replica_, harness.callbacks());
   const auto submit = [&](std::uint64_t id) {
-    loop.step(
-        ClientRequest{{id}, kv::GetRequest{"k", kv::ReadConsistency::local}, Instant::max(), ""});
+    loop.step(ClientRequest{{id}, kv::StatusRequest{}, Instant::max(), ""});
   };
   harness.on_response_ = [&] { submit(2); };
   submit(1);

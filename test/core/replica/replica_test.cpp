@@ -27,6 +27,77 @@ TEST_CASE("a cluster of one elects itself, writes and reads") {
   CHECK(std::get<kv::GetResponse>(get.responses[0].body).mod_revision == Revision{2});
 }
 
+TEST_CASE("R7: a member reports its status, but serves nothing else until it has recovered") {
+  using std::chrono::milliseconds;
+  TestServer server(bootstrap({"n0"}, voter_at("h:1")));
+  const auto local = kv::ReadConsistency::local;
+  const std::vector<kv::Request> requests = {
+      kv::GetRequest{"k", local},
+      kv::RangeRequest{.range = {}, .consistency = local},
+      kv::TxnRequest{.txn = {}, .consistency = local},
+      kv::LeasesRequest{.consistency = local, .starts_backup = true},
+      kv::WatchRequest{.range = {}, .is_continuation = true},
+      kv::GetAuthRequest{}};
+  std::uint64_t id = 0;
+  for (const kv::Request& request : requests) {
+    CHECK(server.step(start_time, client_request(++id, request)).responses.empty());
+    const Effects expired = server.step(start_time, client_request(++id, request, Duration(0)));
+    CHECK(std::get<kv::Error>(expired.responses.at(0).body)
+              .message.starts_with("this member is recovering"));
+  }
+  const ClientResponse response =
+      server.step(start_time, client_request(++id, kv::StatusRequest{})).responses.at(0);
+  CHECK(std::get<kv::StatusResponse>(response.body).is_recovering);
+  CHECK(std::get<kv::StatusResponse>(response.body).last_index == Index{1});
+  CHECK(response.revisions.current == Revision{});
+  const Effects recovered = server.step(after_start(milliseconds(2000)), Tick{});
+  CHECK(recovered.responses.size() == requests.size());
+  for (const ClientResponse& served : recovered.responses) {
+    CHECK_FALSE(std::holds_alternative<kv::Error>(served.body));
+  }
+}
+
+TEST_CASE("a result is cut short only if the request asks for pages") {
+  TestServer server(bootstrap({"n0"}, voter_at("h:1")));
+  server.elect();
+  const auto execute = [&](kv::Request request) {
+    return server.step(after_start(std::chrono::seconds(3)), client_request(1, std::move(request)))
+        .responses.at(0)
+        .body;
+  };
+  for (const char* key : {"a", "b", "c", "d", "e"}) {
+    execute(kv::PutRequest{{{key, std::string(1 << 20, 'v')}}});
+  }
+  const kv::RangeOp all{kv::prefix_range("")};
+  CHECK(std::holds_alternative<kv::Error>(execute(kv::RangeRequest{all.range})));
+  CHECK(std::holds_alternative<kv::Error>(execute(kv::TxnRequest{{.then_ops = {all}}})));
+  CHECK(std::holds_alternative<kv::UnknownOutcome>(
+      execute(kv::TxnRequest{{.then_ops = {kv::PutOp{"f", ""}, all}}})));
+  const kv::Response page =
+      execute(kv::RangeRequest{.range = all.range, .paging = kv::Paging::truncated});
+  CHECK(std::get<kv::RangeResponse>(page).result.more);
+}
+
+TEST_CASE("D6: deletes and compactions may use the disk reserve, and puts may not") {
+  TestServer server(bootstrap({"n0"}, voter_at("h:1")));
+  server.elect();
+  const Timestamps now = after_start(std::chrono::seconds(3));
+  const auto is_rejected = [&](kv::Request request) {
+    return std::holds_alternative<kv::Error>(
+        server.step(now, client_request(1, std::move(request))).responses.at(0).body);
+  };
+  REQUIRE_FALSE(is_rejected(kv::PutRequest{{{"a", "1"}, {"b", "2"}}}));
+  server.step(now, DiskSpaceChange{DiskSpace::low});
+  const kv::Txn put{.else_ops = {kv::PutOp{"c", "3"}}};
+  CHECK(is_rejected(kv::PutRequest{{{"c", "3"}}}));
+  CHECK(is_rejected(kv::TxnRequest{{.then_ops = {kv::NestedTxn{{put}}}}}));
+  CHECK_FALSE(is_rejected(kv::DeleteRequest{"a"}));
+  CHECK_FALSE(is_rejected(kv::TxnRequest{{.then_ops = {kv::DeleteRangeOp{kv::prefix_range("")}}}}));
+  CHECK_FALSE(is_rejected(kv::CompactRequest{}));
+  server.step(now, DiskSpaceChange{DiskSpace::none});
+  CHECK(is_rejected(kv::DeleteRequest{"a"}));
+}
+
 TEST_CASE("only the trace event for the response to a write has a log index") {
   Options options;
   options.trace = event::TraceLevel::full;
@@ -76,14 +147,6 @@ TEST_CASE("a server that is in no configuration never campaigns") {
     CHECK(out.messages.empty());
     CHECK(out.messages_after_persist.empty());
   }
-}
-
-TEST_CASE("a local read is served immediately, even without a leader") {
-  TestServer server({});
-  const Effects out = server.step(
-      after_start(Duration(1)), client_request(1, kv::GetRequest{"k", kv::ReadConsistency::local}));
-  REQUIRE(out.responses.size() == 1);
-  CHECK(std::holds_alternative<kv::NotFound>(out.responses[0].body));
 }
 
 TEST_CASE("the last voter cannot be removed") {

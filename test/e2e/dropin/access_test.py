@@ -96,7 +96,7 @@ class AccessRules(unittest.TestCase):
             second.kill()
             shutil.copy(old_snapshot, snapshot)  # As if the member had stopped before it saved the users.
             first.start()
-            self.assertEqual(first_status_codes(first), [503] * 4)
+            self.assertEqual(first_status_codes(first), [400, 400, 401, 401])
             self.assertEqual(request(first.client_port, "GET", "/metrics").status, 200)
             second.start()
             self.assertEqual(first_status_codes(first.wait_ready()), [400, 400, 401, 401])
@@ -145,39 +145,35 @@ class AccessRules(unittest.TestCase):
             member.output("--user", "root:r", "auth", "disable")
             self.assertIn("hidden", member.output("get", "other"))
 
-    def test_a_restart_without_quorum_does_not_reopen_the_store(self):
-        def local_read_after_restart():
-            first.kill()
-            second.kill()
-            starts = first.log().count("started graftd")
-            first.start()
-            wait_until("the restart", lambda: first.log().count("started graftd") > starts)
-            return request(first.client_port, "POST", "/v3/kv/range", '{"key":"YQ==","serializable":true}').status
-
-        with EtcdCluster(2) as cluster:
-            first, second = cluster.start().members
-            self.assertEqual(local_read_after_restart(), 200)
-            second.start().wait_ready()
-            enable_authentication(first.wait_ready())
-            self.assertIn(local_read_after_restart(), (400, 503))
-
-    def test_a_member_restarted_without_quorum_serves_its_users(self):
-        def has_saved_its_log():
-            status = request(first.client_port, "GET", "/v1/status", headers={"Authorization": root}).json()
-            return status["snapshot_index"] >= login_index
-
+    def test_a_member_restarted_without_quorum_serves_status_to_its_users_and_no_keys(self):
         with EtcdCluster(2) as cluster:
             first, second = cluster.start().members
             enable_authentication(first)
-            root, ann = log_in(first, "root", "r"), log_in(first, "ann+1", "a")
-            login_index = int(call(first, "maintenance/status", root).json()["raftIndex"])
-            wait_until("the snapshot", has_saved_its_log)
+            root = log_in(first, "root", "r")
             first.kill()
             second.kill()
             first.start()
-            wait_until("the restart", lambda: first.log().count("started graftd") == 2)
-            self.assertEqual([call(first, "kv/range", token, key="b3RoZXI=", serializable=True).status
-                              for token in (root, ann, None)], [200, 403, 400])
+            wait_until("a report on the start", lambda: "waiting for a leader" in first.log())
+            self.assertIn("still starting", first.log())
+            self.assertEqual([call(first, "maintenance/status", token).status for token in (root, None)], [200, 400])
+            read = call(first, "kv/range", root, key="b3RoZXI=", serializable=True)
+            self.assertEqual(read.status, 503)
+            self.assertIn("recovering", read.json()["message"])
+
+    def test_a_restore_drops_login_tokens(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.start().members[0]
+            enable_authentication(member)
+            token = log_in(member, "root", "r")
+            snapshot = os.path.join(cluster.directory, "backup")
+            member.output("--user", "root:r", "snapshot", "save", snapshot)
+            member.kill()
+            member.directory += "-restored"
+            result = run_graftd("restore", "-id", member.name, snapshot, member.directory)
+            self.assertEqual(result.returncode, 0, result.stderr)
+            member.start().wait_ready()
+            self.assertEqual([call(member, "kv/range", each, key="YQ==").status
+                              for each in (token, log_in(member, "root", "r"))], [401, 200])
 
     def test_a_member_that_loses_its_leader_just_after_joining_serves_local_reads(self):
         with EtcdCluster(1, flags=("--heartbeat-interval=10", "--election-timeout=100")) as cluster:

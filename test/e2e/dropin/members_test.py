@@ -99,6 +99,15 @@ class Forming(MembersTestCase):
             for member in waiting:
                 self.assert_exits(member, 1, "cannot fetch cluster info from peer urls")
 
+    def test_a_voter_that_never_started_can_be_removed_after_a_restart(self):
+        with EtcdCluster(1) as cluster:
+            member, absent = cluster.start().members[0], cluster.new_member()
+            absent_id = member.output("member", "add", absent.name, "--peer-urls", absent.peer_url).split()[1]
+            member.terminate()
+            member.start()
+            wait_until("the removal", lambda: member.etcdctl("member", "remove", absent_id).returncode == 0)
+            member.wait_ready().output("put", "k", "v")
+
     def test_a_real_etcd_is_refused_in_both_modes(self):
         with EtcdCluster(1) as cluster:
             etcd = cluster.members[0]

@@ -120,7 +120,7 @@ class Users(unittest.TestCase):
                          r'denied from=\S+ what="a request" why="cross-origin request',
                          r'allowed who=admin .* what="removed token ' + token.split(".")[0]):
                 self.assertRegex(node.stderr(), line)
-            self.assertNotIn("scrypt", pathlib.Path(node.log_path("out")).read_text())
+            self.assertNotIn("$2b$", pathlib.Path(node.log_path("out")).read_text())
             events = map(json.loads, pathlib.Path(node.log_path("out")).read_text().splitlines())
             self.assertEqual(sum(event.get("mod") == "audit" for event in events), node.stderr().count("audit: "))
             for file in filter(pathlib.Path.is_file, pathlib.Path(cluster.directory).rglob("*")):

@@ -73,6 +73,29 @@ TEST_CASE_FIXTURE(ProbedNode, "the probes of a healthy node have etcd's bodies")
   CHECK(get("/readyz?verbose").ends_with("\nwarning: the disk is full\nok\n"));
 }
 
+TEST_CASE_FIXTURE(ProbedNode, "a node that cannot write is ready, but not healthy") {
+  SUBCASE("full disk") {
+    status.disk_space = DiskSpace::low;
+    CHECK(get("/health") == "503 {\"health\":\"false\",\"reason\":\"DISK FULL\"}\n");
+  }
+  SUBCASE("frozen disk") {
+    status.is_disk_stalled = true;
+    CHECK(get("/health") == "503 {\"health\":\"false\",\"reason\":\"DISK STALLED\"}\n");
+  }
+  CHECK(get("/readyz") == "200 ok\n");
+  CHECK(get("/health?exclude=NOSPACE&serializable=true").starts_with("200"));
+}
+
+TEST_CASE_FIXTURE(ProbedNode, "a recovering node is live, but passes no check of local reads") {
+  status.is_recovering = true;
+  CHECK(get("/livez") == "200 ok\n");
+  for (const char* target : {"/readyz", "/readyz/serializable_read", "/health?serializable=true"}) {
+    const std::string response = get(target);
+    CHECK(response.starts_with("503"));
+    CHECK(response.find("this member is recovering") != std::string::npos);
+  }
+}
+
 TEST_CASE_FIXTURE(ProbedNode, "/readyz needs a caught-up voter that is in contact with a leader") {
   std::vector<kv::StatusResponse> unready(7, status);
   unready[0].leader.reset();

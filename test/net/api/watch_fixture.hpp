@@ -14,13 +14,9 @@ namespace graftd::test {
 // A single-node cluster with a WatchFeed, whose timers fire in advance_time().
 class WatchNode : public AuthNode {
  public:
-  replica::ClientResponse execute(kv::Request request) {
+  replica::ClientResponse execute(const kv::Request& request) {
     replica::ClientResponse result{};
-    authorizer.submit(nullptr,
-                      std::move(request),
-                      authorizer.callbacks().now() + std::chrono::seconds(5),
-                      {},
-                      [&](const replica::ClientResponse& response) { result = response; });
+    submit_directly(request, [&](const replica::ClientResponse& response) { result = response; });
     run_pending();
     return result;
   }

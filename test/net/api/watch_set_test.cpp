@@ -23,14 +23,15 @@ namespace {
 struct WatchReader {
   explicit WatchReader(WatchNode& watched, std::string_view remote = "127.0.0.1:1")
       : node(watched),
-        set(std::make_shared<WatchSet>(node.feed, nullptr, node.connect(remote), [this] {
-          std::optional<WatchOutput> output = room > 0 ? set->next() : std::nullopt;
-          if (output) {
-            --room;
-            outputs.push_back(*output);
-          }
-          return output.has_value();
-        })) {}
+        set(std::make_shared<WatchSet>(
+            node.feed, node.anonymous_client(), node.connect(remote), [this] {
+              std::optional<WatchOutput> output = room > 0 ? set->next() : std::nullopt;
+              if (output) {
+                --room;
+                outputs.push_back(*output);
+              }
+              return output.has_value();
+            })) {}
 
   void add(std::int64_t id, WatchOptions options) {
     REQUIRE_FALSE(set->add(id, std::move(options), node.state()));

@@ -47,10 +47,13 @@ bool has_error(const kv::Response& response, kv::ErrorCode code) {
 
 bool is_ok(const kv::Response& response) { return !std::holds_alternative<kv::Error>(response); }
 
-// A node that requires TLS. It has committed sample_auth_state(), but its authorizer has not loaded
-// that state yet.
+// A node that requires TLS. It has committed sample_auth_state(), but its authorizer is recovering
+// and has no users yet.
 struct AuthFixture : AuthNode {
-  AuthFixture() : AuthNode(TlsMode::required) { commit_elsewhere(sample_auth_state()); }
+  AuthFixture() : AuthNode(TlsMode::required, AccessRules::graftd, false) {
+    commit_elsewhere(sample_auth_state());
+    auth_service.update_state(AuthSource::own_log, {});
+  }
 
   // Creates a node without TLS and without users.
   explicit AuthFixture(AccessRules rules) : AuthNode(TlsMode::disabled, rules) {}
@@ -58,13 +61,10 @@ struct AuthFixture : AuthNode {
   // Commits `state` without notifying the auth service, whose cached state is then stale, as on a
   // node that was partitioned or has just started.
   void commit_elsewhere(const AuthState& state) {
-    const auto& to_replica = authorizer.callbacks().submit;
-    to_replica(kv::GetAuthRequest{}, far_deadline, {}, [&](const replica::ClientResponse& read) {
+    submit_directly(kv::GetAuthRequest{}, [&](const replica::ClientResponse& read) {
       const Revision revision = std::get<kv::GetResponse>(read.body).mod_revision.next();
-      to_replica(kv::SetAuthRequest{{revision, encode_auth_state(state)}},
-                 far_deadline,
-                 {},
-                 [](const replica::ClientResponse& written) { CHECK(is_ok(written.body)); });
+      submit_directly(kv::SetAuthRequest{{revision, encode_auth_state(state)}},
+                      [](const replica::ClientResponse& written) { CHECK(is_ok(written.body)); });
     });
     run_pending();
   }
@@ -89,8 +89,7 @@ struct AuthFixture : AuthNode {
     const auto context = authenticate(credentials, required);
     std::optional<kv::Response> response = auth_error;
     if (!response) {
-      authorizer.submit(
-          context.get(),
+      context->submit(
           std::move(request),
           far_deadline,
           {},
@@ -148,7 +147,8 @@ TEST_CASE_FIXTURE(AuthFixture,
 
 TEST_CASE_FIXTURE(AuthFixture,
                   "a restart does not revive a token that was revoked after the last snapshot") {
-  auth_service.update_state(Revision{1}, encode_auth_state(sample_auth_state()));
+  auth_service.update_state(AuthSource::own_log,
+                            {Revision{1}, encode_auth_state(sample_auth_state())});
   AuthState state = sample_auth_state();
   state.tokens.clear();
   commit_elsewhere(state);
@@ -258,11 +258,9 @@ TEST_CASE_FIXTURE(AuthFixture,
     // The lease does not exist when the request is authorized, but does when it reaches the
     // replica.
     const kv::Txn grant{.then_ops = {kv::GrantLeaseOp{id, 1min}, kv::PutOp{"bank", "1", id}}};
-    authorizer.callbacks().submit(
-        kv::TxnRequest{grant}, far_deadline, {}, [](const replica::ClientResponse&) {});
+    submit_directly(kv::TxnRequest{grant}, [](const replica::ClientResponse&) {});
     kv::Response response;
-    authorizer.submit(
-        till.get(),
+    till->submit(
         kv::Request(request),
         far_deadline,
         {},
@@ -362,8 +360,7 @@ TEST_CASE_FIXTURE(AuthFixture,
       std::get<kv::RangeResponse>(submit(with_certificate("ann"), kv::RangeRequest{})).revision;
   const auto watcher = authenticate(with_certificate("till"), RequiredPermission::keys);
   kv::Response response;
-  authorizer.submit(
-      watcher.get(),
+  watcher->submit(
       kv::WatchRequest{kv::single_key_range("config/a"), now.next()},
       far_deadline,
       {},
@@ -439,7 +436,7 @@ TEST_CASE_FIXTURE(AuthFixture, "an expired login that no stream uses is pruned")
 
 TEST_CASE_FIXTURE(AuthFixture, "a user at the limit of logins shares a token and evicts none") {
   AuthState state = sample_auth_state();
-  state.users["till"].password_hash = net::hash_password("password");
+  state.users["till"].password_hash = net::hash_password("password", net::bcrypt_cost_min);
   for (std::size_t n = 0; n < separate_logins_max; ++n) {
     state.tokens["login" + std::to_string(n)] = {"till", "", replica::after_start(1h).wall, true};
   }
@@ -457,8 +454,64 @@ TEST_CASE_FIXTURE(AuthFixture, "a user at the limit of logins shares a token and
   CHECK(authorizer.current_state().state.tokens.size() == state.tokens.size() + 1);
 }
 
+TEST_CASE_FIXTURE(AuthFixture,
+                  "a burst of logins takes one write per user, and keeps permissions") {
+  AuthState state = sample_auth_state();
+  state.users["ann"].password_hash = state.users["till"].password_hash =
+      net::hash_password("password", net::bcrypt_cost_min);
+  commit_elsewhere(state);
+  authenticate(with_certificate("ann"), RequiredPermission::keys);  // Loads the auth state.
+  const auto permissions = authorizer.current_state().permissions;
+  requests.clear();
+  int logins = 0;
+  std::vector<std::shared_ptr<AuthContext>> clients;
+  std::generate_n(
+      std::back_inserter(clients), 150, [&] { return authenticate({}, RequiredPermission::none); });
+  for (std::size_t n = 0; n < clients.size(); ++n) {
+    log_in({clients[n], far_deadline, [](const kv::Response&) { FAIL("the login failed"); }},
+           {.user = n % 2 == 0 ? "ann" : "till", .password = "password", .reuse_token = true},
+           [&](const IssuedToken&) { ++logins; });
+  }
+  run_until([&] { return logins == 150; });
+  CHECK(std::ranges::count_if(requests, [](const kv::Request& request) {
+          return std::holds_alternative<kv::SetAuthRequest>(request);
+        }) == 2);
+  CHECK(authorizer.current_state().permissions == permissions);
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "a password that bcrypt would truncate is rejected") {
+  const auto is_accepted = [&](const std::string& password) {
+    std::optional<bool> accepted;
+    AuthOperation op = admin_operation();
+    op.fail = [&](const kv::Response&) { accepted = false; };
+    hash_new_password(op, password, [&](const std::string&) { accepted = true; });
+    run_until([&] { return accepted.has_value(); });
+    return *accepted;
+  };
+  CHECK(is_accepted(std::string(72, 'p')));
+  CHECK_FALSE(is_accepted(std::string(73, 'p')));
+  CHECK_FALSE(is_accepted(std::string("password\0more", 13)));
+}
+
+TEST_CASE_FIXTURE(AuthFixture, "a recovering node's own users authorize only its status") {
+  AuthState logged = sample_auth_state();
+  logged.users["gone"] = {{"admin"}};
+  auth_service.update_state(AuthSource::own_log, {Revision{1}, encode_auth_state(logged)});
+  requests.clear();
+  const auto observer = authenticate(with_certificate("gone"), RequiredPermission::observe);
+  CHECK_FALSE(auth_error);
+  CHECK(requests.empty());
+  kv::Response response;
+  observer->submit(kv::LeasesRequest{.consistency = kv::ReadConsistency::local},
+                   far_deadline,
+                   {},
+                   [&](const replica::ClientResponse& result) { response = result.body; });
+  run_pending();
+  CHECK(has_error(response, kv::ErrorCode::forbidden));
+}
+
 TEST_CASE_FIXTURE(AuthFixture, "one user cannot change the auth state faster than once a second") {
-  const Instant now = authorizer.callbacks().now();
+  const Instant now = authorizer.now();
   for (std::int64_t n = 0; n < AuthService::new_login_burst; ++n) {
     REQUIRE(auth_service.try_count_new_login("till", now));
   }
@@ -469,6 +522,10 @@ TEST_CASE_FIXTURE(AuthFixture, "one user cannot change the auth state faster tha
 }
 
 TEST_CASE_FIXTURE(AuthFixture, "unknown tokens share a read and do not lock out a new token") {
+  authenticate(with_certificate("ann"), RequiredPermission::keys);  // Loads the auth state.
+  AuthState state = sample_auth_state();
+  state.tokens["2"] = state.tokens["1"];
+  commit_elsewhere(state);
   const std::size_t requests_before = requests.size();
   Credentials junk = with_token("9.junk");
   junk.remote_address = "h:1";
@@ -476,7 +533,7 @@ TEST_CASE_FIXTURE(AuthFixture, "unknown tokens share a read and do not lock out 
     std::make_shared<AuthContext>(authorizer, junk, RequiredPermission::keys, "a test")
         ->authenticate([](const AuthResult&) {});
   }
-  Credentials valid = with_token("1.secret");
+  Credentials valid = with_token("2.secret");
   valid.remote_address = "h:2";
   authenticate(valid, RequiredPermission::keys);
   CHECK_FALSE(auth_error);
@@ -516,7 +573,6 @@ TEST_CASE_FIXTURE(AuthFixture, "a user who opens many sessions evicts only its o
 
 TEST_CASE("under etcd's rules, a member that has missed AuthEnable rejects anonymous writes") {
   AuthFixture node(AccessRules::etcd);
-  CHECK_FALSE(node.authorizer.can_skip_auth());
   CHECK(is_ok(node.submit({}, txn_with(kv::PutOp{"a", "1"}))));
   const auto stream = node.authenticate({}, RequiredPermission::keys);
   stream->on_access_revoked([&](const kv::Error&) { node.is_stream_ended = true; });

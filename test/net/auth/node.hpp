@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/auth/authorizer.hpp"
+#include "net/auth/auth_context.hpp"
 #include "test/core/replica/server.hpp"
 
 #include <chrono>
@@ -20,8 +20,9 @@ namespace graftd::test {
 class AuthNode {
  public:
   explicit AuthNode(auth::TlsMode tls_mode = auth::TlsMode::disabled,
-                    auth::AccessRules rules = auth::AccessRules::graftd)
-      : auth_service({.tls_mode = tls_mode, .rules = rules},
+                    auth::AccessRules rules = auth::AccessRules::graftd,
+                    bool has_recovered = true)
+      : auth_service({.tls_mode = tls_mode, .rules = rules, .bcrypt_cost = net::bcrypt_cost_min},
                      [this](const auth::AuditRecord& record) { audit_records.push_back(record); }),
         authorizer(
             auth_service,
@@ -37,11 +38,27 @@ class AuthNode {
              .post = [this](std::function<void()> task) { post(std::move(task)); }}),
         server_(replica::bootstrap({"n0"}, replica::voter_at("h:1"))) {
     server_.elect();
+    if (has_recovered) {
+      auth_service.update_state(auth::AuthSource::cluster, {});
+    }
     auth_service.set_change_callback(
         [this] { post([this] { authorizer.reauthorize_streams(); }); });
   }
 
   ~AuthNode() { auth_service.hash_queue().stop(); }
+
+  // Passes `request` to the replica without authorization, as another member would.
+  void submit_directly(const kv::Request& request, const auth::ResponseCallback& done) {
+    post([=, this] { submit_to_replica(request, Instant::max(), std::nullopt, done); });
+  }
+
+  // Returns an authenticated client without credentials. Requires: the node is open.
+  std::shared_ptr<auth::AuthContext> anonymous_client() {
+    auto client = std::make_shared<auth::AuthContext>(
+        authorizer, auth::Credentials{}, auth::RequiredPermission::keys, "a test");
+    client->authenticate([](const auth::AuthResult&) {});
+    return client;
+  }
 
   // Runs queued tasks, including those that they post, until none remain. Returns true if any ran.
   bool run_pending() {

@@ -213,6 +213,31 @@ TEST_CASE("a lock passes to the waiting client only when its holder unlocks it")
   CHECK(body_without_header(second) == R"({"key":"bC84"})");
 }
 
+TEST_CASE("an election has one leader although its candidates fill several pages") {
+  EtcdNode node;
+  for (const char* lease : {"7", "8"}) {
+    node.call("/lease/grant", std::string(R"({"TTL":"60","ID":")") + lease + "\"}");
+  }
+  REQUIRE(node.call("/election/campaign", R"({"name":"bA==","lease":"8"})").status == 200);
+  // These candidates are newer than the leader "l/8", and sort before it.
+  for (int batch = 0; batch < 5; ++batch) {
+    kv::PutRequest put;
+    for (int n = 0; n < 900; ++n) {
+      put.pairs.push_back({"l/1" + std::to_string(1000 * batch + n), std::string(1000, 'v')});
+    }
+    node.submit_directly(put, [](const replica::ClientResponse&) {});
+  }
+  node.run_pending();
+  const http::Response leader = node.call("/election/leader", R"({"name":"bA=="})");
+  CHECK(boost::json::parse(leader.body).at("kv").at("key").as_string() == "bC84");
+  http::Response second;
+  node.start_call("/election/campaign", R"({"name":"bA==","lease":"7"})", second);
+  node.call("/kv/deleterange", R"({"key":"bC8x","range_end":"bC8y"})");
+  CHECK(second.status == 0);
+  node.call("/lease/revoke", R"({"ID":"8"})");
+  CHECK(second.status == 200);
+}
+
 TEST_CASE("a client that disconnects while waiting for a lock is removed from the queue") {
   EtcdNode node;
   for (const char* lease : {R"({"ID":"7","TTL":"60"})", R"({"ID":"8","TTL":"60"})"}) {

@@ -19,8 +19,11 @@ TEST_CASE("Health/Watch sends one status and stays open") {
   for (const char* service : {"", "unknown"}) {
     EtcdNode node;
     std::vector<grpc::Output> outputs;
-    const auto call =
-        etcd::Handler::open(*etcd::find_method("/grpc.health.v1.Health/Watch"), node.context(), {});
+    const auto call = etcd::Handler::open(
+        *etcd::find_method("/grpc.health.v1.Health/Watch"),
+        node.context(),
+        {.credentials = {
+             .account = std::make_shared<net::ClientBudget>()->open_account("127.0.0.1:1", {})}});
     etcd::HealthCheckRequest request;
     request.set_service(service);
     call->on_message(request.SerializeAsString());

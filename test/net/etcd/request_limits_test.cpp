@@ -39,15 +39,27 @@ std::string wire_field(std::uint64_t number, const std::string& content) {
   return bytes;
 }
 
+std::shared_ptr<net::ClientAccount> make_account(std::size_t memory_bytes = 1 << 30) {
+  return std::make_shared<net::ClientBudget>(net::client_budget_for_memory(memory_bytes))
+      ->open_account("127.0.0.1:1", {});
+}
+
+std::optional<grpc::Status> parse_binary(const std::string& bytes, ProtoMessage& request) {
+  net::Charge memory;
+  return parse_request(bytes, Options(), *make_account(), memory, request);
+}
+
 template <class Request>
 std::string binary_error(const std::string& bytes) {
   Request request;
-  return parse_request(bytes, Options(), request).value_or(grpc::Status{}).message;
+  return parse_binary(bytes, request).value_or(grpc::Status{}).message;
 }
 
 // Returns the first request of `body` as JSON, or the error message.
 std::string reencode_json(std::string_view path, const std::string& body) {
-  const auto parsed = parse_json_requests(body, *find_method_by_path(path), Options());
+  net::Charge memory;
+  const auto parsed =
+      parse_json_requests(body, *find_method_by_path(path), Options(), *make_account(), memory);
   const auto* error = std::get_if<grpc::Status>(&parsed);
   return error != nullptr ? error->message : to_json(*std::get<JsonRequests>(parsed).front());
 }
@@ -57,7 +69,7 @@ std::string reencode_json(std::string_view path, const std::string& body) {
 TEST_CASE("a protobuf request with too many fields is rejected before it is parsed") {
   const std::string empty_operations = repeat_text(wire_field(2, ""), 100'000);
   pb::TxnRequest request;
-  CHECK(parse_request(empty_operations, Options(), request).value().message == too_many_operations);
+  CHECK(parse_binary(empty_operations, request).value().message == too_many_operations);
   CHECK(request.success_size() == 0);
   CHECK(binary_error<pb::TxnRequest>(wire_field(2, wire_field(4, empty_operations))) ==
         too_many_operations);
@@ -91,10 +103,28 @@ TEST_CASE("transactions may be nested as deeply and widely as in etcd") {
         "");
 }
 
+TEST_CASE("the memory for a nested transaction is reserved before it is parsed") {
+  const std::string reads = repeat_text(wire_field(2, wire_field(1, wire_field(1, "a"))), 100);
+  const std::string txn = repeat_text(wire_field(2, wire_field(4, reads)), 100);
+  pb::TxnRequest first;
+  pb::TxnRequest second;
+  const auto account = make_account(20 << 20);
+  net::Charge held;
+  net::Charge refused;
+  REQUIRE_FALSE(parse_request(txn, Options(), *account, held, first));
+  CHECK(held.amount() > 3 * first.SpaceUsedLong());
+  CHECK(parse_request(txn, Options(), *account, refused, second).value().code ==
+        grpc::StatusCode::resource_exhausted);
+  CHECK(second.success_size() == 0);
+  const auto json = parse_json_requests(
+      to_json(first), *find_method_by_path("/kv/txn"), Options(), *account, refused);
+  CHECK(std::get<grpc::Status>(json).code == grpc::StatusCode::resource_exhausted);
+}
+
 TEST_CASE("large unknown fields are accepted and dropped") {
   pb::RangeRequest request;
-  CHECK_FALSE(parse_request(
-      wire_field(1, "a") + wire_field(99, std::string(1 << 20, 'x')), Options(), request));
+  CHECK_FALSE(
+      parse_binary(wire_field(1, "a") + wire_field(99, std::string(1 << 20, 'x')), request));
   CHECK(request.ByteSizeLong() == 3);
 }
 
