@@ -155,6 +155,8 @@ SUITES = [
     Suite("model-check", "full", "longer model checks of the etcd API under faults, on graftd and etcd",
           command("model-check", "test/e2e/run.py", "model_check",
                   environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",)),
+    Suite("restarts", "full", "1,000 restarts with random data, and clients that call as soon as a port opens",
+          command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000"}), ("e2e",)),
     Suite("hostile", "full", "a minute of attacks on three nodes, beside a legitimate client",
           command("hostile", "test/hostile/run.py", timeout_s=600), ("e2e",)),
     Suite("timings", "full", "vizor and its web UI under a million events", timing_jobs, ("e2e", "ui")),
