@@ -14,6 +14,9 @@ struct AuthRecord {
   // The auth revision: the number of changes to this record, unrelated to the revisions of keys.
   Revision revision{};
   SharedBytes bytes{};  // Encoded by net/auth/auth_state.hpp. Empty at revision 0.
+  // How many of the latest changes withdrew no access, such as logins. They make no AuthGuard
+  // stale. In a command that sets the record, 1 marks such a change and 0 any other.
+  std::uint64_t harmless_changes = 0;
   bool operator==(const AuthRecord&) const = default;
 
   // Returns the amount that the record contributes to the state hash, which is 0 at revision 0.

@@ -97,7 +97,9 @@ TxnError StateMachine::set_auth(const AuthRecord& record) {
   if (record.revision != auth_.revision.next()) {
     return TxnError::auth_changed;
   }
-  auth_ = record;
+  auth_ = {.revision = record.revision,
+           .bytes = record.bytes,
+           .harmless_changes = record.harmless_changes == 0 ? 0 : auth_.harmless_changes + 1};
   auth_digest_ = auth_.digest();
   has_unsaved_auth_ = true;
   return TxnError::none;

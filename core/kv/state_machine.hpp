@@ -180,9 +180,11 @@ class StateMachine {
   // Returns the current revision and the compacted revision.
   Revisions revisions() const { return {revision_, history_.compacted()}; }
 
-  // Returns true if the users and roles have changed since `guard` was created, in which case the
+  // Returns true if access may have been withdrawn since `guard` was created, in which case the
   // guarded request must be authorized again.
-  bool is_stale(const AuthGuard& guard) const { return auth_.revision > guard.auth_revision; }
+  bool is_stale(const AuthGuard& guard) const {
+    return auth_.revision.value - auth_.harmless_changes > guard.auth_revision.value;
+  }
 
   // Returns the users, roles and tokens.
   const AuthRecord& auth() const { return auth_; }

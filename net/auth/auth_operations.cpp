@@ -70,7 +70,7 @@ void write_auth_state(const AuthOperation& op,
     op.context->audit_allowed(changes);
     done();
   };
-  op.context->authorizer().write_state(before.revision, after, op.deadline, on_response);
+  op.context->authorizer().write_state(before, after, op.deadline, on_response);
 }
 
 // Returns `op` with its deadline postponed by the time since `queued_at`. A client that has waited

@@ -70,7 +70,7 @@ struct AccessPolicy {
 class AuthService {
  public:
   // A node issues new login tokens for one user at most at this rate, after an initial burst. Each
-  // one changes the auth state, which makes all requests in flight repeat their authorization.
+  // one replicates the whole auth state.
   static constexpr Duration new_login_interval = std::chrono::seconds(1);
   static constexpr std::int64_t new_login_burst = 64;
 

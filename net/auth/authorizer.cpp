@@ -19,6 +19,24 @@ bool is_worth_extending(const AccessToken& token, WallInstant new_expiry, Durati
          token.is_expired(new_expiry - std::min<Duration>(ttl / 3, std::chrono::hours(1)));
 }
 
+template <class Map>
+bool keeps_entries(const Map& before, const Map& after) {
+  return std::ranges::all_of(before, [&](const auto& entry) {
+    return after.contains(entry.first) && after.at(entry.first) == entry.second;
+  });
+}
+
+// Returns true if the change only adds users, roles or tokens, extends tokens, or drops expired
+// ones.
+bool is_harmless(const ActiveAuthState& before, const AuthState& after, WallInstant now) {
+  const AuthState& old = before.state;
+  return before.revision != Revision{} && old.auth_enabled == after.auth_enabled &&
+         keeps_entries(old.users, after.users) && keeps_entries(old.roles, after.roles) &&
+         std::ranges::all_of(old.tokens, [&](const auto& token) {
+           return after.tokens.contains(token.first) || token.second.is_expired(now);
+         });
+}
+
 }  // namespace
 
 const ActiveAuthState& Authorizer::current_state() {
@@ -91,11 +109,13 @@ void Authorizer::start_shared_refresh() {
                 });
 }
 
-void Authorizer::write_state(Revision expected_revision,
-                             const AuthState& state,
+void Authorizer::write_state(const ActiveAuthState& before,
+                             const AuthState& after,
                              Instant deadline,
                              ResponseCallback done) {
-  const kv::AuthRecord record{expected_revision.next(), encode_auth_state(state)};
+  const kv::AuthRecord record{.revision = before.revision.next(),
+                              .bytes = encode_auth_state(after),
+                              .harmless_changes = is_harmless(before, after, wall_now()) ? 1U : 0U};
   auto on_response =
       [this, record, done = std::move(done)](const replica::ClientResponse& response) {
         if (std::holds_alternative<kv::AppliedResponse>(response.body)) {
@@ -212,10 +232,10 @@ void Authorizer::write_extensions() {
     after.tokens.at(id).expires_at = new_expiry;
   }
   is_extending_ = true;
-  write_state(before->revision,
-              after,
-              callbacks_.now() + refresh_timeout,
-              [this](const replica::ClientResponse&) { is_extending_ = false; });
+  write_state(
+      *before, after, callbacks_.now() + refresh_timeout, [this](const replica::ClientResponse&) {
+        is_extending_ = false;
+      });
 }
 
 void Authorizer::register_stream(const std::shared_ptr<AuthContext>& auth_context) {

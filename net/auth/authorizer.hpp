@@ -139,11 +139,11 @@ class Authorizer {
   // and `requester` has the most.
   void try_refresh_state(const Requester& requester, AuthCallback done);
 
-  // Replaces the auth state of `expected_revision` with `state` by compare-and-swap. `done`
+  // Replaces the auth state `before` with `after` by compare-and-swap. `done`
   // receives the replica's response: a kv::AppliedResponse, or `auth_changed` if another update
-  // came first. After a success, `state` is in effect on this node before `done` runs.
-  void write_state(Revision expected_revision,
-                   const AuthState& state,
+  // came first. After a success, `after` is in effect on this node before `done` runs.
+  void write_state(const ActiveAuthState& before,
+                   const AuthState& after,
                    Instant deadline,
                    ResponseCallback done);
 

@@ -20,8 +20,10 @@ void HashQueue::run_next() {
   const Job job = jobs_.pop();
   const bool is_contended = !jobs_.empty();
   lock.unlock();
-  is_contended&& job.account != nullptr&& job.account->is_abandoned() ? job.on_dropped()
-                                                                      : job.run();
+  if (is_contended && job.account != nullptr && job.account->is_abandoned()) {
+    return job.on_dropped();
+  }
+  job.run();
 }
 
 }  // namespace graftd::auth

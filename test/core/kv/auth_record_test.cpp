@@ -25,6 +25,22 @@ TEST_CASE("SetAuth is a compare-and-swap that changes the state hash but not the
   CHECK(store.size() == 0);
 }
 
+TEST_CASE("a guard outlives harmless changes, but no other change between them") {
+  StateMachine store;
+  const auto change = [&](std::uint64_t revision, std::uint64_t harmless) {
+    store.apply({revision}, encode_command(SetAuth{{{revision}, "users", harmless}}));
+  };
+  change(1, 0);
+  change(2, 1);
+  change(3, 1);
+  CHECK(store.is_stale({.auth_revision = {0}}));
+  CHECK_FALSE(store.is_stale({.auth_revision = {1}}));
+  change(4, 0);
+  change(5, 1);
+  CHECK(store.is_stale({.auth_revision = {3}}));
+  CHECK_FALSE(store.is_stale({.auth_revision = {4}}));
+}
+
 TEST_CASE("the auth record is in every full snapshot, and in a delta only after a change") {
   StateMachine store;
   Sessions sessions;

@@ -397,6 +397,18 @@ TEST_CASE_FIXTURE(AuthFixture, "a login token in use is extended with at most on
                   kv::ErrorCode::unauthenticated));
 }
 
+TEST_CASE_FIXTURE(AuthFixture, "a revoked token makes guards stale, and a new one does not") {
+  const auto is_last_change_harmless = [&] {
+    return std::get<kv::SetAuthRequest>(requests.back()).record.harmless_changes != 0;
+  };
+  edit_as_admin([](AuthState& state) { return add_token(state, "2", {"till", "hash"}); });
+  CHECK(is_last_change_harmless());
+  edit_as_admin([](AuthState& state) { return revoke_token(state, "2"); });
+  CHECK_FALSE(is_last_change_harmless());
+  edit_as_admin([](AuthState& state) { return set_user(state, "till", {}); });
+  CHECK_FALSE(is_last_change_harmless());
+}
+
 TEST_CASE_FIXTURE(AuthFixture, "an open stream extends its login token") {
   commit_login_token();
   const auto stream = open_stream();
