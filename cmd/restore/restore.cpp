@@ -282,7 +282,7 @@ Summary restore_backup(const std::string& path,
   std::vector<std::string> members;
   const auto etcd_users = read_backup_or_throw(path, summarize, &members);
   const Revision revision =
-      kv::bumped_revision(header.revision, node::make_revision_bump(bump_amount));
+      kv::restored_revision(header.revision, header.time_us, node::make_revision_bump(bump_amount));
   store::DataDirectory directory(data_directory);
   prepare_directory(directory);
   std::string cluster;

@@ -156,22 +156,40 @@ std::optional<Command> read_command(ByteReader& in) {
   return std::nullopt;
 }
 
+constexpr std::uint64_t microseconds_per_revision = 20;
+
+std::uint64_t ticks_at(std::int64_t wall_us) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(wall_us, 0)) / microseconds_per_revision;
+}
+
+// Returns the revision that the clock gives, or 0 if the clock is before 2026 or after 2088.
+std::uint64_t clock_revision(std::int64_t wall_us) {
+  constexpr std::uint64_t start_of_2026 = 1'767'225'600'000'000 / microseconds_per_revision;
+  constexpr std::uint64_t clock_max = 99'000'000'000'000;
+  const std::uint64_t ticks = ticks_at(wall_us);
+  return ticks < start_of_2026 || ticks - start_of_2026 > clock_max ? 0 : ticks - start_of_2026;
+}
+
 }  // namespace
 
+Revision restored_revision(Revision revision, std::int64_t backup_us, BumpRevision bump) {
+  const std::uint64_t then = clock_revision(backup_us);
+  const std::uint64_t now = clock_revision(bump.wall_us);
+  if (bump.amount == 0 && 0 < then && then < now && then < revision.value) {
+    bump.amount = now - then;
+  }
+  return bumped_revision(revision, bump);
+}
+
 Revision bumped_revision(Revision revision, const BumpRevision& bump) {
-  constexpr std::uint64_t microseconds_per_revision = 20;
-  constexpr std::uint64_t start_of_2026 = 1'767'225'600'000'000 / microseconds_per_revision;
-  constexpr std::uint64_t clock_max = 99'000'000'000'000;  // Reached in 2088.
-  const std::uint64_t ticks = static_cast<std::uint64_t>(std::max<std::int64_t>(bump.wall_us, 0)) /
-                              microseconds_per_revision;
-  const std::uint64_t clock = ticks - std::min(ticks, start_of_2026);
+  const std::uint64_t clock = clock_revision(bump.wall_us);
   std::uint64_t distance = bump.amount;
-  if (distance == 0 && clock > revision.value && clock <= clock_max) {
+  if (distance == 0 && clock > revision.value) {
     distance = clock - revision.value;
   } else if (distance == 0) {
     // The clock is wrong, or an earlier jump went past it. This distance grows as fast as the clock
     // but wraps around every 23 days, so that repeated restores do not use up the revisions.
-    distance = 1'000'000'000 + ticks % 100'000'000'000;
+    distance = 1'000'000'000 + ticks_at(bump.wall_us) % 100'000'000'000;
   }
   constexpr std::uint64_t ceiling = json_safe_limit - (std::uint64_t{1} << 40);
   const std::uint64_t available = revision.value < ceiling ? ceiling - revision.value : 1;

@@ -57,7 +57,8 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
             kv::Request request, Duration timeout, ServiceContext::ResponseCallback done) {
           shared_context->submit(std::move(request), timeout, std::move(done));
         };
-    backup_ = std::make_shared<api::BackupStream>(submit, 0);
+    const WallInstant now = context().auth_context()->authorizer().wall_now();
+    backup_ = std::make_shared<api::BackupStream>(submit, now.time_since_epoch().count());
     backup_->start(if_alive([this](std::variant<std::string, replica::ClientResponse> header) {
       if (const auto* error = std::get_if<replica::ClientResponse>(&header)) {
         return finish(to_grpc_status(error->body));

@@ -338,4 +338,17 @@ TEST_CASE("a clock-based revision bump allows for 50,000 writes per second and k
   CHECK(bumped_revision({7}, {.amount = ~std::uint64_t{0}}).value < json_safe_limit);
 }
 
+TEST_CASE("a restore passes a store that was ahead of the clock, on whichever day it happens") {
+  constexpr std::int64_t backup_us = 1'800'000'000'000'000;
+  constexpr std::int64_t day_us = 86'400'000'000;
+  const Revision clock = bumped_revision({1}, {.wall_us = backup_us});
+  for (const std::int64_t days_ahead : {-1, 1, 90}) {
+    const Revision saved{clock.value + static_cast<std::uint64_t>(days_ahead * day_us / 20)};
+    for (std::int64_t age_us = day_us + 1000; age_us < 100 * day_us; age_us += day_us) {
+      REQUIRE(restored_revision(saved, backup_us, {.wall_us = backup_us + age_us}).value >=
+              saved.value + static_cast<std::uint64_t>(age_us / 20));
+    }
+  }
+}
+
 }  // namespace graftd::test
