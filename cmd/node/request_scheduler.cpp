@@ -35,6 +35,10 @@ constexpr std::uint64_t medium_request_bytes_max = 128 << 10;
 constexpr std::size_t waiting_copies = 4;
 constexpr std::size_t waiting_overhead_bytes = 2 << 10;
 
+// How long the writes of a burst wait after the last success. Slow disks pause for many fsyncs when
+// they save a snapshot.
+constexpr Duration burst_stall_max = std::chrono::seconds(30);
+
 // The most that is reserved for one response: a large value and the piece of it that is being sent.
 constexpr std::uint64_t response_reservation_max = 2 << 20;
 
@@ -203,7 +207,10 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
       lane.waiting.children[account.user()].children[account.address()].children[&account];
   net::Charge charge =
       account.charge(net::Resource::memory, waiting_copies * size.request + waiting_overhead_bytes);
-  const Duration timeout = call.deadline - callbacks_.now();
+  Duration timeout = call.deadline - callbacks_.now();
+  if (replica::is_write(call.request)) {
+    timeout = std::max(timeout, burst_stall_max);
+  }
   queue.push_back({std::move(call), size, timeout, std::move(charge)});
   schedule_poll();
 }

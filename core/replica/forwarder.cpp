@@ -19,8 +19,11 @@ bool removes_member(const kv::Request& request, const NodeId& name, const Config
 }
 
 // Returns true if the response has the remaining time of leases, which goes out of date.
-bool reports_lease_time(const kv::Response& response) {
-  return std::holds_alternative<kv::KeepAliveResponse>(response) ||
+bool reports_lease_time(const kv::Request& request, const kv::Response& response) {
+  const auto* txn = std::get_if<kv::TxnRequest>(&request);
+  const bool only_grants = txn != nullptr && txn->txn.then_ops.size() == 1 &&
+                           std::holds_alternative<kv::GrantLeaseOp>(txn->txn.then_ops.front());
+  return only_grants || std::holds_alternative<kv::KeepAliveResponse>(response) ||
          std::holds_alternative<kv::LeasesResponse>(response);
 }
 
@@ -63,9 +66,9 @@ std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
     return pending_id;
   }
   // A member does not receive the entry that removes it.
-  const bool is_removed =
-      removes_member(pending_.at(*pending_id).request, self_, raft_.configuration());
-  if (reply.applied <= state_.index() || is_removed || reports_lease_time(response)) {
+  const kv::Request& request = pending_.at(*pending_id).request;
+  const bool is_removed = removes_member(request, self_, raft_.configuration());
+  if (reply.applied <= state_.index() || is_removed || reports_lease_time(request, response)) {
     responder_.respond(ctx, *pending_id, std::move(response));
   } else {
     pending_.set_phase(

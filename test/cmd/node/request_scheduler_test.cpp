@@ -34,6 +34,7 @@ class SchedulerFixture {
     scheduler_.submit(
         {key.starts_with("large scan")
              ? kv::Request(kv::RangeRequest{.range = kv::prefix_range(key)})
+         : key == "write"      ? kv::Request(kv::PutRequest{{{key, "v"}}})
          : key == "keep-alive" ? kv::Request(kv::KeepAliveRequest{{{1}}})
                                : kv::GetRequest{key},
          now + std::chrono::seconds(5),
@@ -74,6 +75,9 @@ class SchedulerFixture {
   static std::string key_of(const kv::Request& request) {
     if (std::holds_alternative<kv::KeepAliveRequest>(request)) {
       return "keep-alive";
+    }
+    if (std::holds_alternative<kv::PutRequest>(request)) {
+      return "write";
     }
     const auto* range = std::get_if<kv::RangeRequest>(&request);
     return range != nullptr ? range->range.from : std::get<kv::GetRequest>(request).key;
@@ -160,6 +164,20 @@ TEST_CASE_FIXTURE(SchedulerFixture,
   now += std::chrono::seconds(3);
   respond_to_oldest();
   CHECK(rejected.size() == 7);
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "a burst of writes outlasts a pause of slow disks") {
+  const Account ann = connect("ann");
+  client_deadline = now + std::chrono::minutes(2);
+  for (int i = 0; i < 1024 + 10; ++i) {
+    read(ann, "write");
+  }
+  respond_to_oldest();
+  now += std::chrono::seconds(20);
+  const auth::ResponseCallback fail = std::exchange(in_progress.back(), [](const auto&) {});
+  fail({.body = kv::UnknownOutcome{"timed out"}});
+  CHECK(started.size() == 1024 + 2);
+  CHECK(rejected.empty());
 }
 
 TEST_CASE_FIXTURE(SchedulerFixture, "the next page of a read does not wait for new reads") {
