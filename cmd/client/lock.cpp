@@ -189,6 +189,12 @@ class LockClient {
         });
     const auto* revision = std::get_if<Revision>(&listing);
     if (revision == nullptr) {
+      const auto* response = std::get_if<http::Response>(&std::get<cli::CallResult>(listing));
+      if (response != nullptr && response->status == 414) {
+        throw RejectedError(fmt::format(
+            "a key under {}/ is too long to list; choose a lock name that no other keys begin with",
+            name_));
+      }
       return std::nullopt;
     }
     position.revision = revision->value;

@@ -1,6 +1,7 @@
 #include "net/etcd/maintenance.hpp"
 
 #include "core/kv/alarms.hpp"
+#include "core/replica/errors.hpp"
 #include "net/etcd_version.hpp"
 
 #include <fmt/core.h>
@@ -35,6 +36,23 @@ void with_status(ServiceContext& context,
                    callback(response, *status);
                    respond(std::move(response));
                  });
+}
+
+// Like with_status(), but fails while the member is recovering, and leaves the response to `next`.
+template <class ProtoResponse, class Next>
+void if_recovered(ServiceContext& context, const Responder<ProtoResponse>& respond, Next next) {
+  context.submit(
+      kv::StatusRequest{},
+      [respond, next = std::move(next)](const replica::ClientResponse& result) {
+        const auto* status = std::get_if<kv::StatusResponse>(&result.body);
+        if (status == nullptr) {
+          return respond(to_grpc_status(result.body));
+        }
+        if (status->is_recovering) {
+          return respond(to_grpc_status(replica::recovering_error(status->leader.has_value())));
+        }
+        next(result);
+      });
 }
 
 void add_alarm(pb::AlarmResponse& response, const kv::Alarm& alarm) {
@@ -178,9 +196,15 @@ void handle_defragment(ServiceContext& /*context*/,
 void handle_hash(ServiceContext& context,
                  const pb::HashRequest& /*request*/,
                  const Responder<pb::HashResponse>& respond) {
-  with_status(context, respond, [](pb::HashResponse& response, const kv::StatusResponse& status) {
-    response.set_hash(static_cast<std::uint32_t>(status.state_hash.value));
-  });
+  if_recovered(context,
+               respond,
+               [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
+                 pb::HashResponse response;
+                 self->write_header(*response.mutable_header(), result);
+                 response.set_hash(static_cast<std::uint32_t>(
+                     std::get<kv::StatusResponse>(result.body).state_hash.value));
+                 respond(std::move(response));
+               });
 }
 
 void handle_hash_kv(ServiceContext& context,
@@ -205,13 +229,15 @@ void handle_hash_kv(ServiceContext& context,
   };
   const Revision revision{
       static_cast<std::uint64_t>(std::max<std::int64_t>(request.revision(), 0))};
-  context.submit(kv::RangeRequest{.range = kv::prefix_range(""),
-                                  .revision = revision,
-                                  .consistency = kv::ReadConsistency::local,
-                                  .mode = kv::RangeMode::hash,
-                                  .paging = kv::Paging::pinned},
-                 scan_timeout,
-                 on_read);
+  const kv::RangeRequest scan{.range = kv::prefix_range(""),
+                              .revision = revision,
+                              .consistency = kv::ReadConsistency::local,
+                              .mode = kv::RangeMode::hash,
+                              .paging = kv::Paging::pinned};
+  if_recovered(
+      context, respond, [=, self = context.shared_from_this()](const replica::ClientResponse&) {
+        self->submit(scan, scan_timeout, on_read);
+      });
 }
 
 }  // namespace graftd::etcd

@@ -208,14 +208,28 @@ int verify_own_certificate(SSL_CTX* context, int purpose) {
   return is_valid ? X509_V_OK : X509_STORE_CTX_get_error(store.get());
 }
 
+bool only_looks_self_signed(X509* certificate) {
+  const bool result =
+      X509_self_signed(certificate, 0) == 1 && X509_self_signed(certificate, 1) != 1;
+  ERR_clear_error();
+  return result;
+}
+
 // Returns why OpenSSL rejects the certificate of `context`, which etcd may accept, and what to do.
 // Returns an empty string if no reason is known.
 std::string find_defect(SSL_CTX* context) {
   X509* own = SSL_CTX_get0_certificate(context);
-  if (X509_self_signed(own, 0) == 1 && X509_self_signed(own, 1) != 1) {
-    ERR_clear_error();
+  if (only_looks_self_signed(own)) {
     return "it has the subject of its CA and no authority key identifier, so it looks self-signed; "
            "reissue it with another subject";
+  }
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(context, &chain);
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    if (only_looks_self_signed(sk_X509_value(chain, i))) {
+      return "a CA in its chain has the subject of its issuer and no authority key identifier, so "
+             "it looks self-signed; trust that CA directly, or reissue it with key identifiers";
+    }
   }
   if ((X509_get_key_usage(own) & KU_DIGITAL_SIGNATURE) == 0) {
     return "its key usage lacks digitalSignature; reissue it with that usage";
