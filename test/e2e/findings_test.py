@@ -55,11 +55,8 @@ class Findings(unittest.TestCase):
         self.relay.vizor_port, self.relay.recording = self.vizor.port, []
         threading.Thread(target=self.relay.serve_forever).start()
         self.addCleanup(self.relay.shutdown)
-        library = os.path.join(self.cluster.directory, "slow_fsync.so")
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, os.path.join(HERE, "slow_fsync.c")], check=True)
         for node in self.cluster.nodes:
-            node.environment = {"LD_PRELOAD": library, "SLOW_FSYNC_FILE": node.log_path("delay"),
-                                "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+            node.environment = harness.slow_disk(self.cluster.directory, node.log_path("delay"))
         self.cluster.flags += ["-vizor", f"http://127.0.0.1:{self.relay.server_port}", "-quota-bytes", "4MiB"]
         self.leader = self.cluster.start().wait_leader()
         self.followers = [node for node in self.cluster.nodes if node is not self.leader]

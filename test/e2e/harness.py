@@ -390,6 +390,16 @@ class SmallDisk:
         os.unlink(self.ballast)
 
 
+def slow_disk(directory, delay_path):
+    """Returns the environment of a node whose fsyncs take the milliseconds written in the file `delay_path`."""
+    library = os.path.join(directory, "slow_fsync.so")
+    if not os.path.exists(library):
+        source = os.path.join(REPOSITORY, "test", "e2e", "slow_fsync.c")
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
+    return {"LD_PRELOAD": library, "SLOW_FSYNC_FILE": delay_path,
+            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+
 def run_client(*arguments, stdin=b"", environment=None):
     """Runs `graftd client` to completion and returns the CompletedProcess, with output as bytes."""
     return subprocess.run([graftd(), "client", *arguments], input=stdin, capture_output=True,

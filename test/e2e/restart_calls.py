@@ -20,7 +20,7 @@ from wire import field  # noqa: E402
 
 ALL_KEYS = wire.prefix_range(b"data/")
 
-Client = collections.namedtuple("Client", "name token is_stranger")
+Client = collections.namedtuple("Client", "name token is_intruder")
 # What a successful call showed. `keys` is the number of keys, and `backup` the content of a backup file.
 Reply = collections.namedtuple("Reply", "revision keys backup", defaults=(None, None))
 

@@ -6,7 +6,7 @@ The test asserts that:
 * /livez responds throughout a start, and every member serves within a bound once a quorum is running.
 * No member shows a revision older than one that it showed before.
 * A backup that is reported as saved has every acknowledged key.
-* No stranger, which is an anonymous client or a deleted user, reads or writes.
+* No intruder, which is an anonymous client or a deleted user, reads or writes.
 
 GRAFTD_RESTARTS sets the number of restarts of all test cases together. GRAFTD_RESTART_SEED repeats the data and the
 schedule of an earlier run, but not its timing.
@@ -44,8 +44,8 @@ LARGE_BYTES_PER_CLUSTER = 24 << 20
 INVALID_ARGUMENT, FAILED_PRECONDITION = 3, 9
 PASSWORD = b"long-enough"
 CHECKS = ("quorum serves", "livez during a start", "revision of a read", "revision of a watch", "revision of a backup",
-          "revision of a status", "complete backup", "backup without a quorum", "early stranger", "half-open stranger",
-          "stranger whom the member last knew as authorized")
+          "revision of a status", "complete backup", "backup without a quorum", "early intruder", "half-open intruder",
+          "intruder whom the member last knew as authorized")
 
 
 # ---- data shapes ----
@@ -73,7 +73,7 @@ class Member:
         self.server = server
         self.port = port
         self.shown = 0  # The highest revision that the member has shown.
-        self.unknown_stranger = None  # The Client that lost its access while the member was down.
+        self.unknown_intruder = None  # The Client that lost its access while the member was down.
         self.ready = asyncio.Event()
 
 
@@ -97,7 +97,7 @@ class Scenario:
         self.node_flags = ["-heartbeat", f"{heartbeat_ms}ms", "-election-timeout", f"{election_ms}ms",
                            *rng.choice(([], frequent_snapshots))]
         self.authorized = Client("authorized", None, False)
-        self.strangers = {}  # By name.
+        self.intruders = {}  # By name.
         self.keys = set()
         self.revision = 0  # Of the last write in write().
         self.first_revision = 0
@@ -167,19 +167,19 @@ class Scenario:
         await self.add_user(b"root")
         await self.change("Auth/AuthEnable", b"", INVALID_ARGUMENT)
         self.authorized = Client("authorized", await self.log_in(b"root"), False)
-        self.add_stranger(Client("anonymous", None, True))
+        self.add_intruder(Client("anonymous", None, True))
 
-    def add_stranger(self, client):
-        self.strangers[client.name] = client
+    def add_intruder(self, client):
+        self.intruders[client.name] = client
         for member in self.members:
             if not member.server.alive():
-                member.unknown_stranger = client
+                member.unknown_intruder = client
 
     async def plan_auth_change(self):
         """Prepares a random change of access, and returns the coroutine function that makes it, or None."""
-        if not (self.strangers or self.access_rules == "etcd") or self.rng.random() < 0.5:
+        if not (self.intruders or self.access_rules == "etcd") or self.rng.random() < 0.5:
             return None
-        if not self.strangers:
+        if not self.intruders:
             return self.enable_auth
         name = b"user%d" % next(self.ids)
         await self.add_user(name)
@@ -187,7 +187,7 @@ class Scenario:
 
         async def delete_user():
             await self.change("Auth/UserDelete", field(1, name), FAILED_PRECONDITION)
-            self.add_stranger(Client("deleted", token, True))
+            self.add_intruder(Client("deleted", token, True))
         return delete_user
 
     # ---- checks ----
@@ -214,7 +214,7 @@ class Scenario:
         member.shown = max(member.shown, reply.revision)
 
     async def check_keys(self):
-        """Checks that each member has the acknowledged keys and none of a stranger, and records its revision."""
+        """Checks that each member has the acknowledged keys and none of an intruder, and records its revision."""
         for member in self.members:
             what = f"a linearizable read on {member.server}"
             reply = await self.retry(what, lambda: grpc_read(member.port, self.authorized))
@@ -222,7 +222,7 @@ class Scenario:
             await self.check_reply(member, what, "read", reply, member.shown)
 
     async def probe(self, member, client, call, is_half_open):
-        """Repeats a call until an authorized client is served, or until the ready member refuses a stranger."""
+        """Repeats a call until an authorized client is served, or until the ready member refuses an intruder."""
         kind, description, function = call
         what = f"{'half-open ' * is_half_open}{description} of the {client.name} client on {member.server}"
         was_held = False
@@ -239,15 +239,15 @@ class Scenario:
                     reply = await function(member.port, client, hold if is_half_open else None)
                 except (Refused, OSError) as error:
                     errors.append(error)
-                    if client.is_stranger and isinstance(error, Refused):
-                        self.counts["half-open stranger"] += was_held
-                        self.counts["early stranger"] += is_early and not is_half_open
-                        if is_early and client is member.unknown_stranger:
-                            self.counts["stranger whom the member last knew as authorized"] += 1
+                    if client.is_intruder and isinstance(error, Refused):
+                        self.counts["half-open intruder"] += was_held
+                        self.counts["early intruder"] += is_early and not is_half_open
+                        if is_early and client is member.unknown_intruder:
+                            self.counts["intruder whom the member last knew as authorized"] += 1
                         if not is_early:
                             return
                 else:
-                    assert not client.is_stranger, f"{what} was served"
+                    assert not client.is_intruder, f"{what} was served"
                     if kind == "write":
                         return
                     if kind != "status" or reply.revision:  # A recovering member may withhold its revision.
@@ -296,8 +296,8 @@ class Scenario:
     def restart(self, member, tasks, is_alone=False):
         """Starts the member and its clients. Returns an Event that is set when its port has opened."""
         probes = []
-        for client in (self.authorized, *self.strangers.values()):
-            calls = [call for call in all_calls(self.first_revision) if call[0] != "status" or not client.is_stranger]
+        for client in (self.authorized, *self.intruders.values()):
+            calls = [call for call in all_calls(self.first_revision) if call[0] != "status" or not client.is_intruder]
             probes += [(client, call, False) for call in (calls if is_alone else self.rng.sample(calls, 5))]
             probes += [(client, call, True) for call in self.rng.sample(calls, 3)]
         probes.sort(key=lambda probe: not probe[2])  # A store can open within milliseconds, so half-open calls lead.
@@ -344,7 +344,7 @@ class Scenario:
                 self.restart(member, tasks)
             for member in (first, *others):
                 tasks.create_task(self.wait_ready(member))
-        first.unknown_stranger = None
+        first.unknown_intruder = None
         self.counts["quorum serves"] += 1
 
     async def start(self, members, is_new=False):

@@ -156,9 +156,27 @@ class AccessRules(unittest.TestCase):
             wait_until("a report on the start", lambda: "waiting for a leader" in first.log())
             self.assertIn("still starting", first.log())
             self.assertEqual([call(first, "maintenance/status", token).status for token in (root, None)], [200, 400])
-            read = call(first, "kv/range", root, key="b3RoZXI=", serializable=True)
-            self.assertEqual(read.status, 503)
-            self.assertIn("recovering", read.json()["message"])
+            for read in (call(first, "kv/range", root, key="b3RoZXI=", serializable=True),
+                         call(first, "maintenance/hash", root), call(first, "maintenance/hashkv", root)):
+                self.assertEqual(read.status, 503)
+                self.assertIn("recovering", read.json()["message"])
+
+    def test_leases_do_not_wait_for_a_login_or_role_that_a_slow_follower_has_not_stored(self):
+        with EtcdCluster(3) as cluster:
+            for member in cluster.members:
+                member.delay_fsync(0)
+            follower, _, leader = sorted(cluster.start().members,
+                                         key=lambda one: b"\netcd_server_is_leader 1" in one.probe("/metrics").body)
+            enable_authentication(leader)
+            token = log_in(follower, "root", "r")
+            lease = call(follower, "lease/grant", token, TTL=60).json()["ID"]
+            follower.delay_fsync(600_000)
+            for _ in range(100):  # The leader then sends no more until the follower acknowledges them.
+                call(leader, "kv/put", token, key="YQ==")
+            self.assertTrue(log_in(leader, "ann+1", "a"))
+            self.assertEqual(call(leader, "auth/role/add", token, name="new").status, 200)
+            self.assertEqual(call(follower, "lease/keepalive", token, ID=lease).json()["result"]["TTL"], "60")
+            self.assertEqual(call(follower, "lease/grant", token, TTL=3).json()["TTL"], "3")
 
     def test_a_restore_drops_login_tokens(self):
         with EtcdCluster(1) as cluster:

@@ -137,6 +137,12 @@ class Api(unittest.TestCase):
         self.assertIn("alarm:NOSPACE", member.output("alarm", "disarm"))
         self.assertIn("header", put(port, "k", "v" * 400_000))
 
+    def test_the_quota_counts_small_values_by_their_encoded_size(self):
+        port, = self.start(1, "--quota-backend-bytes=1048576")
+        for batch in range(100):  # etcd needs about 70 bytes for each of these keys.
+            puts = [{"request_put": {"key": b64(f"k{batch:02}{number:02}"), "value": b64("v")}} for number in range(100)]
+            self.assertIn("header", call(port, "kv/txn", success=puts), batch)
+
     def test_corrupt_alarms_reject_writes_until_each_is_disarmed(self):
         ports = self.start(2)
         put(ports[0], "k")
@@ -214,3 +220,4 @@ class Api(unittest.TestCase):
             file.write(data)
         result = run_graftd("restore", "-id", "m0", path, path + ".restored")
         self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn(b"saved at", run_graftd("client", "snapshot", "inspect", path).stdout)

@@ -90,6 +90,14 @@ class CommandLine(unittest.TestCase):
 
 
 class Listeners(unittest.TestCase):
+    def test_an_http_only_url_serves_no_grpc(self):
+        with EtcdCluster(1) as cluster:
+            port = Ports.allocate()
+            member = cluster.members[0].start(f"--listen-client-http-urls=http://127.0.0.1:{port}").wait_ready()
+            self.assertEqual(request(port, "GET", "/health").status, 200)
+            self.assertNotEqual(etcdctl(f"127.0.0.1:{port}", "--command-timeout=1s", "put", "a", "1").returncode, 0)
+            self.assertEqual(member.output("get", "a"), "")
+
     def test_plain_listeners_of_a_secure_node_reveal_no_keys(self):
         for threads in ("0", "2"):
             with Cluster(1, ["-http-threads", threads], secure=True) as cluster:

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import DEADLINE_S, Ports, graftd, request, wait_until
+from harness import DEADLINE_S, Ports, graftd, request, slow_disk, wait_until
 
 
 def require_program(name):
@@ -69,6 +69,13 @@ class Member:
                                             stderr=log, cwd=self.cluster.directory,
                                             env={**inherited, **self.environment})
         return self
+
+    def delay_fsync(self, milliseconds):
+        """Sets the time that each fsync takes. Call it for the first time before start()."""
+        path = self.directory + ".delay"
+        self.environment.update(slow_disk(self.cluster.directory, path))
+        with open(path, "w", encoding="ascii") as file:
+            file.write(str(milliseconds))
 
     def log(self):
         """Returns everything that the member has logged, including in earlier runs."""

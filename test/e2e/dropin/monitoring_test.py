@@ -1,11 +1,13 @@
 """Tests that etcd's metrics and probes follow load, alarms and failures."""
 
+import contextlib
 import json
 import re
+import socket
 import unittest
 
 from dropin.etcd_cluster import EtcdCluster
-from harness import request, wait_until
+from harness import DEADLINE_S, request, serial, wait_until
 
 
 def total(member, name, **labels):
@@ -48,6 +50,31 @@ class Monitoring(unittest.TestCase):
                 self.assertEqual(member.probe(health).json(), {"health": "false", "reason": "ALARM " + alarm})
                 self.assertEqual(member.probe("/readyz").status, readiness)
             self.assertEqual(member.probe("/readyz?exclude=data_corruption").status, 200)
+
+    def test_a_frozen_disk_fails_health_but_not_readiness(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.members[0]
+            member.delay_fsync(0)
+            cluster.start()
+            member.delay_fsync(600_000)
+            member.etcdctl("--command-timeout=200ms", "put", "a", "1")
+            wait_until("a failing /health", lambda: member.probe("/health").status == 503, interval_s=0.2)
+            self.assertEqual([member.probe(path).status for path in ("/readyz", "/livez")], [200, 200])
+            member.delay_fsync(0)
+            member.wait_ready("/health")
+
+    @serial
+    def test_a_flood_of_metrics_requests_causes_no_election(self):
+        with EtcdCluster(2, ["--election-timeout=500", "--heartbeat-interval=50", "--metrics=extensive"]) as cluster, \
+                contextlib.ExitStack() as stack:
+            leader = max(cluster.start().members, key=lambda one: total(one, "etcd_server_is_leader"))
+            term = leader.json("get", "a")["header"]["raft_term"]
+            connections = [stack.enter_context(socket.create_connection(("127.0.0.1", leader.client_port), DEADLINE_S))
+                           for _ in range(900)]
+            for connection in connections:
+                connection.sendall(b"GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n" * 4)
+            self.assertIn(b"200", [connection.recv(12)[-3:] for connection in connections])
+            self.assertEqual(leader.json("get", "a")["header"]["raft_term"], term)
 
     def test_the_loss_of_the_quorum_shows_in_probes_and_metrics(self):
         with EtcdCluster(2, ["--election-timeout=500", "--heartbeat-interval=50"]) as cluster:
