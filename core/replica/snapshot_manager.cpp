@@ -96,8 +96,8 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
 }
 
 // The entry threshold is checked once per interval, the size limits in every step. See failure case
-// S16 (docs/internals/reliability.md). A compaction frees disk space only once it is saved.
-// Changed users are saved at once, so that a member that restarts without a quorum still has them.
+// S16 (docs/internals/reliability.md). A compaction frees disk space only once it is saved, so a
+// member that is short of space saves it at once.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
   const bool is_check_time = now.mono >= next_check_;
   if (is_check_time) {
@@ -107,8 +107,9 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
     return false;
   }
   const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
-  return (is_check_time && (entries >= options_.snapshot_threshold ||
-                            state_.store().revisions().compacted > saved_compacted_)) ||
+  const bool has_compacted = state_.store().revisions().compacted > saved_compacted_;
+  return (is_check_time && (entries >= options_.snapshot_threshold || has_compacted)) ||
+         (has_compacted && raft_.disk_space() == DiskSpace::low) ||
          unsaved_bytes_ >= options_.snapshot_bytes_max ||
          state_.store().unsaved_count() >= unsaved_versions_max;
 }

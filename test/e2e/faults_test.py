@@ -106,6 +106,16 @@ class FullDisk(unittest.TestCase):
             self.assertEqual(node.starts, 1)
             self.check_events(node)
 
+    def test_a_compaction_frees_a_disk_that_the_history_has_filled(self):
+        with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory):
+            node = cluster.nodes[0].start("-disk-reserve", "16000000", "-snapshot-bytes-max", "1000000",
+                                          "-trailing-bytes-max", "1000000", "-snapshot-interval", "1h")
+            cluster.wait_leader()
+            wait_until("a full disk", lambda: node.put("a", "x" * 300_000).error_code == "no_space", 60)
+            wait_until("the last snapshot", lambda: node.status()["applied_index"] - node.status()["snapshot_index"] < 4)
+            self.assertEqual(cluster.client("compact").returncode, 0)
+            wait_until("a successful write", lambda: node.put("b", "2").status == 200)
+
     def test_D6_a_single_node_with_a_full_disk_rejects_writes_and_serves_reads(self):
         with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory) as disk:
             node = cluster.nodes[0].start("-disk-reserve", "4000000")
