@@ -21,7 +21,6 @@
 //   eventlog/   orders and stores events, and tracks the state of the cluster
 //   check/      checks safety invariants and linearizability
 //   timeline/   groups events into incidents and describes them in English
-//   compare/    compares recordings
 //   server/     serves the HTTP API and the web UI (ui/)
 //
 // The files directly in viz/ are utilities that these modules share: gzip.hpp (decompression),

@@ -17,7 +17,7 @@ namespace graftd::sim {
 namespace {
 
 const ClusterId cluster_id{"simulated"};
-// The same in every run, so that vizor can compare the hashes of two runs.
+// The same in every run, so that the hashes of two runs are comparable.
 constexpr HashKey simulated_hash_key{1, 2};
 
 // Returns the stored state of a cluster that was formed earlier and then stopped: one log entry

@@ -8,7 +8,7 @@
 #include "cmd/logging/log.hpp"
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/certs.hpp"
-#include "cmd/vizor/check_compare.hpp"
+#include "cmd/vizor/check.hpp"
 #include "cmd/vizor/docker_socket.hpp"
 #include "cmd/vizor/explain.hpp"
 #include "cmd/vizor/local_nodes.hpp"
@@ -67,7 +67,6 @@ struct ServeFlags {
   std::vector<std::string> tails;
   bool allow_chaos = false;
   std::string nodes;
-  std::string compare;
   std::string log_format = "text";
   cli::CredentialFlags credentials;
 };
@@ -114,9 +113,6 @@ void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
       "store", flags.store, "persist events in this directory and reload them after a restart");
   command.option("store-mb", flags.store_mb, "size limit of -store, in MiB (default 2048)");
   command.option("store-age", flags.store_age, "retention period of -store (default 24h)");
-  command.option("compare",
-                 flags.compare,
-                 "with replay: compare with this recorded run (see graftd vizor compare)");
   command.flag("allow-chaos",
                flags.allow_chaos,
                "allow the web UI to kill, pause, partition and delay nodes and to write keys; "
@@ -229,16 +225,6 @@ void parse_store_flags(const ServeFlags& flags, ServeConfig& config) {
   config.server.store = std::move(store);
 }
 
-void parse_compare_flag(const ServeFlags& flags, ServeConfig& config) {
-  if (!flags.compare.empty() && config.replay_files.empty()) {
-    throw cli::UsageError(
-        "-compare: only recorded runs can be compared; use: graftd vizor replay RUN "
-        "-compare " +
-        flags.compare);
-  }
-  config.compare_file = flags.compare;
-}
-
 void parse_auth_flags(const ServeFlags& flags, viz::server::Options& options) {
   const std::filesystem::path certs = flags.credentials.certs;
   const bool use_default_file = flags.tokens.empty() && !certs.empty();
@@ -297,10 +283,6 @@ int serve(const ServeConfig& config) {
   // A recording can be large and the server keeps its own parsed copy, so this text is released
   // after loading.
   std::string events = read_event_files(config.replay_files);
-  if (!config.compare_file.empty()) {
-    options.comparison_json =
-        comparison_json(events, config.replay_files.front(), config.compare_file);
-  }
   boost::asio::io_context loop(1);
   viz::server::Server server(loop, options);
   if (!config.replay_files.empty()) {
@@ -346,7 +328,6 @@ ServeConfig parse_serve_flags(const ServeFlags& flags, const cli::Invocation& in
       flags.log_format,
       {{"text", logging::Format::text}, {"json", logging::Format::json}});
   parse_store_flags(flags, config);
-  parse_compare_flag(flags, config);
   check_assets(flags.assets);
   const HostPort address = parse_listen_address(flags, "-addr", flags.address, port_default);
   config.server.host = address.host;
@@ -386,7 +367,6 @@ cli::Command& declare_vizor(cli::Command& graftd, cli::OptionsHandler<ServeConfi
                      .examples = "graftd vizor replay run.ndjson"});
   add_explain_command(vizor);
   add_check_command(vizor);
-  add_compare_command(vizor);
   add_token_command(vizor);
   return vizor;
 }

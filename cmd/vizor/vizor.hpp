@@ -14,8 +14,7 @@
 //
 //   serve    collects live events and serves the web UI; the default (vizor.cpp)
 //   replay   serves the web UI for recorded event files (vizor.cpp)
-//   check    checks recorded events for invariant violations (check_compare.hpp)
-//   compare  compares two recorded runs (check_compare.hpp)
+//   check    checks recorded events for invariant violations (check.hpp)
 //   explain  reports incidents from the logs of graftd or other Raft systems (explain.hpp)
 //   token    creates or revokes an access token (token.hpp)
 //
@@ -40,8 +39,6 @@ struct ServeConfig {
   viz::server::Options server;
   // Files of recorded events to show instead of live events. Empty for `serve`.
   std::vector<std::string> replay_files;
-  // The event file of a second run to compare with the replayed one; empty for none.
-  std::string compare_file;
   cli::CredentialFlags credentials{};
   bool insecure = false;  // With certificates, also accept connections without TLS.
   logging::Format log_format = logging::Format::text;

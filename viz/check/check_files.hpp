@@ -6,7 +6,7 @@
 #include <functional>
 #include <string_view>
 
-// Reads recorded event files for offline checking and comparison.
+// Reads recorded event files for offline checking.
 
 namespace graftd::viz::check {
 

@@ -53,7 +53,7 @@ http::Response handle_unknown_api(const Impl&) {
       404,
       "not_found",
       "no such endpoint; use /api/status, /api/story, /api/events, /api/checks, /api/search, "
-      "/api/histogram, /api/stats, /api/keys, /api/compare or /api/lessons");
+      "/api/histogram, /api/stats, /api/keys or /api/lessons");
 }
 
 // Adapts `Function` to the signature of Route::handler. It may take only the server, or the server
@@ -153,7 +153,6 @@ std::span<const Route> all_routes() {
       Route{"/api/histogram", Permission::view, get, adapt_handler<&Impl::handle_histogram>},
       Route{"/api/stats", Permission::view, get, adapt_handler<&Impl::handle_stats>},
       Route{"/api/keys", Permission::view, get, adapt_handler<&Impl::handle_keys>},
-      Route{"/api/compare", Permission::view, get, adapt_handler<&Impl::handle_compare>},
       Route{"/api/lessons", Permission::view, get, adapt_handler<&Impl::handle_lessons>},
       Route{"/api/*", Permission::view, get, adapt_handler<handle_unknown_api>},
       Route{"/metrics", Permission::view, get, adapt_handler<&Impl::handle_metrics>},
@@ -271,14 +270,6 @@ void Server::Impl::handle_keys(const http::Request& request, const http::Respond
 
 http::Response Server::Impl::handle_members() const {
   return http::json_response(200, event_log.members_json_at(display_time_us()));
-}
-
-http::Response Server::Impl::handle_compare() const {
-  return http::json_response(
-      200,
-      options.comparison_json.empty()
-          ? R"({"names":["graftd vizor replay RUN -compare OTHER"],"rows":[]})"
-          : std::string(options.comparison_json));
 }
 
 http::Response Server::Impl::handle_lessons() const {

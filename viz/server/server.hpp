@@ -94,9 +94,6 @@ struct Options {
   std::vector<sources::TailTarget> tails;
   // If set, accepted input is stored on disk and loaded again after a restart.
   std::optional<eventlog::EventFilesOptions> store;
-  // The response to GET /api/compare: a comparison of the replayed recording with another one
-  // (viz/compare/comparison.hpp). Empty if there is none.
-  std::string comparison_json;
   // Executes the fault injection and write commands from the web UI. If empty, commands to real
   // nodes are disabled.
   CommandRunner run_command;

@@ -124,9 +124,6 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   void handle_keys(const http::Request& request, const http::Responder& respond);
   // Handles GET /api/members: returns the members' recent metrics for the home view's table.
   http::Response handle_members() const;
-  // Handles GET /api/compare: returns the precomputed comparison of two recordings
-  // (Options::comparison_json), or an empty table if there is none.
-  http::Response handle_compare() const;
   // Handles GET /api/lessons: returns the interactive Raft lessons, or an empty list if vizor was
   // not started with `graftd vizor lessons`.
   http::Response handle_lessons() const;

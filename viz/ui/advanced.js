@@ -9,7 +9,6 @@ import { KeyValueView } from "./views/keyvalues.js";
 import { ChaosView } from "./views/chaos.js";
 import { copyText } from "./views/copy.js";
 import { adjacentEvent, causeOf, effectsOf } from "./core/causes.js";
-import { CompareView } from "./views/compare.js";
 import { resizeHook } from "./core/paint.js";
 import { ChecksView, StatusLineView } from "./views/health_details.js";
 import { createRoundRobin, createScheduler } from "./core/frame_scheduler.js";
@@ -65,7 +64,6 @@ const spacetime = defineView("vizor-spacetime", SpaceTimeView);
 const forks = defineView("vizor-forks", ForksView);
 const keyvalues = defineView("vizor-keyvalues", KeyValueView);
 const metrics = defineView("vizor-metrics", MetricsView);
-const compare = defineView("vizor-compare", CompareView);
 const events = defineView("vizor-events", EventsView);
 const scrub = defineView("vizor-scrub", ScrubberView);
 const help = defineView("vizor-help", HelpView);
@@ -91,7 +89,7 @@ const narrow = matchMedia("(max-width: 899px)");
  */
 const parts = [
   [statusLine, events], [spacetime], [cluster, checks, chaos, faults],
-  [inspector, grid, forks, keyvalues, metrics, compare, scrub],
+  [inspector, grid, forks, keyvalues, metrics, scrub],
 ];
 const drawPart = (/** @type {typeof parts[0]} */ part) =>
   part.forEach((view) => view.draw(store, Date.now()));

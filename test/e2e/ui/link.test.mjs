@@ -98,7 +98,6 @@ const CASES = [
   ["forks", ["4", "["]],
   ["kv", ["5", "Shift+ArrowLeft"]],
   ["metrics", ["7", "[", "["]],
-  ["compare", ["8", "["]],
 ];
 
 test("U16: a link reproduces the view in a new tab", async () => {

@@ -1,5 +1,5 @@
 // Tests the UI features that need a real `graftd vizor`: searching all stored events, the timeline
-// of events that are not loaded, comparing recordings, and commands to a real node.
+// of events that are not loaded, and commands to a real node.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -27,18 +27,12 @@ async function waitForCursor(page, n) {
   await until(`move the cursor to ${n}`, async () => (await cursorOf(page)) === n);
 }
 
-// Replays the recording in a real vizor and calls `run` with a tab that has loaded only its end. If
-// `compared` is not empty, it is the NDJSON text of a second recording to compare with.
-async function withReplay(run, compared = "") {
+// Replays the recording in a real vizor and calls `run` with a tab that has loaded only its end.
+async function withReplay(run) {
   const directory = await temporaryDirectory();
   const path = join(directory.path, "five.ndjson");
   await writeFile(path, recordedText());
-  const extraArgs = [];
-  if (compared !== "") {
-    extraArgs.push("-compare", join(directory.path, "part.ndjson"));
-    await writeFile(extraArgs[1], compared);
-  }
-  const vizor = await Vizor.start(["replay", path, "-assets", UI_DIR, ...extraArgs]);
+  const vizor = await Vizor.start(["replay", path, "-assets", UI_DIR]);
   const tab = await newTab(vizor.url + OVERVIEW);
   try {
     await waitForLeader(tab.page);
@@ -104,34 +98,6 @@ test("the timeline covers all stored events and can jump to unloaded ones", { sk
       return n > 400 && n < 3000;
     });
     await page.screenshot({ path: join(ARTIFACTS, "timeline.png") });
-  });
-});
-
-test("two recordings are compared, and a click jumps to a difference", { skip }, async () => {
-  const lines = recordedText().trimEnd().split("\n");
-  const part = lines.slice(0, lines.length / 2).join("\n");
-  await withReplay(async ({ page }) => {
-    await page.keyboard.press("8");
-    const row = page.locator('vizor-compare tr:has-text("leaders: differ after the first 1")');
-    await row.waitFor();
-    assert.match(await page.innerText("vizor-compare .panel-head"), /five.ndjson · \S+part.ndjson/);
-    const [one, other] = await row.locator("td").allInnerTexts();
-    assert.match(one, /^node1 in term 3, \+\d+\.\d{3} s$/);
-    assert.equal(other, "nothing");
-    const entries = page.locator('vizor-compare tr:has-text("applied entries")');
-    assert.equal(await entries.getAttribute("class"), null);
-    await row.locator("button").click();
-    await until("go to the election", async () =>
-      /node1 leads term 3, elected by/.test(await page.innerText("vizor-inspector")));
-    await page.screenshot({ path: join(ARTIFACTS, "compare.png") });
-  }, part);
-});
-
-test("with one recording, the compare view explains how to add another", { skip }, async () => {
-  await withReplay(async ({ page }) => {
-    await page.keyboard.press("8");
-    await until("show the command", async () =>
-      /graftd vizor replay RUN -compare OTHER/.test(await page.innerText("vizor-compare")));
   });
 });
 

@@ -23,7 +23,7 @@ test("a link restores the cursor position in every view", async () => {
     assert.equal(await rows.count(), 5);
     await page.screenshot({ path: join(ARTIFACTS, "overview-dark.png") });
     for (const [key, name] of [["3", "time"], ["4", "forks"], ["5", "kv"], ["6", "checks"],
-      ["7", "metrics"], ["8", "compare"]]) {
+      ["7", "metrics"]]) {
       await page.keyboard.press(key);
       await page.waitForTimeout(700);
       await page.screenshot({ path: join(ARTIFACTS, `${name}-dark.png`) });
@@ -123,7 +123,7 @@ test("axe reports no violations in the light, dark, narrow and empty states", as
   const variants = [["light", { hash: "#at=node0/1/1051&n=2420" }],
     ["dark", { colorScheme: "dark" }],
     ["narrow", { viewport: { width: 400, height: 900 } }], ["empty", { empty: true, checks: [] }],
-    ["checks", { hash: "#view=checks" }], ["compare", { hash: "#view=compare" }]];
+    ["checks", { hash: "#view=checks" }]];
   for (const [name, options] of variants) {
     await withRecording(async ({ page }) => {
       await page.waitForTimeout(600);

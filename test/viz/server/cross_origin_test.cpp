@@ -29,7 +29,6 @@ TEST_CASE("cross-origin browser requests are rejected on every path") {
                               "GET /api/checks",
                               "GET /api/search?q=a",
                               "GET /api/histogram",
-                              "GET /api/compare",
                               "GET /ws",
                               "POST /api/command",
                               "POST /log",

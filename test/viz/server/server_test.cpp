@@ -377,17 +377,6 @@ TEST_CASE("/api/search and /api/histogram query the event log") {
   }
 }
 
-TEST_CASE("/api/compare returns the configured comparison, or a hint if there is none") {
-  const TestServer without_comparison;
-  CHECK(body_of(without_comparison.get("/api/compare")).find("replay RUN -compare OTHER") !=
-        std::string::npos);
-  Options options;
-  options.comparison_json = R"({"names":["a","b"],"rows":[]})";
-  const TestServer server(options);
-  CHECK(status_of(server.get("/api/compare")) == 200);
-  CHECK(body_of(server.get("/api/compare")) == options.comparison_json + "\n");
-}
-
 TEST_CASE("a restarted vizor restores its stored events and detects their duplicates") {
   const std::string directory =
       (std::filesystem::temp_directory_path() / ("vizor-store-" + std::to_string(::getpid())))

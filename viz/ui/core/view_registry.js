@@ -3,7 +3,7 @@
 /** The view titles in shortcut order: the first nine have the keys 1 to 9, and the last has 0. */
 export const VIEW_TITLES = Object.freeze({ overview: "Overview", events: "Events",
   time: "Space–time", forks: "Log forks", kv: "Keys", checks: "Checks", metrics: "Metrics",
-  compare: "Compare", log: "Log", faults: "Faults", ring: "Ring" });
+  log: "Log", faults: "Faults", ring: "Ring" });
 
 export const VIEWS = Object.keys(VIEW_TITLES);
 

@@ -21,20 +21,6 @@ const CSP =
 
 const TYPES = { ".html": "text/html; charset=utf-8", ".js": "text/javascript", ".css": "text/css" };
 
-// The response to /api/compare. It contains markup, which the UI must show as text.
-const COMPARISON = {
-  names: ["five.ndjson", "<b>other</b>.ndjson"],
-  rows: [
-    { part: "First difference", what: "leaders: differ after the first 1",
-      one: "node1 in term 3, +4.1 s",
-      other: "nothing", id: "node1/1/247", other_id: "", same: false },
-    { part: "First difference", what: "roles of <script>alert(1)</script>", one: "4 matching",
-      other: "4 matching", id: "", other_id: "", same: true },
-    { part: "Statistic", what: "events", one: "3300", other: "1650", id: "", other_id: "",
-      same: false },
-  ],
-};
-
 /** Returns the cluster state that vizor reports before it has received any event. */
 export function emptyState() {
   return {
@@ -148,9 +134,6 @@ export class FakeVizor {
     if (url.pathname === "/api/histogram" && url.searchParams.get("bins") === "12") {
       const bins = [12, 11, 65, 11, 11, 11, 11, 34, 18, 11, 11, 11].map((commit) => ({ commit }));
       return send(200, "application/json", JSON.stringify({ begin_us: 0, width_us: 1, bins }));
-    }
-    if (url.pathname === "/api/compare") {
-      return send(200, "application/json", JSON.stringify(COMPARISON));
     }
     const path = normalize(url.pathname === "/" ? "/index.html" : url.pathname);
     try {

@@ -43,8 +43,7 @@ function views(...names) {
  * @param {string} view
  */
 function tab(view) {
-  const index = VIEWS.indexOf(view);
-  const key = index < 9 ? index + 1 : index === VIEWS.length - 1 ? 0 : null;
+  const key = (VIEWS.indexOf(view) + 1) % 10;
   return el("button", { "data-view": view, "aria-keyshortcuts": key, title: key },
     titleOf(view));
 }
@@ -78,7 +77,7 @@ export function createFrame() {
       el("div", { class: "panels" },
         el("div", { class: "side" }, ...views("cluster", "checks", "inspector")),
         el("div", { class: "middle" }, ...views("grid", "spacetime", "forks", "keyvalues",
-          "metrics", "compare", "faults"))),
+          "metrics", "faults"))),
       el("div", { class: "table" }, toolbar(), ...views("events"))),
     el("div", { class: "timeline" }, ...views("scrub"), shortcutButton("follow", "l", "following")),
     ...views("help", "export"));

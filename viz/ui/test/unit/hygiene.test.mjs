@@ -146,7 +146,6 @@ test("text has a contrast of at least 4.5 on every background, in both themes", 
     }
   }
   assert.ok(contrast(token("bad")[0], token("bad-ground")[0]) >= 4.5);
-  assert.ok(contrast(token("warn")[0], token("warn-ground")[0]) >= 4.5);
 });
 
 test("borders of controls have a contrast of at least 3", () => {

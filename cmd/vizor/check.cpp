@@ -1,8 +1,7 @@
-#include "cmd/vizor/check_compare.hpp"
+#include "cmd/vizor/check.hpp"
 
 #include "cmd/cli/command.hpp"
 #include "viz/check/check_files.hpp"
-#include "viz/compare/comparison.hpp"
 
 #include <fmt/core.h>
 
@@ -54,24 +53,6 @@ void print_summary(const viz::check::Checker& checker,
   }
 }
 
-viz::compare::RunSummary summarize_file(const std::string& text, const std::string& name) {
-  viz::compare::RunSummary summary = viz::compare::summarize_run(text);
-  if (summary.events == 0) {
-    throw std::runtime_error(fmt::format(
-        "no events found in {}; vizor compare expects the output of `graftd node -events FILE`",
-        name));
-  }
-  return summary;
-}
-
-viz::compare::Comparison compare_with_file(const std::string& first_text,
-                                           const std::string& first_name,
-                                           const std::string& other_path) {
-  const viz::compare::RunSummary summary = summarize_file(first_text, first_name);
-  return viz::compare::compare_runs(summary,
-                                    summarize_file(read_event_files({other_path}), other_path));
-}
-
 int run_check(const std::vector<std::string>& files, bool json, std::ostream& out) {
   if (files.empty()) {
     throw cli::UsageError(
@@ -95,33 +76,6 @@ int run_check(const std::vector<std::string>& files, bool json, std::ostream& ou
   return checker.verdict() == viz::check::Verdict::violated ? 1 : 0;
 }
 
-int run_compare(const std::vector<std::string>& files, bool json, std::ostream& out) {
-  if (files.size() != 2) {
-    throw cli::UsageError(
-        "compare requires two event files, for example: graftd vizor compare before.ndjson "
-        "after.ndjson");
-  }
-  const std::string& first_path = files[0];
-  const std::string& other_path = files[1];
-  const viz::compare::Comparison comparison =
-      compare_with_file(read_event_files({first_path}), first_path, other_path);
-  out << (json ? viz::compare::render_json(comparison, first_path, other_path) + "\n"
-               : viz::compare::render_table(comparison, first_path, other_path));
-  return comparison.same_histories ? 0 : 1;
-}
-
-// Declares -json on `command`, and makes `run` its action.
-void set_report_action(cli::Command& command,
-                       int (*run)(const std::vector<std::string>& files,
-                                  bool json,
-                                  std::ostream& out)) {
-  bool& json = command.make_state<bool>();
-  command.json_flag(json, "print the result as JSON");
-  command.set_action([&json, run](const cli::Invocation& invocation) {
-    return run(invocation.operands, json, invocation.streams.out);
-  });
-}
-
 }  // namespace
 
 void add_check_command(cli::Command& vizor) {
@@ -136,25 +90,11 @@ void add_check_command(cli::Command& vizor) {
            "invariant is violated.",
        .standalone = true,
        .examples = "graftd vizor check n1.ndjson n2.ndjson n3.ndjson"});
-  set_report_action(command, run_check);
-}
-
-void add_compare_command(cli::Command& vizor) {
-  cli::Command& command = vizor.add_command(
-      {.name = "compare",
-       .operands = "RUN OTHER",
-       .summary = "compare two recorded runs",
-       .description =
-           "RUN and OTHER are event files, as for `graftd vizor check`. The output shows the "
-           "first difference in leaders, applied entries and roles; milestone times since the "
-           "first election; and statistics. A * marks each difference. The exit code is 1 "
-           "if leaders, entries or roles differ; times and statistics do not affect it.\nTo see "
-           "the comparison in the web UI, run `graftd vizor replay RUN "
-           "-compare OTHER`.",
-       .standalone = true,
-       .examples = "graftd chaos sim --seed 7 -events before.ndjson\n"
-                   "graftd vizor compare before.ndjson after.ndjson"});
-  set_report_action(command, run_compare);
+  bool& json = command.make_state<bool>();
+  command.json_flag(json, "print the result as JSON");
+  command.set_action([&json](const cli::Invocation& invocation) {
+    return run_check(invocation.operands, json, invocation.streams.out);
+  });
 }
 
 std::string read_event_files(const std::vector<std::string>& files) {
@@ -176,12 +116,6 @@ std::string read_event_files(const std::vector<std::string>& files) {
     append_all(stream, text);
   }
   return text;
-}
-
-std::string comparison_json(const std::string& text,
-                            const std::string& name,
-                            const std::string& other_path) {
-  return viz::compare::render_json(compare_with_file(text, name, other_path), name, other_path);
 }
 
 }  // namespace graftd::vizor
