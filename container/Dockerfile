@@ -35,7 +35,7 @@ RUN useradd --uid 10001 --home-dir /data --no-create-home --shell /bin/bash graf
     install -d -o graftd -g graftd /data
 WORKDIR /data
 VOLUME /data
-EXPOSE 11000 12000 8090 5044 2379 2380
+EXPOSE 11000 12000 8090 2379 2380
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=2s --timeout=3s --start-period=20s --retries=5 CMD ["graftd-health"]
 

@@ -44,7 +44,7 @@ services:
     container_name: vizor
     hostname: vizor
     networks: [mynet]
-    command: [-insecure, -docker, '-beats=0.0.0.0:5044']
+    command: [-insecure, -docker]
     ports: ['127.0.0.1:8090:8090']
     volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']
     restart: on-failure

@@ -49,8 +49,7 @@ $logstash && log_source=()
 # The daemon resolves this path, so it is correct even if DOCKER_HOST names another socket.
 mount=(-v /var/run/docker.sock:/var/run/docker.sock:ro)
 $logstash && mount=()
-start vizor -p "127.0.0.1:$port:8090" "${mount[@]}" vizor -insecure "${log_source[@]}" \
-  -beats=0.0.0.0:5044
+start vizor -p "127.0.0.1:$port:8090" "${mount[@]}" vizor -insecure "${log_source[@]}"
 
 if $logstash; then
   for image in logstash-http "$log_pilot_image"; do

@@ -12,21 +12,6 @@ namespace {
 
 constexpr std::size_t inflate_chunk_bytes = 64 << 10;
 
-std::variant<std::string, GzipError> inflate_all(Inflater::Format format,
-                                                 std::string_view body,
-                                                 std::size_t bytes_max) {
-  Inflater inflater(format);
-  std::string out;
-  const bool ok = inflater.write(body, [&](std::string_view bytes) {
-    out += bytes;
-    return out.size() <= bytes_max;
-  });
-  if (ok && inflater.at_end()) {
-    return out;
-  }
-  return out.size() > bytes_max ? GzipError::too_large : GzipError::corrupt;
-}
-
 std::optional<std::string> to_optional(std::variant<std::string, GzipError> result) {
   std::string* text = std::get_if<std::string>(&result);
   return text == nullptr ? std::nullopt : std::optional(std::move(*text));
@@ -34,10 +19,9 @@ std::optional<std::string> to_optional(std::variant<std::string, GzipError> resu
 
 }  // namespace
 
-Inflater::Inflater(Format format)
-    : stream_(std::make_unique<z_stream>()), chunk_(inflate_chunk_bytes, '\0') {
+Inflater::Inflater() : stream_(std::make_unique<z_stream>()), chunk_(inflate_chunk_bytes, '\0') {
   // Adding 16 to the window size selects the gzip header and trailer.
-  const int window_bits = format == Format::gzip ? MAX_WBITS + 16 : MAX_WBITS;
+  const int window_bits = MAX_WBITS + 16;
   initialized_ = inflateInit2(stream_.get(), window_bits) == Z_OK;
 }
 
@@ -75,15 +59,20 @@ bool Inflater::write(std::string_view input, const Sink& sink) {
 bool looks_like_gzip(std::string_view body) { return body.starts_with("\x1f\x8b"); }
 
 std::variant<std::string, GzipError> decompress_gzip(std::string_view body, std::size_t bytes_max) {
-  return inflate_all(Inflater::Format::gzip, body, bytes_max);
+  Inflater inflater;
+  std::string out;
+  const bool ok = inflater.write(body, [&](std::string_view bytes) {
+    out += bytes;
+    return out.size() <= bytes_max;
+  });
+  if (ok && inflater.at_end()) {
+    return out;
+  }
+  return out.size() > bytes_max ? GzipError::too_large : GzipError::corrupt;
 }
 
 std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max) {
   return to_optional(decompress_gzip(body, bytes_max));
-}
-
-std::optional<std::string> inflate_zlib(std::string_view body, std::size_t bytes_max) {
-  return to_optional(inflate_all(Inflater::Format::zlib, body, bytes_max));
 }
 
 std::string zlib_compress(std::string_view bytes) {

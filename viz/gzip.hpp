@@ -15,22 +15,15 @@ struct z_stream_s;
 
 namespace graftd::viz {
 
-// An incremental decompressor for gzip or zlib data. The input may arrive in pieces of any size and
+// An incremental decompressor for gzip data. The input may arrive in pieces of any size and
 // may consist of several concatenated compressed streams.
 class Inflater {
  public:
-  // The container format around the DEFLATE data.
-  enum class Format : std::uint8_t {
-    gzip,  // RFC 1952
-    zlib,  // RFC 1950
-  };
-
   // Receives decompressed bytes, which are valid only during the call. Returns false to abort.
   using Sink = std::function<bool(std::string_view bytes)>;
 
-  // Creates a decompressor for `format`. If zlib cannot be initialized, every write() returns
-  // false.
-  explicit Inflater(Format format);
+  // Creates a decompressor. If zlib cannot be initialized, every write() returns false.
+  Inflater();
   // Frees the zlib state. Does not report truncated input; check at_end() for that.
   ~Inflater();
   Inflater(const Inflater&) = delete;
@@ -40,7 +33,7 @@ class Inflater {
   // corrupt or the sink aborts; do not call write() again after that.
   bool write(std::string_view input, const Sink& sink);
 
-  // Returns true if the input passed to write() ends with a complete gzip or zlib stream. Check it
+  // Returns true if the input passed to write() ends with a complete gzip stream. Check it
   // after the last write() to detect truncated input.
   bool at_end() const { return at_end_; }
 
@@ -76,9 +69,6 @@ std::variant<std::string, GzipError> decompress_gzip(std::string_view body, std:
 // Decompresses the gzip data in `body`. Returns nullopt if the data is corrupt or truncated, or if
 // the output would exceed `bytes_max` bytes. Use decompress_gzip() to distinguish these cases.
 std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max);
-// Decompresses the zlib data (RFC 1950) in `body`. Returns nullopt if the data is corrupt or
-// truncated, or if the output would exceed `bytes_max` bytes.
-std::optional<std::string> inflate_zlib(std::string_view body, std::size_t bytes_max);
 
 // Compresses `bytes` into the zlib format, favoring speed over size. Intended for data that vizor
 // keeps in memory and later restores with zlib_decompress().

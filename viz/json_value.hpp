@@ -14,7 +14,7 @@
 // and the logs of other Raft systems, checks them against Raft's invariants, and presents them in a
 // web UI. The code is split into these modules:
 //
-//   sources/    collects input from files, Docker and the Beats protocol
+//   sources/    collects input from files and Docker
 //   ingest/     parses request bodies and lines into events
 //   logformat/  splits log lines and parses their envelopes, fields and times
 //   explain/    analyzes the logs of etcd, hashicorp/raft and graftd

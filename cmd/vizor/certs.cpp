@@ -19,9 +19,6 @@ void apply_credentials(const cli::CredentialFlags& flags,
     options.store_access.trusted_cas = std::make_shared<tls::Certificates>(
         tls::CertificatesOptions{.directory = flags.certs, .ca_only = true});
   }
-  if (options.beats) {
-    options.beats->certificates = options.certificates;
-  }
   cli::set_process_credentials(
       {options.certificates, cli::resolve_token(flags, cli::process_environment("GRAFTD_TOKEN"))});
 }

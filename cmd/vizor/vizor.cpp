@@ -33,21 +33,20 @@ namespace graftd::vizor {
 namespace {
 
 constexpr std::uint16_t port_default = 8090;
-constexpr std::uint16_t beats_port_default = 5044;
 constexpr std::uint16_t node_port_default = 11000;
 constexpr Duration stop_grace = std::chrono::seconds(1);
 
 constexpr const char* event_sources_help =
     "Nodes send events with `graftd node -vizor http://HOST:8090 ...`. Collectors such as Logstash "
-    "use POST /log, and Filebeat and other Beats agents use the -beats port. -docker reads the "
-    "output of labeled containers (docker run --label aliyun.logs.NAME=stdout ...). -tail reads "
-    "files, including the JSON logs of Consul, Nomad, Vault and other programs that use "
-    "hashicorp/raft. Duplicate events are shown once. The web UI is at http://HOST:8090/.";
+    "use POST /log. -docker reads the output of labeled containers (docker run --label "
+    "aliyun.logs.NAME=stdout ...). -tail reads files, including the JSON logs of Consul, Nomad, "
+    "Vault and other programs that use hashicorp/raft. Duplicate events are shown once. The web UI "
+    "is at http://HOST:8090/.";
 
 constexpr const char* serve_examples =
     "graftd vizor serve\n"
     "graftd vizor serve -addr 127.0.0.1:8090 -store ~/vizor\n"
-    "graftd vizor serve -insecure -docker=/var/run/docker.sock -beats=0.0.0.0:5044\n"
+    "graftd vizor serve -insecure -docker=/var/run/docker.sock\n"
     "graftd vizor serve -tail node0.log -tail node1.log -tail node2.log\n"
     "consul agent -log-json -log-level=debug ... | graftd vizor serve -tail consul1=-";
 
@@ -63,7 +62,6 @@ struct ServeFlags {
   std::string docker;
   bool docker_all = false;
   std::string docker_prefix = "aliyun";
-  std::string beats;
   std::vector<std::string> tails;
   bool allow_chaos = false;
   std::string nodes;
@@ -100,10 +98,6 @@ void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
   command.option("docker-prefix",
                  flags.docker_prefix,
                  "prefix of the container label PREFIX.logs.NAME=stdout (default aliyun)");
-  cli::make_value_optional(command.option(
-      "beats",
-      flags.beats,
-      "listen for Beats agents (Lumberjack 2) on this address; without a value, on port 5044"));
   command.option("tail",
                  flags.tails,
                  "[NODE=]FILE: follow this file from its beginning, even if it is rotated, "
@@ -188,11 +182,6 @@ void parse_source_flags(const ServeFlags& flags,
   } else if (flags.docker_all) {
     throw cli::UsageError("-docker-all: requires -docker");
   }
-  if (!flags.beats.empty()) {
-    const std::string address =
-        is_value_omitted(flags.beats) ? std::to_string(beats_port_default) : flags.beats;
-    options.beats = {.address = parse_listen_address(flags, "-beats", address, beats_port_default)};
-  }
   options.tails = parse_tail_targets(flags.tails);
 }
 
@@ -229,11 +218,6 @@ void parse_auth_flags(const ServeFlags& flags, viz::server::Options& options) {
   const std::filesystem::path certs = flags.credentials.certs;
   const bool use_default_file = flags.tokens.empty() && !certs.empty();
   options.token_file = use_default_file ? (certs / "vizor-tokens").string() : flags.tokens;
-  if (options.beats && !flags.tokens.empty() && certs.empty() && !flags.insecure) {
-    throw cli::UsageError(
-        "-beats: agents cannot send a token; add -certs DIR to require client certificates, or "
-        "-insecure to leave their port unauthenticated");
-  }
 }
 
 // Local nodes are not found automatically for remote viewers without TLS: vizor would expose a
@@ -300,10 +284,6 @@ int serve(const ServeConfig& config) {
   const char* scheme = options.certificates ? "https://" : "http://";
   std::cout << "vizor: the web UI is at " << scheme << to_string(ui_address) << "/, events go to "
             << scheme << to_string(HostPort{options.host, server.port()}) << std::endl;
-  if (options.beats) {
-    std::cout << "vizor: Beats agents send to "
-              << to_string(HostPort{options.beats->address.host, server.beats_port()}) << std::endl;
-  }
   loop.run();
   return 0;
 }

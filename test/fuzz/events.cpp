@@ -1,11 +1,10 @@
-// Fuzzes vizor's inputs: bodies of POST /log, streams of Beats agents, and Docker log streams. The
-// first byte of the input selects the parser.
+// Fuzzes vizor's inputs: bodies of POST /log and Docker log streams. The first byte of the input
+// selects the parser.
 
 #include "core/ensure.hpp"
 #include "test/fuzz/fuzz.hpp"
 #include "viz/ingest/ingest.hpp"
 #include "viz/ingest/native.hpp"
-#include "viz/sources/beats_reader.hpp"
 #include "viz/sources/docker_lines.hpp"
 
 #include <boost/json.hpp>
@@ -27,17 +26,6 @@ void fuzz_body(std::string_view body) {
            "a node name does not exceed the length limit");
   }
   (void)ingester.flush(now_us + 60'000'000);
-}
-
-void fuzz_beats(std::string_view bytes) {
-  viz::sources::BeatsReader reader;
-  viz::ingest::Ingester ingester;
-  reader.feed(bytes);
-  while (const auto frame = reader.next()) {
-    if (const auto* document = std::get_if<viz::sources::BeatsDocument>(&*frame)) {
-      (void)ingester.ingest_body(document->json, "", "", now_us);
-    }
-  }
 }
 
 // Checks that a valid stream yields the same lines whether it is fed at once or in small chunks.
@@ -68,9 +56,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const std::string_view bytes = fuzz::as_string_view(data + 1, size - 1);
   switch (data[0] % 4) {
-    case 0:
-      fuzz::fuzz_beats(bytes);
-      break;
     case 1:
       fuzz::fuzz_docker_log(bytes, false);
       break;

@@ -16,7 +16,7 @@ void LineSplitter::feed(std::string_view bytes) {
     }
     format_detected_ = true;
     if (looks_like_gzip(prefix_)) {
-      inflater_ = std::make_unique<Inflater>(Inflater::Format::gzip);
+      inflater_ = std::make_unique<Inflater>();
     }
     return feed(std::exchange(prefix_, {}));
   }

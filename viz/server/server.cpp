@@ -181,11 +181,6 @@ void Server::Impl::open_sources() {
                              },
                          .logger = options.logger,
                          .now_us = [this] { return clock.now_us(); }};
-  if (options.beats) {
-    auto beats = std::make_unique<sources::BeatsServer>(loop, *options.beats, env);
-    beats_port = beats->port();
-    sources.push_back(std::move(beats));
-  }
   if (options.docker) {
     sources.push_back(std::make_unique<sources::DockerCollector>(loop, *options.docker, env));
   }
@@ -369,8 +364,6 @@ check::FileStats Server::replay(std::string_view text) {
 }
 
 std::uint16_t Server::port() const { return impl_->http_server->port(); }
-
-std::uint16_t Server::beats_port() const { return impl_->beats_port; }
 
 void Server::stop(Duration grace, std::function<void()> done) {
   impl_->http_server->stop(grace, std::move(done));

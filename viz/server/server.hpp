@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/types.hpp"
+#include "net/tls/certificates.hpp"
 #include "viz/check/check_files.hpp"
 #include "viz/eventlog/files.hpp"
 #include "viz/eventlog/journal.hpp"
@@ -9,7 +10,6 @@
 #include "viz/server/key_reader.hpp"
 #include "viz/server/lesson_cluster.hpp"
 #include "viz/server/ui_commands.hpp"
-#include "viz/sources/beats_server.hpp"
 #include "viz/sources/docker_collector.hpp"
 #include "viz/sources/tail_collector.hpp"
 
@@ -88,8 +88,6 @@ struct Options {
   std::size_t open_files_max = 65536;
   // If set, the server follows the container logs of this Docker daemon.
   std::optional<sources::DockerOptions> docker;
-  // If set, the server accepts logs from Beats agents such as Filebeat.
-  std::optional<sources::BeatsOptions> beats;
   // The log files to follow.
   std::vector<sources::TailTarget> tails;
   // If set, accepted input is stored on disk and loaded again after a restart.
@@ -108,10 +106,10 @@ struct Options {
   NoticeLogger logger = [](const LogNotice&) {};
 };
 
-// The vizor server. It collects events from `POST /log`, `POST /ingest`, Beats agents, Docker
-// containers and files into an event log, and serves the web UI at `/`, live updates at `/ws` and
-// the API under `/api/`. It runs on the caller's io_context, which must be run by a single thread.
-// Not thread-safe.
+// The vizor server. It collects events from `POST /log`, `POST /ingest`, Docker containers and
+// files into an event log, and serves the web UI at `/`, live updates at `/ws` and the API under
+// `/api/`. It runs on the caller's io_context, which must be run by a single thread. Not
+// thread-safe.
 class Server {
  public:
   // The server's internal state, defined in state.hpp. The name is public so that route handlers
@@ -128,7 +126,7 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  // Starts listening for HTTP connections and starts the configured sources (Beats, Docker, files,
+  // Starts listening for HTTP connections and starts the configured sources (Docker, files,
   // lessons). Throws std::runtime_error, with a message for the operator, if an address cannot be
   // bound or a file cannot be opened.
   void listen();
@@ -139,9 +137,6 @@ class Server {
   // end. Call it before listen(). Returns the numbers of event lines and unparsable lines.
   check::FileStats replay(std::string_view text);
 
-  // Returns the port on which the server accepts Beats agents, or 0 if that is not configured or
-  // listen() has not been called.
-  std::uint16_t beats_port() const;
   // Stops accepting HTTP connections, lets requests in progress finish for at most `grace`, closes
   // the remaining connections, and then calls `done` on the event loop. The sources and workers run
   // until the server is destroyed.

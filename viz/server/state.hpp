@@ -157,8 +157,8 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
 
   // ---- Sources (server.cpp) ----
   //
-  // Creates the sources that the options enable: Beats, Docker, followed files and the lesson
-  // cluster. Throws std::runtime_error if one cannot be started.
+  // Creates the sources that the options enable: Docker, followed files and the lesson cluster.
+  // Throws std::runtime_error if one cannot be started.
   void open_sources();
   // Implements sources::Env::deliver. Queues `documents` (JSON, one per line) for the ingest worker
   // and calls `done` when their events have been added to the event log. Returns false, without
@@ -211,7 +211,6 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<net::Worker> key_worker;
   std::vector<std::unique_ptr<sources::Source>> sources;
   LessonCluster* lesson_cluster = nullptr;  // Owned by `sources`; null without lessons.
-  std::uint16_t beats_port = 0;
   boost::asio::steady_timer timer;
   bool timer_is_slow = false;
   bool stopped = false;

@@ -11,7 +11,6 @@
 // Sources bring logs into vizor from places other than its HTTP endpoints. They let vizor observe
 // programs that cannot post events themselves, including other Raft implementations.
 //
-//   BeatsServer      beats_server.hpp      accepts connections from Filebeat and similar agents
 //   DockerCollector  docker_collector.hpp  follows container logs through the Docker Engine API
 //   TailCollector    tail_collector.hpp    follows files, named pipes and standard input
 //
@@ -21,16 +20,15 @@
 //
 // All sources follow the same rules:
 //   - They run on the server's event loop and start no threads.
-//   - They have at most one batch in flight (per connection, for Beats). When ingestion falls
-//     behind, they stop reading instead of dropping lines or buffering without limit.
+//   - They have at most one batch in flight. When ingestion falls behind, they stop reading
+//     instead of dropping lines or buffering without limit.
 //   - Input is untrusted, so frames, lines and buffers have size limits.
 //
 // DockerCollector and TailCollector start with a backlog of old lines from several logs, and use
 // TimeMerger (time_merge.hpp) to interleave them by timestamp.
 //
-// The parsers do no I/O and can be tested on their own: beats_reader.hpp, docker_lines.hpp,
-// docker_responses.hpp, and TailLineSplitter in tail_file.hpp. For the user's view, see
-// docs/operations/log-collection.md.
+// The parsers do no I/O and can be tested on their own: docker_lines.hpp, docker_responses.hpp, and
+// TailLineSplitter in tail_file.hpp. For the user's view, see docs/operations/log-collection.md.
 
 namespace graftd::viz::sources {
 

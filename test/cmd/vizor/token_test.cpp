@@ -27,7 +27,6 @@ TEST_CASE("-certs enables token authentication, even with -insecure") {
   CHECK(parse({"-certs", "c", "-insecure"}).token_file == "c/vizor-tokens");
   CHECK(parse({"replay", "run", "-certs", "c", "-tokens", "t"}).token_file == "t");
   CHECK(parse({"-certs", "c", "-allow-chaos"}).run_command);
-  CHECK_THROWS_AS(parse({"-tokens", "t", "-beats"}), cli::UsageError);
 }
 
 TEST_CASE("creating, replacing and revoking a token preserves the rest of the file") {

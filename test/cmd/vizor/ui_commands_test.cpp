@@ -35,14 +35,9 @@ std::string usage_error(const std::vector<std::string>& arguments) {
 TEST_CASE("vizor stays on loopback unless the network is trusted") {
   CHECK(parse_vizor_args({}).server.host == "127.0.0.1");
   CHECK(parse_vizor_args({"-addr", ":1"}).server.host == "127.0.0.1");
-  CHECK(parse_vizor_args({"-beats"}).server.beats->address == HostPort{"127.0.0.1", 5044});
   CHECK(usage_error({"-addr", "0.0.0.0"})
             .starts_with("-addr: 0.0.0.0:8090 is not a loopback address"));
-  CHECK(usage_error({"-beats=10.0.0.1"})
-            .starts_with("-beats: 10.0.0.1:5044 is not a loopback address"));
   CHECK(parse_vizor_args({"-insecure"}).server.host == "0.0.0.0");
-  CHECK(parse_vizor_args({"-insecure", "-beats"}).server.beats->address ==
-        HostPort{"0.0.0.0", 5044});
 }
 
 TEST_CASE("web UI commands require -allow-chaos and a loopback address") {

@@ -1,7 +1,6 @@
 """Tests that every port and subcommand supports TLS, and that TLS errors explain the fix."""
 
 import contextlib
-import json
 import os
 import re
 import shutil
@@ -11,7 +10,7 @@ import ssl
 import subprocess
 import unittest
 
-from harness import Cluster, Ports, Vizor, chaos, request, run_client, run_graftd, wait_until
+from harness import Cluster, Vizor, chaos, request, run_client, run_graftd, wait_until
 
 
 def require_program(program):
@@ -114,25 +113,11 @@ class Encryption(unittest.TestCase):
                                                             cwd=cluster.certs("admin"), capture_output=True))
             self.assertTrue(output.split() == [b"a", large])
 
-    def test_beats_agents_need_a_certificate(self):
-        document = json.dumps({"message": "hello"}).encode()
-        window = b"2W\0\0\0\1" + b"2J\0\0\0\1" + len(document).to_bytes(4, "big") + document
-        port = Ports.allocate()
-        with Cluster(0, secure=True) as cluster, start_vizor(cluster, f"-beats=127.0.0.1:{port}"):
-            with connect(port, cluster.tls()) as connection:
-                connection.sendall(window)
-                self.assertEqual(connection.recv(6), b"2A\0\0\0\1")
-            with self.assertRaises(OSError), connect(port, cluster.tls("anybody")) as connection:
-                connection.sendall(window)
-                connection.recv(6)
-
     def test_sslscan_finds_nothing_weak_at_any_port(self):
         require_program("sslscan")
-        beats = Ports.allocate()
-        with Cluster(1, secure=True) as cluster, \
-                start_vizor(cluster, f"-beats=127.0.0.1:{beats}") as vizor:
+        with Cluster(1, secure=True) as cluster, start_vizor(cluster) as vizor:
             node = cluster.start().nodes[0]
-            for port in (node.http_port, node.raft_port, vizor.port, beats):
+            for port in (node.http_port, node.raft_port, vizor.port):
                 report = subprocess.run(
                     ["sslscan", "--xml=-", f"--certs={cluster.certs('node0')}/tls.crt",
                      f"--pk={cluster.certs('node0')}/tls.key", f"127.0.0.1:{port}"],
