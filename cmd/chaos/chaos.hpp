@@ -10,7 +10,7 @@
 // `graftd chaos` injects faults into a running cluster and undoes them. There are three kinds:
 //
 //  * Kernel faults delay, drop, duplicate, corrupt, reorder or rate-limit this machine's packets
-//    with tc and netem, or block them with nftables or iptables. They require CAP_NET_ADMIN.
+//    with tc and netem, or block them with nftables. They require CAP_NET_ADMIN.
 //  * In-process faults (`-on node:HOST:PORT`) affect the Raft messages of one node that was started
 //    with -chaos. They are set through the node's HTTP API and need no privilege (node_links.hpp).
 //  * Process faults kill, pause or resume a node on this machine with a signal (signals.hpp).

@@ -129,8 +129,4 @@ std::string_view to_string(BlockMode mode) {
   return "";
 }
 
-std::string_view to_string(Firewall firewall) {
-  return firewall == Firewall::nft ? "nft" : "iptables";
-}
-
 }  // namespace graftd::chaos

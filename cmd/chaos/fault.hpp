@@ -56,16 +56,12 @@ struct Shaping {
   bool operator==(const Shaping&) const = default;
 };
 
-// The packet filter that implements a partition: nftables or iptables.
-enum class Firewall { nft, iptables };
-
 // How a firewall blocks a packet. `drop` discards it silently, `reject` replies with an ICMP error
 // ("connection refused"), and `reset` replies with a TCP RST, which closes the connection at once.
 enum class BlockMode { drop, reject, reset };
 
-// The settings of a partition that is implemented with firewall rules.
+// The settings of a partition that is implemented with nftables rules.
 struct FirewallBlock {
-  Firewall firewall = Firewall::nft;
   BlockMode mode = BlockMode::drop;
   bool operator==(const FirewallBlock&) const = default;
 };
@@ -88,7 +84,5 @@ std::string describe(const Fault& fault);
 
 // Returns "drop", "reject" or "reset", as in the -mode flag.
 std::string_view to_string(BlockMode mode);
-// Returns "nft" or "iptables", as in the -backend flag.
-std::string_view to_string(Firewall firewall);
 
 }  // namespace graftd::chaos

@@ -207,7 +207,7 @@ json::object to_json_object(const Fault& fault) {
     object["tc"] = to_json_object(*shaping);
   } else {
     const FirewallBlock& block = std::get<FirewallBlock>(fault.mechanism);
-    object["cut"] = {{"firewall", to_string(block.firewall)}, {"mode", to_string(block.mode)}};
+    object["cut"] = json::object{{"mode", to_string(block.mode)}};
   }
   return object;
 }
@@ -244,8 +244,6 @@ Shaping shaping_from_json(const json::object& object) {
 
 FirewallBlock block_from_json(const json::object& object) {
   FirewallBlock block;
-  const std::string firewall = get_string(object, "firewall");
-  block.firewall = firewall == to_string(Firewall::nft) ? Firewall::nft : Firewall::iptables;
   for (const BlockMode mode : {BlockMode::drop, BlockMode::reject, BlockMode::reset}) {
     block.mode = get_string(object, "mode") == to_string(mode) ? mode : block.mode;
   }

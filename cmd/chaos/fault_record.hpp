@@ -11,7 +11,7 @@
 
 namespace graftd::chaos {
 
-// The on-disk record of a fault that is injected with tc, nftables or iptables. It is written
+// The on-disk record of a fault that is injected with tc or nftables. It is written
 // before the fault is injected and removed after the fault is undone, so that another process can
 // undo the fault if this one dies.
 struct FaultRecord {

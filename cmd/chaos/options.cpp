@@ -190,7 +190,7 @@ void declare_effect_flags(FlagDeclarer& declarer, Options& options) {
   declarer.option("mode", options.mode, "drop (silently), reject (connection refused) or reset");
   declarer.option(
       "direction", options.direction, "direction to block for PEER arguments: in, out or both");
-  declarer.option("backend", options.backend, "nft, iptables or tc");
+  declarer.option("backend", options.backend, "nft or tc");
 }
 
 void declare_control_flags(FlagDeclarer& declarer, Options& options) {

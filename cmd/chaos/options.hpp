@@ -45,7 +45,7 @@ struct Options {
   std::string mode = "drop";
   // The direction that a partition blocks: "in", "out" or "both".
   std::string direction = "both";
-  // The tool that implements a partition: "nft", "iptables" or "tc".
+  // The tool that implements a partition: "nft" or "tc".
   std::string backend = "nft";
   bool all = false;  // For `clear`: remove all faults.
   std::string vizor_url;

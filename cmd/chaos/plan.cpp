@@ -131,9 +131,7 @@ bool can_change_in_place(const Fault& old, const Fault& next) {
   if (before != nullptr && after != nullptr) {
     return before->device == after->device;
   }
-  return before == nullptr && after == nullptr &&
-         std::get<FirewallBlock>(old.mechanism).firewall == Firewall::nft &&
-         std::get<FirewallBlock>(next.mechanism).firewall == Firewall::nft;
+  return before == nullptr && after == nullptr;
 }
 
 std::variant<Plan, PlanError> plan_apply(const Fault& fault,

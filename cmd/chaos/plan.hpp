@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-// Plans the tc, ip, nft and iptables commands that inject and undo a fault. These are pure
+// Plans the tc, ip and nft commands that inject and undo a fault. These are pure
 // functions of the fault and the observed kernel state; they run nothing.
 //
 //  * Outgoing tc faults share a prio root qdisc on their device. Each fault has one band with a
@@ -16,12 +16,12 @@
 //    -seed-compatible, netem itself is the root qdisc.
 //  * Incoming packets cannot be queued on their own device, so a filter on a clsact qdisc redirects
 //    them to an ifb device whose root qdisc is netem.
-//  * Partitions are rules in one nftables table, or in dedicated iptables chains.
+//  * Partitions are rules in one nftables table.
 //
 // graftd recognizes its own objects by name: the qdisc handles 6a00: to 6aff:, the device gc-ifb0,
-// the nftables table `inet graftd_chaos`, and the iptables chains GRAFTD-CHAOS-IN and
-// GRAFTD-CHAOS-OUT. A change builds a new qdisc tree under an alternate handle, because `tc qdisc
-// replace` on an existing netem keeps every option that the command does not repeat.
+// and the nftables table `inet graftd_chaos`. A change builds a new qdisc tree under an alternate
+// handle, because `tc qdisc replace` on an existing netem keeps every option that the command does
+// not repeat.
 
 namespace graftd::chaos {
 
@@ -67,14 +67,9 @@ struct PlanPolicy {
   std::set<Classifier> classifiers = {Classifier::matchall, Classifier::u32, Classifier::flower};
 };
 
-// One command of a plan, with the condition under which it runs.
+// One command of a plan.
 struct Step {
-  // An `action` always runs and must succeed. A `probe` tests whether an object exists, so a
-  // nonzero exit status is not an error. An `if_absent` step runs only if the preceding probe
-  // failed.
-  enum class Kind { action, probe, if_absent };
   Command command;
-  Kind kind = Kind::action;
   bool operator==(const Step&) const = default;
 };
 
@@ -107,7 +102,7 @@ std::vector<Step> plan_undo(const Fault& fault,
                             const ObservedState& observed,
                             const PlanPolicy& policy);
 
-// ---- nftables and iptables (plan_nft.cpp); used only by plan.cpp and clear.cpp ----
+// ---- nftables (plan_nft.cpp); used only by plan.cpp and clear.cpp ----
 
 // Returns an `nft -f` script that atomically replaces graftd's table with one that holds the rules
 // of `blocks`. Requires: the mechanism of every fault in `blocks` is a FirewallBlock.
@@ -115,11 +110,11 @@ std::string nft_script(const std::vector<Fault>& blocks);
 // Returns the step that deletes graftd's nftables table. The step succeeds if there is no table.
 Step nft_delete_table();
 
-// Returns the nft or iptables steps that inject the firewall fault `fault` while keeping the other
-// faults in `active`.
+// Returns the nft steps that inject the firewall fault `fault` while keeping the other faults in
+// `active`.
 std::vector<Step> add_block_steps(const Fault& fault, const std::vector<Fault>& active);
-// Returns the nft or iptables steps that remove the firewall fault `fault` while keeping the other
-// faults in `active`.
+// Returns the nft steps that remove the firewall fault `fault` while keeping the other faults in
+// `active`.
 std::vector<Step> remove_block_steps(const Fault& fault, const std::vector<Fault>& active);
 
 // ---- tc (plan_tc.cpp); used only by plan.cpp and status.cpp ----

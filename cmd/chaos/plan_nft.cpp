@@ -3,29 +3,17 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 
 namespace graftd::chaos {
 namespace {
 
-using Args = std::vector<std::string>;
-
-const FirewallBlock* find_block(const Fault& fault, Firewall firewall) {
-  const auto* block = std::get_if<FirewallBlock>(&fault.mechanism);
-  return block != nullptr && block->firewall == firewall ? block : nullptr;
-}
-
-std::vector<Fault> blocks_for_firewall(Firewall firewall,
-                                       const std::vector<Fault>& active,
-                                       const std::string& except_id) {
+std::vector<Fault> other_blocks(const std::vector<Fault>& active, const std::string& except_id) {
   std::vector<Fault> blocks;
   std::ranges::copy_if(active, std::back_inserter(blocks), [&](const Fault& fault) {
-    return find_block(fault, firewall) != nullptr && fault.id != except_id;
+    return std::holds_alternative<FirewallBlock>(fault.mechanism) && fault.id != except_id;
   });
   return blocks;
 }
-
-// ---- nft ----
 
 bool has_peer_of_family(const PacketSelector& selector, bool is_ipv6) {
   return selector.enabled && std::ranges::any_of(selector.peers, [is_ipv6](const Address& peer) {
@@ -127,128 +115,6 @@ Step nft_step(const std::vector<Fault>& blocks) {
   return {.command = {.argv = {"nft", "-f", "-"}, .input = nft_script(blocks)}};
 }
 
-// ---- iptables ----
-
-constexpr std::string_view chain_in = "GRAFTD-CHAOS-IN";
-constexpr std::string_view chain_out = "GRAFTD-CHAOS-OUT";
-
-// Builds the commands for one of graftd's four chains: IPv4 or IPv6, incoming or outgoing.
-struct IptablesChain {
-  bool is_ipv6;
-  bool ingress;
-
-  std::string hook() const { return ingress ? "INPUT" : "OUTPUT"; }
-
-  std::string name() const { return std::string(ingress ? chain_in : chain_out); }
-
-  const PacketSelector& selector_for(const Fault& fault) const {
-    return ingress ? fault.ingress : fault.egress;
-  }
-
-  bool is_used_by(const Fault& fault) const {
-    const PacketSelector& selector = selector_for(fault);
-    return selector.enabled && (selector.peers.empty() || has_peer_of_family(selector, is_ipv6));
-  }
-
-  Step step(Args args, Step::Kind kind = Step::Kind::action) const {
-    Args argv = {is_ipv6 ? "ip6tables" : "iptables", "-w", "5"};
-    argv.insert(argv.end(), args.begin(), args.end());
-    return {.command = {.argv = std::move(argv)}, .kind = kind};
-  }
-
-  Args verdict(const Fault& fault) const {
-    switch (std::get<FirewallBlock>(fault.mechanism).mode) {
-      case BlockMode::drop:
-        return {"-j", "DROP"};
-      case BlockMode::reject:
-        return {"-j", "REJECT"};
-      case BlockMode::reset:
-        return {"-j", "REJECT", "--reject-with", "tcp-reset"};
-    }
-    return {};
-  }
-
-  void add_rule(std::vector<Step>& steps,
-                const std::string& action,
-                const Fault& fault,
-                const Args& match) const {
-    Args args = {action, name()};
-    args.insert(args.end(), match.begin(), match.end());
-    const Args target = verdict(fault);
-    args.insert(args.end(), target.begin(), target.end());
-    const Args comment = {"-m", "comment", "--comment", "id=" + fault.id};
-    args.insert(args.end(), comment.begin(), comment.end());
-    steps.push_back(step(std::move(args)));
-  }
-
-  // Appends one step per rule of `fault`. `action` is "-A" to add the rules or "-D" to delete them.
-  void add_rules(std::vector<Step>& steps, const std::string& action, const Fault& fault) const {
-    std::vector<Args> matches;
-    if (selector_for(fault).peers.empty()) {
-      matches.emplace_back();
-    }
-    for (const Address& peer : selector_for(fault).peers) {
-      if (peer.is_ipv6 == is_ipv6) {
-        matches.push_back({ingress ? "-s" : "-d", format_address(peer)});
-      }
-    }
-    const bool tcp =
-        fault.port || std::get<FirewallBlock>(fault.mechanism).mode == BlockMode::reset;
-    for (Args& match : matches) {
-      if (tcp) {
-        match.insert(match.end(), {"-p", "tcp"});
-      }
-      if (std::get<FirewallBlock>(fault.mechanism).mode == BlockMode::reset) {
-        match.insert(match.end(), {"!", "--tcp-flags", "RST", "RST"});
-      }
-      if (!fault.port) {
-        add_rule(steps, action, fault, match);
-        continue;
-      }
-      for (const char* port_flag : {"--dport", "--sport"}) {
-        Args with_port = match;
-        with_port.insert(with_port.end(), {port_flag, std::to_string(*fault.port)});
-        add_rule(steps, action, fault, with_port);
-      }
-    }
-  }
-};
-
-constexpr std::array<IptablesChain, 4> iptables_chains = {
-    {{false, true}, {false, false}, {true, true}, {true, false}}};
-
-std::vector<Step> add_iptables_steps(const Fault& fault) {
-  std::vector<Step> steps;
-  for (const IptablesChain& chain : iptables_chains) {
-    if (chain.is_used_by(fault)) {
-      steps.push_back(chain.step({"-N", chain.name()}));
-      steps.push_back(chain.step({"-C", chain.hook(), "-j", chain.name()}, Step::Kind::probe));
-      steps.push_back(
-          chain.step({"-I", chain.hook(), "1", "-j", chain.name()}, Step::Kind::if_absent));
-      chain.add_rules(steps, "-A", fault);
-    }
-  }
-  return steps;
-}
-
-std::vector<Step> remove_iptables_steps(const Fault& fault, const std::vector<Fault>& others) {
-  std::vector<Step> steps;
-  for (const IptablesChain& chain : iptables_chains) {
-    if (!chain.is_used_by(fault)) {
-      continue;
-    }
-    chain.add_rules(steps, "-D", fault);
-    const bool shared = std::ranges::any_of(
-        others, [&chain](const Fault& other) { return chain.is_used_by(other); });
-    if (!shared) {
-      steps.push_back(chain.step({"-D", chain.hook(), "-j", chain.name()}));
-      steps.push_back(chain.step({"-F", chain.name()}));
-      steps.push_back(chain.step({"-X", chain.name()}));
-    }
-  }
-  return steps;
-}
-
 }  // namespace
 
 std::string nft_script(const std::vector<Fault>& blocks) {
@@ -272,19 +138,13 @@ Step nft_delete_table() {
 }
 
 std::vector<Step> add_block_steps(const Fault& fault, const std::vector<Fault>& active) {
-  if (find_block(fault, Firewall::iptables) != nullptr) {
-    return add_iptables_steps(fault);
-  }
-  std::vector<Fault> blocks = blocks_for_firewall(Firewall::nft, active, fault.id);
+  std::vector<Fault> blocks = other_blocks(active, fault.id);
   blocks.push_back(fault);
   return {nft_step(blocks)};
 }
 
 std::vector<Step> remove_block_steps(const Fault& fault, const std::vector<Fault>& active) {
-  if (find_block(fault, Firewall::iptables) != nullptr) {
-    return remove_iptables_steps(fault, blocks_for_firewall(Firewall::iptables, active, fault.id));
-  }
-  return {nft_step(blocks_for_firewall(Firewall::nft, active, fault.id))};
+  return {nft_step(other_blocks(active, fault.id))};
 }
 
 }  // namespace graftd::chaos

@@ -210,9 +210,8 @@ Fault make_partition_fault(const Options& options, Host& host) {
               .mechanism = {}};
   set_partition_selectors(options, host, fault);
   const BlockMode mode = parse_block_mode(options.mode);
-  if (options.backend == "nft" || options.backend == "iptables") {
-    fault.mechanism = FirewallBlock{
-        .firewall = options.backend == "nft" ? Firewall::nft : Firewall::iptables, .mode = mode};
+  if (options.backend == "nft") {
+    fault.mechanism = FirewallBlock{.mode = mode};
   } else if (options.backend == "tc" && mode == BlockMode::drop) {
     fault.mechanism = Shaping{.device = choose_device(options, host, fault),
                               .netem_args = {"loss", "100%"},
@@ -220,10 +219,9 @@ Fault make_partition_fault(const Options& options, Host& host) {
                               .drop_ingress = true};
   } else if (options.backend == "tc") {
     throw cli::UsageError(
-        fmt::format("-backend tc can only drop: -mode {} needs nft or iptables", options.mode));
+        fmt::format("-backend tc can only drop: -mode {} needs nft", options.mode));
   } else {
-    throw cli::UsageError(
-        fmt::format("-backend \"{}\" must be one of nft, iptables, tc", options.backend));
+    throw cli::UsageError(fmt::format("-backend \"{}\" must be one of nft, tc", options.backend));
   }
   return fault;
 }

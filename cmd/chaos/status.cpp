@@ -119,7 +119,7 @@ bool has_counters(const Fault& fault) {
   if (const auto* shaping = std::get_if<Shaping>(&fault.mechanism)) {
     return fault.egress.enabled || !shaping->drop_ingress;
   }
-  return std::get<FirewallBlock>(fault.mechanism).firewall == Firewall::nft;
+  return true;
 }
 
 std::string format_time_left(const FaultRecord& record, std::int64_t now_ms) {

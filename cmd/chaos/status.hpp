@@ -17,9 +17,9 @@ namespace graftd::chaos {
 struct FaultStatus {
   FaultRecord record;
   bool is_local = true;  // The fault is in the caller's network namespace.
-  // The fault's netem qdisc or nftables rule was found in the kernel. Always false for iptables
-  // faults and for tc partitions of incoming packets only, whose state is not read; show_status()
-  // reports their state as unknown.
+  // The fault's netem qdisc or nftables rule was found in the kernel. Always false for tc
+  // partitions of incoming packets only, whose state is not read; show_status() reports their state
+  // as unknown.
   bool active = false;
   std::uint64_t packets = 0;  // Packets that netem sent or that an nftables rule blocked.
   std::uint64_t drops = 0;    // Packets dropped.

@@ -14,19 +14,10 @@ namespace {
 
 StepsResult execute_steps(Host& host, const std::vector<Step>& steps, bool stop_at_failure) {
   StepsResult result;
-  bool absent = true;
   for (const Step& step : steps) {
-    if (step.kind == Step::Kind::if_absent && !absent) {
-      continue;
-    }
     const CommandResult command_result = host.run(step.command);
     const bool failed = command_result.termination != CommandResult::Termination::exited ||
                         command_result.exit_status != 0;
-    if (step.kind == Step::Kind::probe &&
-        command_result.termination == CommandResult::Termination::exited) {
-      absent = failed;
-      continue;
-    }
     if (!failed) {
       result.changed = true;
       continue;
@@ -60,11 +51,7 @@ StepsResult run_all_steps(Host& host, const std::vector<Step>& steps) {
 std::vector<std::string> format_steps(const std::vector<Step>& steps) {
   std::vector<std::string> lines;
   for (const Step& step : steps) {
-    if (step.kind == Step::Kind::if_absent && !lines.empty()) {
-      lines.back() += " || " + to_shell(step.command);
-    } else {
-      lines.push_back(to_shell(step.command));
-    }
+    lines.push_back(to_shell(step.command));
   }
   return lines;
 }
@@ -99,8 +86,7 @@ struct Failure {
 
   bool is_delete() const {
     return std::ranges::any_of(command.argv, [](std::string_view arg) {
-      return arg == "del" || arg == "-D" || arg == "-F" || arg == "-X" ||
-             arg.starts_with("add table inet graftd_chaos; delete");
+      return arg == "del" || arg.starts_with("add table inet graftd_chaos; delete");
     });
   }
 
@@ -191,7 +177,7 @@ Diagnosis no_nf_tables(const Failure&) {
   return {.exit_code = ExitCode::unsupported,
           .message =
               "the host's kernel lacks nf_tables: try `modprobe nf_tables` on the host, "
-              "else -backend iptables, else -backend tc -dev DEVICE"};
+              "else -backend tc -dev DEVICE"};
 }
 
 Diagnosis no_device(const Failure& failure) {
@@ -275,8 +261,6 @@ Diagnosis no_distribution(const Failure&) {
               "iproute2, and uniform needs no table"};
 }
 
-Diagnosis chain_exists(const Failure&) { return harmless("the chain already exists"); }
-
 Diagnosis no_such_table(const Failure& failure) {
   return failure.is_delete() ? harmless("nothing to clear") : invalid_command(failure);
 }
@@ -312,12 +296,8 @@ constexpr std::array error_patterns = {
     ErrorPattern{"tc", "What is \"", bad_argument},
     ErrorPattern{"tc", "RTNETLINK answers: No such file or directory", no_qdisc_unless_delete},
     ErrorPattern{"tc", "RTNETLINK answers: Invalid argument", invalid_command_unless_delete},
-    ErrorPattern{"iptables", "Chain already exists", chain_exists},
-    ErrorPattern{"ip6tables", "Chain already exists", chain_exists},
     ErrorPattern{"nft", "No such file or directory", no_such_table},
 };
-
-bool is_iptables(const std::string& tool) { return tool == "iptables" || tool == "ip6tables"; }
 
 }  // namespace
 
@@ -329,13 +309,7 @@ std::string missing_privilege_message() {
 
 std::string missing_tool_message(const std::string& tool) {
   if (tool == "nft") {
-    return "command not found: nft; install the package nftables, or use -backend iptables or "
-           "-backend tc";
-  }
-  if (is_iptables(tool)) {
-    return fmt::format(
-        "there is no {} command on this machine; install the package iptables, or use -backend nft",
-        tool);
+    return "command not found: nft; install the package nftables, or use -backend tc";
   }
   return fmt::format(
       "there is no {} command on this machine; install iproute2 (Debian, Ubuntu), iproute2-tc "
@@ -364,9 +338,6 @@ Diagnosis diagnose(const Command& command, const CommandResult& result) {
         failure.stderr_contains(pattern.text)) {
       return pattern.diagnose(failure);
     }
-  }
-  if (is_iptables(failure.tool()) && failure.is_delete()) {
-    return harmless("nothing to clear");
   }
   const std::string detail = first_line(result.err);
   return {.exit_code = ExitCode::rolled_back,

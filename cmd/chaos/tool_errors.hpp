@@ -6,17 +6,16 @@
 #include <string>
 #include <vector>
 
-// Runs the steps of a plan, and translates the errors of tc, ip, nft and iptables for the user.
+// Runs the steps of a plan, and translates the errors of tc, ip and nft for the user.
 
 namespace graftd::chaos {
 
-// The interpretation of a failed tc, ip, nft or iptables command: a message for the user and the
-// exit code that `graftd chaos` should return.
+// The interpretation of a failed tc, ip or nft command: a message for the user and the exit code
+// that `graftd chaos` should return.
 struct Diagnosis {
   ExitCode exit_code = ExitCode::ok;
   std::string message;
-  // The failure can be ignored: the object to delete was already gone, or the chain to create
-  // already existed.
+  // The failure can be ignored: the object to delete was already gone.
   bool harmless = false;
   // The kernel lacks the tc classifier that the command used; another classifier may work.
   bool classifier_missing = false;
@@ -36,7 +35,7 @@ std::string missing_tool_message(const std::string& tool);
 // The outcome of running a sequence of steps.
 struct StepsResult {
   bool succeeded = true;  // No step failed, apart from harmless failures.
-  bool changed = false;   // At least one step other than a probe succeeded.
+  bool changed = false;   // At least one step succeeded.
   // The first command that failed. Set only if `succeeded` is false.
   Command failed_command;
   Diagnosis diagnosis;  // Why failed_command failed.
@@ -50,8 +49,7 @@ StepsResult run_steps(Host& host, const std::vector<Step>& steps);
 // not harmless. Used for undo, where as much as possible must be removed.
 StepsResult run_all_steps(Host& host, const std::vector<Step>& steps);
 
-// Formats `steps` as shell commands for the user, one string per command. A step that runs only if
-// the preceding existence test fails (Step::Kind::if_absent) is joined to that test with "||".
+// Formats `steps` as shell commands for the user, one string per command.
 std::vector<std::string> format_steps(const std::vector<Step>& steps);
 // Concatenates `lines`, with `indent` before each line and a newline after it.
 std::string join_lines(const std::vector<std::string>& lines, const std::string& indent);

@@ -130,7 +130,7 @@ TEST_CASE("the default device is the one that routes to the peer") {
   CHECK(testing::contains(shell.out, "tc qdisc replace dev eth1 root"));
 }
 
-TEST_CASE("partition and isolate are translated to nft, iptables or tc rules") {
+TEST_CASE("partition and isolate are translated to nft or tc rules") {
   Shell shell;
   CHECK(shell({"partition", "10.0.0.1", "-dry-run"}) == 0);
   CHECK(testing::contains(shell.out,
@@ -147,9 +147,6 @@ TEST_CASE("partition and isolate are translated to nft, iptables or tc rules") {
                           "accept;\n  }"));
   CHECK(shell({"isolate", "10.0.0.1", "-mode", "reset", "-dry-run"}) == 0);
   CHECK(testing::contains(shell.out, "reject with tcp reset"));
-  CHECK(shell({"partition", "10.0.0.1", "-backend", "iptables", "-dry-run"}) == 0);
-  CHECK(testing::contains(shell.out,
-                          "iptables -w 5 -C INPUT -j GRAFTD-CHAOS-IN || iptables -w 5 -I INPUT"));
   CHECK(shell({"partition", "10.0.0.1", "-backend", "tc", "-dry-run"}) == 0);
   CHECK(testing::contains(shell.out, "loss 100%"));
   CHECK(testing::contains(shell.out, "action drop"));
@@ -383,7 +380,7 @@ TEST_CASE("help has an example for each fault") {
 
 TEST_CASE("status does not report a fault without counters as missing") {
   Shell shell;
-  CHECK(shell({"partition", "10.0.0.1", "-backend", "iptables"}) == 0);
+  CHECK(shell({"partition", "10.0.0.1", "-backend", "tc", "-direction", "in"}) == 0);
   CHECK(shell({"status"}) == 0);
   CHECK(testing::contains(shell.out, "not available for this backend"));
   CHECK(shell({"status", "-json"}) == 0);

@@ -39,7 +39,7 @@ FaultRecord partition_record() {
   FaultRecord record = delay_record("cut");
   record.fault.kind = "partition";
   record.fault.port.reset();
-  record.fault.mechanism = FirewallBlock{.firewall = Firewall::iptables, .mode = BlockMode::reset};
+  record.fault.mechanism = FirewallBlock{.mode = BlockMode::reset};
   record.expires_ms.reset();
   record.owner.reset();
   return record;

@@ -57,15 +57,13 @@ inline Fault delay_from(const std::vector<std::string>& peers) {
 // Returns the traffic-shaping parameters of `fault`, which must not be a firewall fault.
 inline Shaping& shaping(Fault& fault) { return std::get<Shaping>(fault.mechanism); }
 
-// Returns a fault that blocks the selected packets with `firewall`.
-inline Fault partition_fault(PacketSelector ingress,
-                             PacketSelector egress = {},
-                             Firewall firewall = Firewall::nft) {
+// Returns a fault that blocks the selected packets with nftables.
+inline Fault partition_fault(PacketSelector ingress, PacketSelector egress = {}) {
   return {.id = "7f3a",
           .kind = "partition",
           .egress = std::move(egress),
           .ingress = std::move(ingress),
-          .mechanism = FirewallBlock{.firewall = firewall}};
+          .mechanism = FirewallBlock{}};
 }
 
 // Returns the state of a device that has this root qdisc and no active faults.
@@ -73,15 +71,11 @@ inline ObservedState with_root(const std::string& kind, const std::string& handl
   return {.root = {.kind = kind, .handle = handle}};
 }
 
-// Formats each step as a shell command. A probe has the prefix "? ", and a step that runs only if
-// the probe found nothing has the prefix "else ".
+// Formats each step as a shell command.
 inline std::vector<std::string> step_lines(const std::vector<Step>& steps) {
   std::vector<std::string> text;
   for (const Step& step : steps) {
-    const char* prefix = step.kind == Step::Kind::probe       ? "? "
-                         : step.kind == Step::Kind::if_absent ? "else "
-                                                              : "";
-    text.push_back(prefix + to_shell(step.command));
+    text.push_back(to_shell(step.command));
   }
   return text;
 }

@@ -5,8 +5,7 @@
 #include <string>
 #include <vector>
 
-// Tests the planner's conflict rules, and the nft and iptables commands that it produces for
-// partitions.
+// Tests the planner's conflict rules, and the nft commands that it produces for partitions.
 
 namespace graftd::chaos {
 
@@ -151,8 +150,6 @@ TEST_CASE("a fault cannot be changed in place to another device or mechanism") {
   CHECK_FALSE(can_change_in_place(delay_fault(), partition_fault({.enabled = true})));
   CHECK(can_change_in_place(partition_fault({.enabled = true}),
                             partition_fault(select_peers({"10.0.0.1"}))));
-  CHECK_FALSE(can_change_in_place(partition_fault({.enabled = true}),
-                                  partition_fault({.enabled = true}, {}, Firewall::iptables)));
 }
 
 TEST_CASE("graftd's handles are 6a00: to 6aff:, and the kernel's default is 0:") {
@@ -272,43 +269,6 @@ TEST_CASE("an nft partition with the same id replaces the earlier one") {
   const std::string script =
       planned_nft_script(partition_fault(select_peers({"192.168.0.12"})), observed);
   CHECK_FALSE(contains(script, "192.168.0.11"));
-}
-
-TEST_CASE("an iptables partition inserts its jump rule only if the rule is missing") {
-  const Fault fault = partition_fault(select_peers({"192.168.0.11"}), {}, Firewall::iptables);
-  check_plan(expect_plan(fault),
-             {"iptables -w 5 -N GRAFTD-CHAOS-IN",
-              "? iptables -w 5 -C INPUT -j GRAFTD-CHAOS-IN",
-              "else iptables -w 5 -I INPUT 1 -j GRAFTD-CHAOS-IN",
-              "iptables -w 5 -A GRAFTD-CHAOS-IN -s 192.168.0.11 -j DROP -m comment --comment "
-              "id=7f3a"},
-             {"iptables -w 5 -D GRAFTD-CHAOS-IN -s 192.168.0.11 -j DROP -m comment --comment "
-              "id=7f3a",
-              "iptables -w 5 -D INPUT -j GRAFTD-CHAOS-IN",
-              "iptables -w 5 -F GRAFTD-CHAOS-IN",
-              "iptables -w 5 -X GRAFTD-CHAOS-IN"});
-}
-
-TEST_CASE("an iptables partition can reset outgoing IPv6 connections on one port") {
-  Fault fault = partition_fault({}, select_peers({"fd00::11"}), Firewall::iptables);
-  fault.port = 12000;
-  std::get<FirewallBlock>(fault.mechanism).mode = BlockMode::reset;
-  const Lines steps = step_lines(expect_plan(fault).steps);
-  REQUIRE(steps.size() == 5);
-  CHECK(
-      steps[3] ==
-      "ip6tables -w 5 -A GRAFTD-CHAOS-OUT -d fd00::11 -p tcp '!' --tcp-flags RST RST --dport 12000 "
-      "-j REJECT "
-      "--reject-with tcp-reset -m comment --comment id=7f3a");
-}
-
-TEST_CASE("the iptables chains remain while another partition uses them") {
-  Fault other = partition_fault(select_peers({"192.168.0.12"}), {}, Firewall::iptables);
-  other.id = "b";
-  ObservedState observed;
-  observed.active = {other};
-  const Fault fault = partition_fault(select_peers({"192.168.0.11"}), {}, Firewall::iptables);
-  CHECK(expect_plan(fault, observed).undo.size() == 1);
 }
 
 }  // namespace graftd::chaos

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-// Tests how diagnose() interprets the errors of tc, ip, nft and iptables.
+// Tests how diagnose() interprets the errors of tc, ip and nft.
 
 namespace graftd::chaos {
 namespace {
@@ -50,12 +50,6 @@ const std::vector<Row> table = {
      1,
      "Operation not permitted (you must be root)\nnetlink: Error: cache initialization failed: "
      "Operation not permitted",
-     ExitCode::no_privilege,
-     false,
-     "CAP_NET_ADMIN"},
-    {"iptables -w 5 -N GRAFTD-CHAOS-IN",
-     4,
-     "iptables v1.8.9 (nf_tables): Could not fetch rule set generation id: Permission denied",
      ExitCode::no_privilege,
      false,
      "CAP_NET_ADMIN"},
@@ -112,7 +106,7 @@ const std::vector<Row> table = {
      "netlink: Error: cache initialization failed: Invalid argument",
      ExitCode::unsupported,
      false,
-     "-backend iptables"},
+     "-backend tc"},
     {"nft -f -",
      1,
      "Error: Could not process rule: Operation not supported",
@@ -193,24 +187,12 @@ const std::vector<Row> table = {
      ExitCode::usage,
      false,
      "paretonormal"},
-    {"iptables -w 5 -N GRAFTD-CHAOS-IN",
-     1,
-     "iptables: Chain already exists.",
-     ExitCode::ok,
-     true,
-     "already"},
-    {"iptables -w 5 -D INPUT -j GRAFTD-CHAOS-IN",
-     1,
-     "iptables: Bad rule (does a matching rule exist in that chain?).",
-     ExitCode::ok,
-     true,
-     "nothing to clear"},
     {add_netem, 2, "Error: something new.", ExitCode::rolled_back, false, "Error: something new."},
 };
 
 }  // namespace
 
-TEST_CASE("errors of tc, ip, nft and iptables are translated to a message and an exit code") {
+TEST_CASE("errors of tc, ip and nft are translated to a message and an exit code") {
   for (const Row& row : table) {
     CAPTURE(row.command);
     CAPTURE(row.err);
