@@ -33,7 +33,7 @@
 //   environment.hpp   access to environment variables, and their names
 //   flag_values.hpp   parsers for addresses, durations and choices
 //   help_text.hpp     the layout of --help
-//   hints.hpp         "did you mean", and the table of other products' commands and flags
+//   hints.hpp         "did you mean" for unknown commands, flags and variables
 //
 // Access to a cluster:
 //   cluster_client.hpp  HTTP requests with retries and failover

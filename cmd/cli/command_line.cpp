@@ -121,7 +121,6 @@ class ArgumentTranslator {
     } else if (argument == "--") {
       flags_ended_ = true;
     } else if (flag->name == "h" || flag->name == "help") {
-      reject_third_party_host();
       wants_help_ = true;
     } else if (flag->name == "o" && command_->find_flag("o") == nullptr &&
                find_flag("json") != nullptr) {
@@ -142,8 +141,7 @@ class ArgumentTranslator {
     } else if (has_own_operands || command_->commands().empty()) {
       operands_.push_back(word);
     } else {
-      remaining_.push_front(word);
-      throw UsageError(unknown_command_message(*command_, {remaining_.begin(), remaining_.end()}));
+      throw UsageError(unknown_command_message(*command_, word));
     }
   }
 
@@ -154,7 +152,6 @@ class ArgumentTranslator {
     } else if (!takes_value(option)) {
       value = "true";
     } else if (has_optional_value(option)) {
-      reject_third_party_value(flag.name);
       value = option.get_default_str();
     } else {
       value = pop_value(flag.name);
@@ -169,28 +166,6 @@ class ArgumentTranslator {
           remaining_.front()));
     }
     flags_.emplace_back(flag.name, std::move(value));
-  }
-
-  // etcdctl's `-w json` would otherwise be read as -w and an operand.
-  void reject_third_party_value(const std::string& name) const {
-    const std::string hint =
-        remaining_.empty()
-            ? ""
-            : third_party_flag_hint(*command_, fmt::format("-{} {}", name, remaining_.front()));
-    if (!hint.empty()) {
-      throw UsageError(hint);
-    }
-  }
-
-  // redis-cli's `-h HOST` would otherwise be reported as an unknown command.
-  void reject_third_party_host() const {
-    const bool is_host = !remaining_.empty() && command_ == &command_->program() &&
-                         !split_flag(remaining_.front()) &&
-                         command_->find_command(remaining_.front()) == nullptr;
-    if (const std::string hint = is_host ? third_party_flag_hint(*command_, "-h HOST") : "";
-        !hint.empty()) {
-      throw UsageError(hint);
-    }
   }
 
   std::string pop_value(const std::string& name) {

@@ -12,181 +12,6 @@
 namespace graftd::cli {
 namespace {
 
-// Commands and flags of etcd, etcdctl, Consul, rqlite, redis-cli and others.
-struct ThirdPartyAlias {
-  std::string_view scope;          // The graftd command after which they are typed.
-  std::string_view typed;          // Alternatives, separated by '|'. Flags have one dash.
-  std::string_view equivalent;     // The equivalent subcommand of `scope`, or the equivalent flag.
-  std::string_view explanation{};  // Shown if there is no equivalent.
-};
-
-constexpr ThirdPartyAlias third_party_aliases[] = {
-    {"graftd", "server|agent|start|run", "node"},
-    {"graftd", "ctl|cli", "client"},
-    {"graftd", "certs|tls", "cert"},
-    {"graftd", "ui|dashboard", "vizor"},
-
-    {"graftd node", "-name|-node|-node-id", "-id"},
-    {"graftd node", "-data|-dir", "-data-dir"},
-    {"graftd node",
-     "-listen-client-urls|-advertise-client-urls|-http-addr|-http|-client",
-     "-haddr"},
-    {"graftd node", "-listen-metrics-urls", "-listen-metrics"},
-    {"graftd node", "-port|-http-port", "-haddr :PORT"},
-    {"graftd node", "-listen-peer-urls|-initial-advertise-peer-urls", "-raddr"},
-    {"graftd node", "-raft-addr|-bind|-advertise", "-raddr"},
-    {"graftd node", "-initial-cluster", "-peers"},
-    {"graftd node", "-retry-join", "-join"},
-    {"graftd node", "-heartbeat-interval", "-heartbeat"},
-    {"graftd node", "-snapshot-count", "-snapshot-threshold"},
-    {"graftd node",
-     "-dev",
-     "",
-     "there is no in-memory mode; every node needs a data directory: graftd node -id node0 "
-     "~/node0"},
-    {"graftd node",
-     "-bootstrap|-bootstrap-expect",
-     "",
-     "list all initial members in -peers, identically on every node; one of them bootstraps the "
-     "cluster"},
-    {"graftd node",
-     "-encrypt",
-     "",
-     "enable TLS with -certs DIR, a directory with ca.crt, tls.crt and tls.key; `graftd cert new` "
-     "creates it"},
-
-    {"graftd restore", "-name|-node|-node-id", "-id"},
-    {"graftd restore", "-initial-advertise-peer-urls", "-raddr"},
-    {"graftd restore", "-data-dir", "", "pass the directory as the last operand"},
-
-    {"graftd client", "kv put|mset|write", "put"},
-    {"graftd client", "kv get|mget|read|exists|cat", "get"},
-    {"graftd client", "kv delete|kv del|unlink", "del"},
-    {"graftd client", "kv list|list|kv get -keys|kv get --keys|scan", "ls"},
-    {"graftd client", "endpoint|cluster-health|cluster info|info|ping|dbsize", "status"},
-    {"graftd client", "member|nodes|peers|cluster nodes|operator raft list-peers", "members"},
-    {"graftd client", "member add", "members add"},
-    {"graftd client", "member remove|operator raft remove-peer", "members remove"},
-    {"graftd client", "member promote", "members promote"},
-    {"graftd client", "subscribe", "watch"},
-    {"graftd client", "psubscribe", "watch -prefix"},
-    {"graftd client", "move-leader|failover|operator raft transfer-leader", "leader transfer"},
-    {"graftd client", "benchmark", "bench"},
-    {"graftd client", "-http-addr|-server|-host|-address|-C", "-endpoints"},
-    {"graftd client", "-port", "-endpoints :PORT"},
-    {"graftd client", "-write-out|-output|-format", "-o"},
-    {"graftd client", "-json", "-o json"},
-    {"graftd client", "-raw|-print-value-only", "-o raw"},
-    {"graftd client", "-stale", "-local"},
-    {"graftd client", "-rev", "-revision"},
-    {"graftd client", "-recurse|-recursive|-r", "-prefix"},
-    {"graftd client", "-modify-index", "-if-revision"},
-    {"graftd client", "-command-timeout|-dial-timeout|-t", "-timeout"},
-    {"graftd client", "-watch", "-w"},
-    {"graftd client", "-clients|-c", "-connections"},
-    {"graftd client", "-total|-n", "-count"},
-    {"graftd client", "-peer-urls|-id", "", "pass its value as an operand"},
-    {"graftd client",
-     "-h HOST|-p",
-     "",
-     "-h requests help; use -endpoints HOST:PORT to select the nodes"},
-    {"graftd client",
-     "-w json|-w simple|-w table|-w fields",
-     "",
-     "-w repeats the command; use -o to select the output format"},
-    {"graftd client",
-     "dump|flushall|flushdb|-from-key|-limit|-order|-separator|-sort-by|-range|-count-only",
-     "",
-     "keys are always sorted by name; select them by prefix with `graftd client ls PREFIX`, `get "
-     "-prefix` or `del -prefix`"},
-    {"graftd client",
-     "monitor|publish",
-     "",
-     "`graftd client watch -prefix PREFIX` prints every change to keys with that prefix; an empty "
-     "prefix matches all keys"},
-    {"graftd client",
-     "cas|multi|exec|setnx|msetnx|getset|incr|incrby|decr|decrby|append|-cas|-swap-with-value",
-     "",
-     "use a conditional write: `graftd client put -if-revision N KEY VALUE` writes only if the key "
-     "is unchanged, `put -if-absent` only if it does not exist, and `txn` updates several keys "
-     "atomically"},
-    {"graftd client",
-     "expire|pexpire|persist|ttl|pttl|setex|psetex",
-     "",
-     "`graftd client put -ttl 30s KEY VALUE` writes a key that expires, and `graftd client lease` "
-     "manages leases"},
-    {"graftd client",
-     "unlock|session|-acquire|-release",
-     "",
-     "`graftd client lock NAME -- PROGRAM` holds a lock while a program runs"},
-    {"graftd client",
-     "-prev-kv",
-     "",
-     "the response does not include the previous value; `graftd client get -revision N KEY` reads "
-     "it"},
-    {"graftd client",
-     "auth|acl|-user|-password|-a",
-     "",
-     "to enable authentication, run `graftd client token new admin -role admin`; to authenticate, "
-     "use `graftd client login NAME` or a token; see docs/operations/security.md"},
-    {"graftd client",
-     "-cacert|-cert|-key|-tls|-ca-file|-client-cert|-client-key",
-     "",
-     "TLS is configured with one flag, -certs DIR: a directory with ca.crt, tls.crt and tls.key, "
-     "as created by `graftd cert new`"},
-    {"graftd client",
-     "backup|restore|save|bgsave|export|import|kv export|kv import",
-     "",
-     "`graftd client snapshot save FILE` saves the whole store, and `graftd restore -id ID FILE "
-     "DATA-DIR` creates a new cluster from the backup"},
-    {"graftd client",
-     "defrag|alarm|bgrewriteaof",
-     "",
-     "graftd needs no defragmentation, and its NOSPACE alarm clears by itself: nodes reclaim space "
-     "automatically, and `graftd client status` reports problems"},
-    {"graftd client",
-     "leave|force-leave",
-     "",
-     "a stopped node remains a member; `graftd client members remove ID` removes it permanently"},
-    {"graftd client snapshot",
-     "restore",
-     "",
-     "`graftd restore -id ID FILE DATA-DIR` creates a new cluster from a backup"},
-
-    {"graftd vizor", "-listen", "-addr"},
-    {"graftd vizor", "-port", "-addr :PORT"},
-    {"graftd vizor", "-data-dir", "-store"},
-
-    {"graftd chaos", "-iface|-interface", "-dev"},
-    {"graftd chaos", "-duration", "-for"},
-};
-
-std::vector<std::string> alternatives(const ThirdPartyAlias& alias) {
-  return CLI::detail::split(std::string(alias.typed), '|');
-}
-
-// Returns the hint for the longest alias with which `words` begin. Aliases of descendants count
-// too, so that `graftd kv get` finds `graftd client get`.
-std::string third_party_command_hint(const Command& command,
-                                     const std::vector<std::string>& words) {
-  const std::string line = to_lower(CLI::detail::join(words, " ")) + " ";
-  const std::string scope = command.full_name();
-  std::string hint;
-  std::size_t longest = 0;
-  for (const ThirdPartyAlias& alias : third_party_aliases) {
-    for (const std::string& typed : alternatives(alias)) {
-      if (alias.scope.starts_with(scope) && !typed.starts_with('-') && typed.size() > longest &&
-          line.starts_with(typed + " ")) {
-        longest = typed.size();
-        hint = alias.equivalent.empty()
-                   ? std::string(alias.explanation)
-                   : fmt::format("did you mean `{} {}`?", alias.scope, alias.equivalent);
-      }
-    }
-  }
-  return hint;
-}
-
 // Returns the descendant whose name or alias is nearest to `word`, or null. Ties go to the
 // descendant that is closest to `command`.
 const Command* similar_command(const Command& command, const std::string& word) {
@@ -254,12 +79,9 @@ std::string nearest_name(const std::string& word, const std::vector<std::string>
   return best;
 }
 
-std::string unknown_command_message(const Command& command, const std::vector<std::string>& words) {
-  const std::string error = fmt::format("unknown command \"{}\"; ", words.front());
-  if (const std::string hint = third_party_command_hint(command, words); !hint.empty()) {
-    return error + hint;
-  }
-  if (const Command* similar = similar_command(command, to_lower(words.front()))) {
+std::string unknown_command_message(const Command& command, const std::string& word) {
+  const std::string error = fmt::format("unknown command \"{}\"; ", word);
+  if (const Command* similar = similar_command(command, to_lower(word))) {
     return fmt::format("{}did you mean `{}`?", error, similar->full_name());
   }
   return fmt::format("{}the commands are {}", error, command_names(command, "and"));
@@ -267,17 +89,6 @@ std::string unknown_command_message(const Command& command, const std::vector<st
 
 std::string missing_command_message(const Command& command) {
   return "missing command; use one of: " + command_names(command, "or");
-}
-
-std::string third_party_flag_hint(const Command& command, const std::string& typed) {
-  const std::string scope = command.program().full_name();
-  for (const ThirdPartyAlias& alias : third_party_aliases) {
-    if (alias.scope == scope && std::ranges::count(alternatives(alias), typed) > 0) {
-      return alias.equivalent.empty() ? std::string(alias.explanation)
-                                      : fmt::format("did you mean {}?", alias.equivalent);
-    }
-  }
-  return "";
 }
 
 std::string similar_flag(const Command& command, const std::string& name) {
@@ -299,9 +110,6 @@ std::string unknown_flag_message(const Command& command, const std::string& argu
   const std::string error = fmt::format("unknown flag {}; ", typed);
   if (command.parent() == nullptr) {
     return error + "flags follow the command, as in `graftd node -id node0 ~/node0`";
-  }
-  if (const std::string hint = third_party_flag_hint(command, "-" + name); !hint.empty()) {
-    return error + hint;
   }
   const std::string similar = similar_flag(command, name);
   return error + (similar.empty() ? "if it is not a flag, write -- before it"

@@ -3,15 +3,15 @@
 #include <string>
 #include <vector>
 
-// Error messages for unknown commands, flags and environment variables. A hint comes from the alias
-// table in hints.cpp, which lists the names that other products use, or else is the nearest name.
+// Error messages for unknown commands, flags and environment variables. They suggest the nearest
+// name.
 namespace graftd::cli {
 
 class Command;
 
-// Returns the error message for an unknown subcommand of `command`, with a suggestion or the list
-// of valid subcommands. `words` are the unknown word and the arguments after it.
-std::string unknown_command_message(const Command& command, const std::vector<std::string>& words);
+// Returns the error message for `word`, an unknown subcommand of `command`, with a suggestion or
+// the list of valid subcommands.
+std::string unknown_command_message(const Command& command, const std::string& word);
 
 // Returns the error message for a command that was given without its required subcommand. The
 // message lists the subcommands.
@@ -20,11 +20,6 @@ std::string missing_command_message(const Command& command);
 // Returns the error message for `argument`, a flag that `command` does not accept, with a
 // suggestion if there is one. The message omits the value in "-flag=value", which may be secret.
 std::string unknown_flag_message(const Command& command, const std::string& argument);
-
-// If `typed`, such as "-rev" or "-w json", is a known flag of another product (etcdctl, Consul,
-// redis-cli, ...), returns a hint on what to use with `command` instead. Otherwise returns an empty
-// string.
-std::string third_party_flag_hint(const Command& command, const std::string& typed);
 
 // Returns the flag that the user probably meant by the unknown flag `name`, or an empty string if
 // none is similar. Considers the flags of `command` and of the other subcommands of its top-level

@@ -65,7 +65,7 @@ int print_help(const cli::Invocation& invocation) {
       throw cli::UsageError(
           command->commands().empty()
               ? fmt::format("{} has no command \"{}\"", command->full_name(), *word)
-              : cli::unknown_command_message(*command, {word, invocation.operands.end()}));
+              : cli::unknown_command_message(*command, *word));
     }
     command = next;
   }

@@ -1,4 +1,4 @@
-"""Tests command-line usability: hints for typos and other products' syntax, aliases, and output."""
+"""Tests command-line usability: hints for typos, aliases, and output."""
 
 import json
 import os
@@ -23,69 +23,22 @@ SUGGESTIONS = [
     ("chaos dealy 10ms", "`graftd chaos delay`"),
     ("client putt a b", "`graftd client put`"),
     ("client members remvoe node2", "`graftd client members remove`"),
+    ("client member list", "`graftd client members`"),
+    ("client status --endpoint=a:1", "-endpoints"),
+    ("client SET a b", "`graftd client put`"),
     # Client subcommands without "client"
     ("put a b", "`graftd client put`"),
     ("members remove node2", "`graftd client members`"),
-    # Addresses and timeouts
-    ("client -t 2s get a", "-timeout"),
-    ("vizor -port 32091", "-addr :PORT"),
-    ("node -id x -port 11001 /tmp/x", "-haddr :PORT"),
-    # etcd
-    ("client member list", "`graftd client members`"),
-    ("client endpoint status", "`graftd client status`"),
-    ("client status --endpoint=a:1", "-endpoints"),
-    ("client move-leader node1", "`graftd client leader transfer`"),
-    ("client get a --write-out=json", "-o"),
-    ("node --name x --data-dir /tmp/x", "-id"),
-    ("node -id x --listen-peer-urls a:1 /tmp/x", "-raddr"),
-    ("client member add node5 --peer-urls=http://10.0.0.5:12000", "`graftd client members add`"),
-    ("client get --rev 7 a", "-revision"),
-    ("client kv list a/", "`graftd client ls`"),
-    # Consul
-    ("client kv put a b", "`graftd client put`"),
-    ("kv get a", "`graftd client get`"),
-    ("client kv delete a", "`graftd client del`"),
-    ("client kv get -keys app/", "`graftd client ls`"),
-    ("client operator raft list-peers", "`graftd client members`"),
-    ("client operator raft remove-peer -id=node2", "`graftd client members remove`"),
-    ("server", "`graftd node`"),
-    ("agent -dev", "`graftd node`"),
-    ("client -http-addr a:1 get x", "-endpoints"),
-    # redis-cli
-    ("client SET a b", "`graftd client put`"),
-    ("client MGET a b", "`graftd client get`"),
-    ("client subscribe a", "`graftd client watch`"),
-    ("client ping", "`graftd client status`"),
-    ("client scan 0", "`graftd client ls`"),
-    ("client exists a", "`graftd client get`"),
 ]
 
 
 # Each entry is an unsupported command line and text that the first line of its error contains.
 UNSUPPORTED = [
-    ("client get --from-key a", "ls PREFIX"),
-    ("client monitor", "watch -prefix"),
-    ("client unlock a", "while a program runs"),
-    ("client cas a b c", "-if-revision"),
-    ("client setnx a b", "-if-absent"),
     ("client set a b EX 10", "nothing was written"),
-    ("client expire a 10", "a key that expires"),
-    ("client backup x.db", "snapshot save FILE"),
-    ("backup", "snapshot save"),
-    ("client kv export", "snapshot save FILE"),
-    ("client snapshot restore x", "graftd restore -id ID FILE DATA-DIR"),
     ("client lease grant 60", "write 60s for seconds"),
-    ("client auth enable", "docs/operations/security.md"),
-    ("client --cacert x get a", "TLS"),
     ("client -endpoints https://a:1 get a", "TLS"),
-    ("node -dev", "needs a data directory"),
     ("-id node0 /tmp/a", "flags follow the command"),
     ("client -endpoints a:1, b:2 get k", "write the list without spaces"),
-    ("client get a -w json", "use -o to select the output format"),
-    ("client members remove -id=node2", "pass its value as an operand"),
-    ("client -h 127.0.0.1 -p 11000 get a", "use -endpoints HOST:PORT"),
-    ("client -h 127.0.0.1 get a", "use -endpoints HOST:PORT"),
-    ("leave", "remains a member"),
 ]
 
 

@@ -20,24 +20,19 @@ TEST_CASE("a typo is one letter, or two in a long word") {
   }
 }
 
-TEST_CASE("an unknown command gets the longest alias, the nearest name, or the list of commands") {
+TEST_CASE("an unknown command gets the nearest name or the list of commands") {
   CHECK(usage_error({"ndoe"}) == "unknown command \"ndoe\"; did you mean `graftd node`?");
   CHECK(usage_error({"SET", "a", "b"}).ends_with("`graftd client put`?"));
-  CHECK(usage_error({"server"}).ends_with("`graftd node`?"));
-  CHECK(usage_error({"kv", "put", "a"}).ends_with("`graftd client put`?"));
   CHECK(usage_error({"client", "member", "list"}).ends_with("`graftd client members`?"));
-  CHECK(usage_error({"client", "member", "remove"}).ends_with("`graftd client members remove`?"));
-  CHECK(usage_error({"client", "leave"}).ends_with("removes it permanently"));
   CHECK(usage_error({"client", "server"}).ends_with("the commands are put, get and members"));
   CHECK(usage_error({""}).ends_with("the commands are node and client"));
 }
 
-TEST_CASE("an unknown flag gets an alias or the nearest name, but no dangerous guess") {
+TEST_CASE("an unknown flag gets the nearest name, but no dangerous guess") {
   CHECK(usage_error({"node", "-idd", "x"}) == "unknown flag -idd; did you mean -id?");
   CHECK(usage_error({"node", "---id", "x"}) == "unknown flag ---id; did you mean -id?");
   CHECK(usage_error({"node", "--heartbeet=1s"}) ==
         "unknown flag --heartbeet; did you mean -heartbeat?");
-  CHECK(usage_error({"node", "--name=x"}) == "unknown flag --name; did you mean -id?");
   CHECK(usage_error({"client", "--name=x"}).ends_with("write -- before it"));
   CHECK(usage_error({"node", "-chao"}) ==
         "unknown flag -chao; if it is not a flag, write -- before it");

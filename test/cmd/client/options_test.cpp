@@ -72,10 +72,5 @@ TEST_CASE("a subcommand rejects flags that do not apply to it, and its help omit
   CHECK(client_help({"bench"}).find("\n  -keys") != std::string::npos);
 }
 
-TEST_CASE("a flag that means something else in other tools gets a specific hint") {
-  CHECK(usage_error({"get", "a", "-w", "json"}).starts_with("-w repeats the command"));
-  CHECK(usage_error({"-h", "a", "-p", "1", "get", "a"}).starts_with("-h requests help"));
-}
-
 }  // namespace
 }  // namespace graftd::client

@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-// Tests the hints in 404 responses, which point users of other products to graftd's endpoints.
+// Tests the hints in 404 responses.
 
 using namespace graftd::api;
 using namespace graftd;
@@ -38,22 +38,9 @@ std::vector<std::string> extract_paths(std::string_view message) {
 
 }  // namespace
 
-TEST_CASE("a path of another product gets a hint that names the graftd equivalent") {
-  const std::array<std::pair<const char*, const char*>, 16> rows = {{
+TEST_CASE("a misspelled path or one of vizor's paths gets a hint") {
+  const std::array<std::pair<const char*, const char*>, 3> rows = {{
       {"/", "/v1/status for its status"},
-      {"/healthz", "use /livez for liveness and /readyz for readiness"},
-      {"/healthz/", "/livez"},
-      {"/Ready", "/readyz"},
-      {"/status", "/v1/status"},
-      {"/v1/status/leader", "/v1/leader"},
-      {"/v1/status/peers", "/v1/members"},
-      {"/v1/agent/members", "/v1/members"},
-      {"/v1/agent/service/register", "has no service catalog"},
-      {"/kv/colour", "/v1/kv/NAME"},
-      {"/keys/colour", "/v1/kv/NAME"},
-      {"/v2/keys/colour", "/v1/kv/NAME"},
-      {"/v2/members", "/v1/members"},
-      {"/db/query", "does not support SQL"},
       {"/api/story", "`graftd vizor` serves that path"},
       {"/livez/", "write it as /livez"},
   }};
@@ -75,19 +62,5 @@ TEST_CASE("an unknown path without a hint gets a list of the existing endpoints"
   CHECK(extract_paths(message).size() > 10);
   for (const std::string& path : extract_paths(message)) {
     CHECK_MESSAGE((path == "/colour" || route_exists(path)), path);
-  }
-}
-
-TEST_CASE("hints apply only to paths without a route and suggest only paths with one") {
-  for (const PathHint& hint : path_hints()) {
-    CAPTURE(hint.pattern);
-    std::string requested(hint.pattern);
-    if (requested.ends_with('*')) {
-      requested.pop_back();
-    }
-    CHECK_FALSE(route_exists(requested));
-    for (const std::string& path : extract_paths(" " + std::string(hint.hint))) {
-      CHECK_MESSAGE(route_exists(path), path);
-    }
   }
 }
