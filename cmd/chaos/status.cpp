@@ -178,10 +178,6 @@ std::string format_status_line(const FaultStatus& status, std::int64_t now_ms) {
 
 }  // namespace
 
-std::vector<FaultStatus> read_status(Host& host, const RecordStore& store) {
-  return collect_statuses(KernelState(host), host, store);
-}
-
 ExitCode show_status(Host& host, const RecordStore& store, const Output& output) {
   const KernelState kernel(host);
   const std::vector<FaultStatus> statuses = collect_statuses(kernel, host, store);

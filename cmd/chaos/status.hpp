@@ -26,10 +26,6 @@ struct FaultStatus {
   std::uint64_t queued = 0;   // Packets currently in netem's queue.
 };
 
-// Returns the status of every recorded fault, oldest first, with counters read from tc and nft. A
-// fault whose counters cannot be read is reported as inactive.
-std::vector<FaultStatus> read_status(Host& host, const RecordStore& store);
-
 // Implements `chaos status` for this machine: prints the recorded faults and their counters. Text
 // output also lists netem and graftd root qdiscs that have no record. Always returns ok.
 ExitCode show_status(Host& host, const RecordStore& store, const Output& output);

@@ -167,13 +167,6 @@ bool History::operator==(const History& other) const {
          std::equal(begin(*this), changes_.end(), begin(other), other.changes_.end(), is_same);
 }
 
-Revision History::revision_after(std::size_t changes) const {
-  if (changes_.empty()) {
-    return compacted_;
-  }
-  return changes_[std::min(changes, changes_.size() - 1)].revision;
-}
-
 std::size_t History::find_change(std::string_view key, Revision revision) const {
   const std::size_t index = index_of(revision, key);
   ensure(

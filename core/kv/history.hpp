@@ -85,10 +85,6 @@ class History {
   // Discards all changes and makes `revision` the compacted revision. Used when BumpRevision moves
   // the store to `revision`, which has no changes of its own.
   void restart_at(Revision revision);
-  // Returns the revision of the change at index `changes` in changes(), where 0 is the oldest.
-  // Returns the revision of the newest change if the index is past the end, or compacted() if the
-  // history is empty.
-  Revision revision_after(std::size_t changes) const;
 
   // Returns the estimated memory use, including compacted changes that are not freed yet.
   std::uint64_t bytes() const { return bytes_; }

@@ -113,12 +113,4 @@ std::vector<Entry> Log::slice(Index first,
   return result;
 }
 
-std::uint64_t Log::bytes_after(Index index) const {
-  std::uint64_t bytes = 0;
-  for (Index i = std::max(index, base_.index).next(); contains(i); i = i.next()) {
-    bytes += approximate_bytes(at(i));
-  }
-  return bytes;
-}
-
 }  // namespace graftd::raft

@@ -63,9 +63,6 @@ class Log {
   // `first`.
   std::vector<Entry> slice(Index first, std::uint64_t entries_max, std::uint64_t bytes_max) const;
 
-  // Returns the approximate total size of the entries after `index`. Takes linear time.
-  std::uint64_t bytes_after(Index index) const;
-
   // Returns the index up to which the log must be compacted so that, of the entries up to `index`,
   // at most `entries_max` entries and `bytes_max` bytes remain. Never less than the index of
   // base().

@@ -83,7 +83,7 @@ const std::map<std::string, Permissions, std::less<>>& built_in_roles();
 const Permissions* find_role(const AuthState& state, std::string_view name);
 
 // Returns the union of the permissions of all roles of `user`. The grants are sorted by their start
-// key, as can_read() and can_write() require.
+// key, as can_write() requires.
 Permissions effective_permissions(const AuthState& state, const User& user);
 
 // Returns true if `user` has a role with the admin permission.

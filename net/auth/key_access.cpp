@@ -255,10 +255,6 @@ bool involves_leader(const kv::Request& request) {
       request);
 }
 
-bool can_read(const Permissions& permissions, const kv::KeyRange& range) {
-  return is_granted(permissions, range, &KeyGrant::read);
-}
-
 bool can_write(const Permissions& permissions, const kv::KeyRange& range) {
   return is_granted(permissions, range, &KeyGrant::write);
 }

@@ -38,9 +38,6 @@ KeyAccess key_access_of(const kv::Request& request);
 // watches and local reads, which any member serves on its own.
 bool involves_leader(const kv::Request& request);
 
-// Returns true if `permissions` allow reading every key in `range`; several grants may cover it
-// together. Requires: the grants are sorted by start key, as effective_permissions() returns them.
-bool can_read(const Permissions& permissions, const kv::KeyRange& range);
 // Returns true if `permissions` allow writing every key in `range`; several grants may cover it
 // together. Requires: the grants are sorted by start key, as effective_permissions() returns them.
 bool can_write(const Permissions& permissions, const kv::KeyRange& range);

@@ -47,7 +47,6 @@ TEST_CASE("C15: truncation removes an entry and all later ones, and updates the 
   log.truncate({3});
   CHECK(log.last_index() == Index{2});
   CHECK(log.bytes() == bytes);
-  CHECK(log.bytes_after({1}) == approximate_bytes(log.at({2})));
 }
 
 TEST_CASE("last_possible_match skips all entries with a higher term than the given one") {
