@@ -303,12 +303,15 @@ class StateMachine {
   // Discards the snapshot view of the follower `reader`, if there is one.
   void close_view(const NodeId& reader) { views_.erase(reader); }
 
+  // Returns true if a snapshot view is open for the follower `reader`.
+  bool has_view(const NodeId& reader) const { return views_.contains(reader); }
+
   // Returns the next keys of the follower's snapshot view in order, up to about `bytes_max`. Every
   // returned key has a value. The result can be empty before is_view_finished() is true. Requires:
-  // the view is open.
+  // has_view(reader).
   KeyValueMap read_view(const NodeId& reader, std::uint64_t bytes_max);
 
-  // Returns true once read_view() has returned all keys for `reader`. Requires: the view is open.
+  // Returns true once read_view() has returned all keys for `reader`. Requires: has_view(reader).
   bool is_view_finished(const NodeId& reader) const { return views_.at(reader).finished(); }
 
   // Frees up to `count` history changes and `count` keys, so that a large obsolete store can be

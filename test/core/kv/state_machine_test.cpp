@@ -179,6 +179,7 @@ TEST_CASE("a state copied from a view has the same key digest as the original") 
   CHECK(digest_of_keys(copy) == digest_of_keys(state));
   CHECK(copy.size() == state.size());
   state.close_view(view_owner);
+  CHECK_FALSE(state.has_view(view_owner));
   CHECK_FALSE(copy.discard_batch(100));
   CHECK(copy.discard_batch(200));
 }

@@ -46,6 +46,7 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
   }
   CHECK(last_chunk().done);
   reply({.transfer_id = 1, .match = {3}});
+  CHECK_FALSE(state.store().has_view({"n1"}));
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture,
