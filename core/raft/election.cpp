@@ -61,6 +61,7 @@ std::optional<NodeId> Raft::live_leader(Instant now) const {
 // write.
 void Raft::start_pre_vote(StepContext& ctx, std::string_view reason) {
   const RaftRole old_role = role();
+  needs_all_votes_ = !has_intact_quorum();
   role_ = PreCandidate{.granted = {self_}, .rejected = {}};
   set_campaign_timer(ctx.now.mono);
   if (old_role != RaftRole::pre_candidate) {
@@ -109,6 +110,7 @@ void Raft::start_election(StepContext& ctx, bool transfer, std::string_view reas
   vote_notice_due_.reset();
   leader_.reset();
   last_leader_contact_.reset();
+  needs_all_votes_ = needs_all_votes_ && !transfer;
   role_ = Candidate{};
   recorder_.set_term(term());
   recorder_.record(ctx, event::TermChange{.from = old_term, .to = term(), .reason = reason});
@@ -128,7 +130,8 @@ void Raft::request_votes(StepContext& ctx, bool pre_vote, bool transfer) {
   const VoteRequest request{.pre_vote = pre_vote,
                             .transfer = transfer,
                             .last_index = log_.last_index(),
-                            .last_term = log_.last_term()};
+                            .last_term = log_.last_term(),
+                            .unanimous = needs_all_votes_};
   for (const NodeId& voter : configuration().voters()) {
     if (voter != self_) {
       send(ctx, voter, request, !pre_vote);
@@ -175,6 +178,9 @@ VoteOutcome Raft::tally_among_voters(const std::set<NodeId>& granted,
     granted_count += granted.contains(voter) ? 1U : 0U;
     rejected_count += rejected.contains(voter) ? 1U : 0U;
   }
+  if (needs_all_votes_ && granted_count < voters.size()) {
+    return rejected_count > 0 ? VoteOutcome::lost : VoteOutcome::pending;
+  }
   return tally_votes(granted_count, rejected_count, voters.size());
 }
 
@@ -196,9 +202,12 @@ void Raft::become_leader(StepContext& ctx) {
       continue;
     }
     const auto peer = leader.peers.emplace(id, Progress(leader.noop_index)).first;
-    if (is_fenced(id)) {
+    if (is_fenced(id) && !(needs_all_votes_ && member.role == MemberRole::voter)) {
       peer->second.fence();
     }
+  }
+  if (needs_all_votes_) {
+    pardon_voters(leader);
   }
   role_ = std::move(leader);
   leader_ = self_;
@@ -225,7 +234,7 @@ std::string_view Raft::vote_rejection_reason(const Message& message,
       2 * (now - *vote_pending_since_) > options_.heartbeat_interval) {
     return "disk-busy";  // Terms must not advance faster than they can be persisted.
   }
-  if (is_rolled_back()) {
+  if (is_rolled_back() && (!request.unanimous || commit_ > snapshot_.index)) {
     return "forgot";
   }
   if (!request.pre_vote && hard_state_.vote && hard_state_.vote != message.from) {
@@ -285,7 +294,7 @@ void Raft::on_vote_reply(StepContext& ctx, const Message& message, const VoteRep
   if (reply.last_index != last.index || reply.last_term != last.term) {
     return;  // The reply is for a request that this server did not send.
   }
-  const bool granted = reply.granted && !is_fenced(message.from);
+  const bool granted = reply.granted && (needs_all_votes_ || !is_fenced(message.from));
   if (auto* state = std::get_if<PreCandidate>(&role_); state != nullptr && reply.pre_vote) {
     (granted ? state->granted : state->rejected).insert(message.from);
     count_pre_votes(ctx);

@@ -30,6 +30,13 @@
 //
 // Recovery. The peers fence the server and the leader readmits it. A former voter is promoted again
 // after catching up (thesis §4.2.1).
+//
+// If no quorum is intact, as after all machines were restored from copies that were taken in turn,
+// an intact candidate needs the votes of all voters. The winner has the most advanced log that
+// still exists, and a term that no voter has used. It pardons the voters, and readmits them without
+// a demotion. Rolled-back servers that have resumed service hold a second history, which only an
+// operator may discard. A rolled-back server therefore never campaigns, and does not vote even in
+// such an election if it has committed entries since its snapshot.
 
 namespace graftd::raft {
 
@@ -102,7 +109,44 @@ bool Raft::is_fenced(const NodeId& peer) const {
   const Member* member = configuration().find(peer);
   return found != rollbacks_.end() && member != nullptr &&
          member->storage_id == found->second.storage_id &&
-         !is_superseded(peer, found->second.lost_incarnation);
+         !is_superseded(peer, found->second.lost_incarnation) && !is_pardoned(peer);
+}
+
+bool Raft::is_pardoned(const NodeId& peer) const {
+  if (!is_leader()) {
+    return false;
+  }
+  const auto pardon = leader_state().pardons.find(peer);
+  const Rollback& rollback = rollbacks_.at(peer);
+  return pardon != leader_state().pardons.end() && !rollback.lost_entries &&
+         rollback.lost_incarnation < pardon->second;
+}
+
+// A restored machine's clock may be behind, and its incarnation below the lost one.
+void Raft::pardon_voters(Leader& leader) {
+  for (const NodeId& voter : configuration().voters()) {
+    Incarnation& pardon = leader.pardons[voter];
+    if (const auto handshake = handshakes_.find(voter); handshake != handshakes_.end()) {
+      pardon = handshake->second.incarnation;
+    }
+    if (const auto rollback = rollbacks_.find(voter); rollback != rollbacks_.end()) {
+      rollback->second.lost_entries = false;
+      pardon = std::max(pardon, rollback->second.lost_incarnation.next());
+    }
+  }
+}
+
+void Raft::readmit_pardoned_members(StepContext& ctx) {
+  Configuration proposed = configuration();
+  for (auto& [id, member] : proposed.members) {
+    if (rollbacks_.contains(id) && is_pardoned(id)) {
+      member.min_incarnation =
+          std::max(member.min_incarnation, rollbacks_.at(id).lost_incarnation.next());
+    }
+  }
+  if (proposed != configuration()) {
+    propose_configuration(ctx, proposed, "update");
+  }
 }
 
 // A reply that was in flight when its sender exited describes a data directory that may since have
@@ -282,16 +326,17 @@ void Raft::fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::s
   std::vector<std::pair<std::string, std::string>> fields = {{"member", peer.text},
                                                              {"reason", std::string(reason)}};
   if (!has_intact_quorum()) {
-    fields.emplace_back("hint",
-                        "no quorum with intact data remains, so writes are unavailable. A current "
-                        "leader has all committed entries: stop all nodes, start that one with "
-                        "-force-new-cluster, and the others with empty directories and -join");
+    fields.emplace_back(
+        "hint",
+        "no quorum with intact data remains. Start all voters, and the cluster continues from the "
+        "most advanced log. If it does not, stop all nodes, start the one with the data to keep "
+        "with -force-new-cluster, and add the others again with empty directories");
   }
   recorder_.record(
       ctx,
       error_log_line("member has lost data; excluded from quorums until it catches up as a learner",
                      std::move(fields)));
-  if (is_leader()) {
+  if (is_leader() && !is_pardoned(peer)) {
     if (const auto found = leader_state().peers.find(peer); found != leader_state().peers.end()) {
       found->second.fence();
     }
@@ -335,6 +380,9 @@ void Raft::save_member_incarnations(StepContext& ctx) {
 }
 
 void Raft::readmit_fenced_members(StepContext& ctx) {
+  if (!leader_state().pardons.empty() && !membership_obstacle() && !is_transferring()) {
+    readmit_pardoned_members(ctx);
+  }
   if (rollbacks_.empty() || membership_obstacle() || is_transferring()) {
     return;
   }

@@ -428,6 +428,9 @@ class Raft {
     PeerReads queued_peer_reads;        // The requests that wait for the next round.
     std::optional<ReadRound> active_read_round;
     std::optional<LeadershipTransfer> transfer;
+    // After a unanimous election: the incarnation in which each voter voted. Rollbacks of earlier
+    // incarnations fence nobody in this term.
+    std::map<NodeId, Incarnation> pardons;
     // When a leader that is short of disk space may next try to transfer leadership.
     Instant successor_search_due;
     std::set<NodeId> tried_successors;  // The voters that such transfers have already tried.
@@ -504,7 +507,10 @@ class Raft {
   // Returns true if `peer` is a member that is excluded from quorums, because its data directory
   // was rolled back and it has not been readmitted yet.
   bool is_fenced(const NodeId& peer) const;
-  // Returns true if the voters that are not fenced form a majority.
+  bool is_pardoned(const NodeId& peer) const;
+  void pardon_voters(Leader& leader);
+  void readmit_pardoned_members(StepContext& ctx);
+  // Returns true if the voters that are not known to be rolled back form a majority.
   bool has_intact_quorum() const;
   // Returns true if `message` is a reply from a member, sent by another incarnation than the one in
   // that member's latest handshake. Such a reply must be ignored.
@@ -756,6 +762,7 @@ class Raft {
   PeerIncarnations peer_incarnations_;     // The latest of each peer, as persisted.
   std::map<NodeId, Rollback> rollbacks_;   // The peers that were found to be rolled back.
   PeerIncarnations handshakes_;            // The latest handshake of each peer; not persisted.
+  bool needs_all_votes_ = false;           // The current pre-vote or election is unanimous.
   Incarnation lost_incarnation_{};  // The incarnation that this server's disk has lost, or 0.
   bool diverged_ = false;           // See has_diverged().
   const Options& options_;

@@ -107,6 +107,27 @@ class RolledBackDisks(unittest.TestCase):
             node.process.send_signal(signal.SIGCONT)
         self.check_rollback(copy)
 
+    def test_M20_a_cluster_restored_from_copies_taken_in_turn_serves_the_last_copy(self):
+        with Cluster(3) as cluster:
+            cluster.start()
+            for node in cluster.nodes:
+                self.assertEqual(cluster.wait_leader().put("copied", node.id).status, 200)
+                cluster.wait_caught_up()
+                node.terminate()
+                shutil.copytree(node.directory, node.directory + "-kept")
+                node.start()
+            cluster.wait_leader()
+            for node in cluster.nodes:
+                node.kill()
+                shutil.rmtree(node.directory)
+                shutil.move(node.directory + "-kept", node.directory)
+            for node in cluster.nodes:
+                node.start()
+            self.assertEqual(cluster.wait_leader().get("copied").json(), {"copied": "node2"})
+            cluster.wait_caught_up()
+            self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
+            cluster.wait_voters(3)
+
     def test_M25_a_diverged_member_rejoins_and_keeps_its_old_data_aside(self):
         """A rolled-back and a lagging member form a majority that lacks writes the leader has committed."""
         with Cluster(3) as cluster:
