@@ -429,7 +429,7 @@ class Raft {
     std::optional<ReadRound> active_read_round;
     std::optional<LeadershipTransfer> transfer;
     // After a unanimous election: the incarnation in which each voter voted. Rollbacks of earlier
-    // incarnations fence nobody in this term.
+    // incarnations fence no voter in this term.
     std::map<NodeId, Incarnation> pardons;
     // When a leader that is short of disk space may next try to transfer leadership.
     Instant successor_search_due;
