@@ -251,7 +251,6 @@ void set_bcrypt_cost(const Settings& settings, node::Options& options) {
 
 void set_access(const Settings& settings, node::Options& options) {
   require_one_peer_scheme(settings, options);
-  options.access_rules = auth::AccessRules::etcd;
   set_login_ttl(settings, options);
   set_bcrypt_cost(settings, options);
   options.allowed_hosts = {"*"};  // The default of --host-whitelist.
@@ -395,6 +394,7 @@ void reject_bitnami_variables(const cli::Environment& environment, const node::O
 node::Options translate(const Settings& settings, const cli::Environment& environment) {
   reject_refused_flags(settings);
   node::Options options;
+  options.policy = node::etcd_policy;
   set_identity(settings, options);
   set_urls(settings, options);
   set_cluster(settings, options);

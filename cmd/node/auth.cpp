@@ -70,7 +70,8 @@ void AuthStateUpdater::start(const kv::AuthRecord& logged) {
   revision_ = logged.revision;
   service_.update_state(source_, logged);
   // Otherwise the node listens on loopback only, or the operator has chosen -insecure.
-  if (service_.has_etcd_rules() || options_.client_uses_tls() != options_.peers_use_tls()) {
+  if (service_.rules().open_until_auth_enable ||
+      options_.client_uses_tls() != options_.peers_use_tls()) {
     warn_about_plaintext_ports(options_);
   }
   warn_about_unverified_tls(options_);
@@ -110,15 +111,15 @@ void AuthStateUpdater::warn_if_insecure() const {
     }
     return;
   }
-  const bool has_etcd_rules = service_.has_etcd_rules();
-  if (!replica_.has_recovered() || !(requires_tls || has_etcd_rules)) {
+  const bool is_open = service_.rules().open_until_auth_enable;
+  if (!replica_.has_recovered() || !(requires_tls || is_open)) {
     return;
   }
   const char* hint =
-      has_etcd_rules
-          ? "enable it with `etcdctl user add root` and `etcdctl auth enable`"
-          : "enable it with `graftd client -certs DIR/admin token new admin -role admin`";
-  if (requires_tls && (!has_etcd_rules || options_.requires_client_certificate())) {
+      service_.rules().http_api_enables_auth
+          ? "enable it with `graftd client -certs DIR/admin token new admin -role admin`"
+          : "enable it with `etcdctl user add root` and `etcdctl auth enable`";
+  if (requires_tls && (!is_open || options_.requires_client_certificate())) {
     logging::log_persistent_warning(
         "authentication is disabled; every client with a certificate from the CA has full access",
         {{"hint", hint}});

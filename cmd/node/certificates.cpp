@@ -162,7 +162,7 @@ void validate_tls_files(const Options& options) {
     throw cli::UsageError(
         "-client-cert-auth requires TLS with a CA for clients; give -trusted-ca-file or -certs");
   }
-  if (!options.client_tls.empty() && options.access_rules == auth::AccessRules::graftd) {
+  if (!options.client_tls.empty() && !options.policy.access.open_until_auth_enable) {
     throw cli::UsageError(
         "only a client with a certificate can create the first user; give -trusted-ca-file, or "
         "-access-rules etcd");

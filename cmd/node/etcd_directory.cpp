@@ -72,7 +72,7 @@ std::string migration_steps(const Options& options) {
     return "The parent of this directory is etcd's data directory. Start graftd on the parent to "
            "see the steps.";
   }
-  const bool has_etcd_flags = options.initial_cluster.has_value();
+  const bool on_each = options.policy.restores_every_member;
   const std::string steps = fmt::format(
       "1. Run etcd again, stop the applications that write, and save one snapshot, adding the\n"
       "   endpoint and credentials that etcdctl needs. If etcd had one member and was stopped\n"
@@ -85,11 +85,11 @@ std::string migration_steps(const Options& options) {
       "3. {4}.",
       cli::shell_quote(options.data_directory),
       etcdctl_flags(options),
-      has_etcd_flags ? "Restore the same snapshot on each, with its own name and directory"
-                     : "Restore the snapshot on the first node",
+      on_each ? "Restore the same snapshot on each, with its own name and directory"
+              : "Restore the snapshot on the first node",
       cli::shell_quote(options.id.text.empty() ? "NAME" : options.id.text),
-      has_etcd_flags ? "Start graftd on all members, with their unchanged flags"
-                     : "Start that node, and let the others join it with empty data directories");
+      on_each ? "Start graftd on all members, with their unchanged flags"
+              : "Start that node, and let the others join it with empty data directories");
   return choice_between_stores(options.data_directory) + steps;
 }
 

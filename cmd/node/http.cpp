@@ -97,9 +97,9 @@ auth::AccessPolicy access_policy_of(const Options& options) {
   return {.tls_mode = !options.client_uses_tls() ? auth::TlsMode::disabled
                       : allows_plaintext         ? auth::TlsMode::optional
                                                  : auth::TlsMode::required,
-          .rules = options.access_rules,
+          .rules = options.policy.access,
           .certificates_name_users =
-              options.access_rules == auth::AccessRules::graftd || options.client_cert_auth,
+              options.policy.access.certificates_always_name_users || options.client_cert_auth,
           .login_ttl = options.login_ttl,
           .bcrypt_cost = options.bcrypt_cost};
 }
@@ -139,7 +139,7 @@ http::ServerOptions with_access_control(http::ServerOptions http,
 
 auth::RequiredPermission permission_for(const http::Request& request,
                                         const auth::AuthService& auth_service) {
-  if (auth_service.has_etcd_rules() && request.path == "/metrics") {
+  if (auth_service.rules().anyone_may_read_metrics && request.path == "/metrics") {
     return auth::RequiredPermission::none;
   }
   return api::is_chaos_path(request.path) ? auth::RequiredPermission::chaos

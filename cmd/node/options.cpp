@@ -564,8 +564,7 @@ void check_listener_schemes(const Flags& flags, Options& options) {
         "unix:// from -listen-client");
   }
   // Under graftd's rules, such an address must not lift the need for credentials.
-  options.has_plain_client_listener =
-      has_plaintext && options.access_rules == auth::AccessRules::etcd;
+  options.has_plain_client_listener = has_plaintext && options.policy.access.open_until_auth_enable;
 }
 
 void set_certs(const Flags& flags, const cli::Environment& environment, Options& options) {
@@ -589,10 +588,8 @@ void set_certs(const Flags& flags, const cli::Environment& environment, Options&
         parse_count("-bcrypt-cost", *text, net::bcrypt_cost_max, net::bcrypt_cost_min));
   }
   if (const std::string* text = flags.find("access-rules")) {
-    options.access_rules = cli::parse_choice<auth::AccessRules>(
-        "-access-rules",
-        *text,
-        {{"graftd", auth::AccessRules::graftd}, {"etcd", auth::AccessRules::etcd}});
+    options.policy.access = cli::parse_choice<auth::AccessRules>(
+        "-access-rules", *text, {{"graftd", {}}, {"etcd", auth::etcd_access_rules}});
   }
   for (const char* flag : {"haddr", "raddr", "join", "peers", "vizor"}) {
     if ((flag == std::string_view("raddr") ? options.peer_tls : options.client_tls).empty()) {

@@ -3,6 +3,7 @@
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/memory_limit.hpp"
+#include "cmd/node/policy.hpp"
 #include "core/host_port.hpp"
 #include "core/replica/options.hpp"
 #include "core/types.hpp"
@@ -45,6 +46,7 @@ struct InitialCluster {
 // The validated settings of `graftd node`. The command line takes precedence over the environment,
 // and the environment over the -config file. See docs/reference/configuration.md.
 struct Options {
+  Policy policy;
   bool json = false;  // `node check` prints one JSON object per line.
   // The node's name. Empty only with force_new_cluster, which then reads it from the data
   // directory.
@@ -107,7 +109,6 @@ struct Options {
   // TLS.
   std::shared_ptr<tls::Certificates> certificates;
   std::shared_ptr<tls::Certificates> peer_certificates;
-  auth::AccessRules access_rules = auth::AccessRules::graftd;
   Duration login_ttl = auth::login_ttl_default;  // How long an unused login token stays valid.
   int bcrypt_cost = net::bcrypt_cost_default;
 
@@ -164,7 +165,7 @@ struct Options {
   }
 
   // Returns what precedes the name of a flag in messages. `graftd etcd` uses two dashes.
-  const char* flag_dashes() const { return initial_cluster ? "--" : "-"; }
+  const char* flag_dashes() const { return policy.uses_etcd_flags ? "--" : "-"; }
 
   bool requires_client_certificate() const { return client_cert_auth || !client_tls.ca.empty(); }
 };

@@ -87,12 +87,13 @@ void respond_json(const AuthCall& call, const json::object& body) {
 // Extends `edit` to enable authentication as soon as an administrator exists. etcd clients call
 // AuthEnable instead, but the HTTP API has no such request.
 //
-// Under etcd's rules, the edit is rejected until then. Otherwise any client of the open store could
-// leave a token or an admin permission that etcdctl does not show and that outlasts AuthEnable.
+// Without http_api_enables_auth, the edit is rejected until then. Otherwise any client of the open
+// store could leave a token or an admin permission that etcdctl does not show and that outlasts
+// AuthEnable.
 auth::AuthEdit with_auto_enable(const AuthCall& call, auth::AuthEdit edit) {
-  const bool has_etcd_rules = call.op.context->authorizer().service().has_etcd_rules();
-  return [has_etcd_rules, edit = std::move(edit)](auth::AuthState& state) -> auth::AuthResult {
-    if (has_etcd_rules && !state.auth_enabled) {
+  const bool may_enable = call.op.context->authorizer().service().rules().http_api_enables_auth;
+  return [may_enable, edit = std::move(edit)](auth::AuthState& state) -> auth::AuthResult {
+    if (!may_enable && !state.auth_enabled) {
       return kv::Error{kv::ErrorCode::conflict,
                        "this node has etcd's access rules, and authentication is disabled; run "
                        "`etcdctl user add root` and `etcdctl auth enable` first"};

@@ -331,9 +331,9 @@ AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
                     user_,
                     user_)};
   }
-  // In etcd, a user needs no key grant to open a watch stream or to hold a lease.
   if (satisfies(*permissions, required_) ||
-      (required_ == RequiredPermission::keys && authorizer_.service().has_etcd_rules())) {
+      (required_ == RequiredPermission::keys &&
+       authorizer_.service().rules().any_user_may_use_key_routes)) {
     return std::nullopt;
   }
   const std::string permission_name(
@@ -428,9 +428,9 @@ kv::AuthGuard AuthContext::make_guard(const PendingRequest& pending, const KeyAc
   if ((access.grants_lease || has_session(pending.request)) && key_restrictions() != nullptr) {
     guard.owner = {digest_of(user_).value | 1U};
   }
-  // In etcd, any user may read the TTL of a lease.
   if (const auto* leases = std::get_if<kv::LeasesRequest>(&pending.request);
-      leases != nullptr && !leases->with_keys && authorizer_.service().has_etcd_rules()) {
+      leases != nullptr && !leases->with_keys &&
+      authorizer_.service().rules().any_user_may_read_lease_ttl) {
     return guard;
   }
   if (const Permissions* permissions = access.leases.empty() ? nullptr : key_restrictions()) {

@@ -37,7 +37,7 @@
 //   AuthContext           One per HTTP request or etcd RPC: identifies the client, checks access.
 //   Authorizer            One per server thread: caches, and the path to the replica.
 //   AuthService           One per node: the current auth state, hash worker and audit log.
-//   AccessRules           Whether graftd's or etcd's rules apply.
+//   AccessRules           The decisions in which graftd's and etcd's rules differ.
 //   AuditLog              Limits the rate and size of audit records.
 //   HashQueue             The worker thread for password hashes, with a FairQueue in front.
 //   AuthState             The replicated users, roles and tokens, and their encoding.
@@ -71,7 +71,7 @@ struct Credentials {
 //
 // A token identifies the user; without a token, the name in the certificate does. While
 // authentication is disabled, a node that requires TLS serves only clients with a certificate, and
-// other nodes serve every client. AccessRules::etcd changes both rules; see AccessPolicy.
+// other nodes serve every client. AccessRules can change both rules.
 //
 // This member's auth state may be out of date. An allowed request therefore carries an AuthGuard,
 // and is authorized again if the guard turns out to be stale. Before an identified user is denied,

@@ -25,18 +25,19 @@ AuthCallback on_success(const AuthOperation& op, std::function<void()> next) {
 
 // Checks that the client may make this change. While authentication is disabled, a change requires
 // a client certificate. Otherwise the first client to connect could take over the cluster, and
-// secrets would be sent in plaintext. etcd's rules accept that risk.
+// secrets would be sent in plaintext. open_until_auth_enable accepts that risk.
 AuthResult validate_change(AuthContext& auth_context,
                            const AuthState& before,
                            const AuthState& after) {
-  if (auth_context.authorizer().service().has_etcd_rules()) {
-    if (!after.auth_enabled || has_root_user(after)) {
-      return std::nullopt;
-    }
-    if (has_root_user(before)) {
-      return kv::Error{kv::ErrorCode::conflict,
-                       "the user root must keep the role root; disable authentication first"};
-    }
+  const AccessRules& rules = auth_context.authorizer().service().rules();
+  const bool lacks_root = after.auth_enabled && !has_root_user(after);
+  if (rules.requires_root_user && lacks_root && has_root_user(before)) {
+    return kv::Error{kv::ErrorCode::conflict,
+                     "the user root must keep the role root; disable authentication first"};
+  }
+  // An open store, or one that has its root user, locks nobody out.
+  if (rules.open_until_auth_enable && !lacks_root) {
+    return std::nullopt;
   }
   if (!before.auth_enabled && !auth_context.has_client_certificate()) {
     return auth_context.audit_denial(
@@ -240,8 +241,7 @@ void update_auth_state(const AuthOperation& op,
 void hash_new_password(const AuthOperation& op,
                        std::string password,
                        std::function<void(const std::string& hash)> done) {
-  const std::size_t bytes_min =
-      op.context->authorizer().service().has_etcd_rules() ? 0 : password_bytes_min;
+  const std::size_t bytes_min = op.context->authorizer().service().rules().password_bytes_min;
   if (password.size() < bytes_min || password.size() > net::bcrypt_password_bytes_max ||
       password.find('\0') != std::string::npos) {
     return op.fail(kv::Error{kv::ErrorCode::bad_request,

@@ -17,8 +17,6 @@ namespace graftd::auth {
 
 // Once a user has this many valid login tokens, further logins share one token per node.
 constexpr std::size_t separate_logins_max = 64;
-// Minimum length of a new password, except under etcd's rules.
-constexpr std::size_t password_bytes_min = 8;
 // Maximum length of a password at login. Old versions of etcd accepted more than bcrypt reads.
 constexpr std::size_t password_bytes_max = 1024;
 

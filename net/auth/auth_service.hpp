@@ -57,7 +57,7 @@ enum class TlsMode : std::uint8_t { disabled, optional, required };
 // The settings of a node that determine which clients it admits.
 struct AccessPolicy {
   TlsMode tls_mode = TlsMode::disabled;  // The mode of the client port.
-  AccessRules rules = AccessRules::graftd;
+  AccessRules rules{};
   // If false, a client certificate only admits the connection, and the client must log in.
   bool certificates_name_users = true;
   Duration login_ttl = login_ttl_default;
@@ -88,9 +88,7 @@ class AuthService {
 
   int bcrypt_cost() const { return policy_.bcrypt_cost; }
 
-  AccessRules rules() const { return policy_.rules; }
-
-  bool has_etcd_rules() const { return policy_.rules == AccessRules::etcd; }
+  const AccessRules& rules() const { return policy_.rules; }
 
   // Returns true if the name in the verified `certificate` identifies the client.
   bool accepts_name_in(const net::PeerIdentity& certificate) const {
@@ -98,15 +96,17 @@ class AuthService {
   }
 
   // Returns true if every client that can connect has full access while authentication is disabled.
-  bool starts_open() const { return has_etcd_rules() || tls_mode() != TlsMode::required; }
+  bool starts_open() const {
+    return rules().open_until_auth_enable || tls_mode() != TlsMode::required;
+  }
 
   // Returns true if clients must present a certificate or a token. Takes no lock.
   bool requires_credentials() const { return !starts_open() || is_auth_enabled_; }
 
   // Returns true if allowed administrative requests are worth an audit record. They are not on a
-  // node that has neither TLS nor users, nor etcd's rules.
+  // node that has neither TLS nor users, unless a client could create users there.
   bool audits_allowed_requests() const {
-    return has_etcd_rules() || tls_mode() != TlsMode::disabled ||
+    return rules().open_until_auth_enable || tls_mode() != TlsMode::disabled ||
            current_state()->revision != Revision{};
   }
 

@@ -261,7 +261,7 @@ bool can_write(const Permissions& permissions, const kv::KeyRange& range) {
 
 std::optional<std::string> first_denied_access(const Permissions& permissions,
                                                const KeyAccess& access,
-                                               AccessRules rules) {
+                                               const AccessRules& rules) {
   if (const auto* range = first_denied_range(permissions, access.write_ranges, &KeyGrant::write)) {
     return "write " + describe_range(*range);
   }
@@ -270,7 +270,7 @@ std::optional<std::string> first_denied_access(const Permissions& permissions,
   }
   const bool modifies_leases =
       access.grants_lease || (!access.leases.empty() && !access.inspects_leases);
-  if (modifies_leases && rules == AccessRules::graftd && !permissions.admin &&
+  if (modifies_leases && !rules.any_user_may_hold_leases && !permissions.admin &&
       std::ranges::none_of(permissions.grants, &KeyGrant::write)) {
     return "use leases, which requires write permission";
   }

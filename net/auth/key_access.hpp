@@ -47,6 +47,6 @@ bool can_write(const Permissions& permissions, const kv::KeyRange& range);
 // to leases: only the replica knows those, so it checks them when it executes the request.
 std::optional<std::string> first_denied_access(const Permissions& permissions,
                                                const KeyAccess& access,
-                                               AccessRules rules = AccessRules::graftd);
+                                               const AccessRules& rules);
 
 }  // namespace graftd::auth

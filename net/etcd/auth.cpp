@@ -91,8 +91,8 @@ struct AuthCall {
 
 using UpdateCall = AuthCall<pb::AuthResponse>;
 
-bool has_etcd_rules(ServiceContext& context) {
-  return context.authorizer().service().has_etcd_rules();
+const auth::AccessRules& rules_of(ServiceContext& context) {
+  return context.authorizer().service().rules();
 }
 
 // Checks the name of a new user or role. etcd allows any characters.
@@ -104,9 +104,11 @@ auth::AuthResult check_new_name(const std::string& kind, const std::string& name
   return name.empty() ? auth_argument_error(kind + " name is empty") : auth::AuthResult();
 }
 
-// Under etcd's rules, a role exists only once it has been added, whatever its name.
-bool role_exists(const auth::AuthState& state, const std::string& role, bool as_etcd) {
-  return as_etcd ? state.roles.contains(role) : auth::find_role(state, role) != nullptr;
+bool role_exists(const auth::AuthState& state,
+                 const std::string& role,
+                 const auth::AccessRules& rules) {
+  return rules.auth_api_has_builtin_roles ? auth::find_role(state, role) != nullptr
+                                          : state.roles.contains(role);
 }
 
 // Denies UserGet or RoleGet, unless `client` is an administrator or the user or role `is_own`.
@@ -136,8 +138,8 @@ void write_permission(pb::Permission& out, const auth::KeyGrant& grant) {
 auth::AuthResult set_grant(auth::AuthState& state,
                            const std::string& role,
                            const auth::KeyGrant& grant,
-                           bool as_etcd) {
-  if (!role_exists(state, role, as_etcd)) {
+                           const auth::AccessRules& rules) {
+  if (!role_exists(state, role, rules)) {
     return role_not_found();
   }
   const auto stored = state.roles.find(role);
@@ -161,32 +163,34 @@ auth::AuthResult set_grant(auth::AuthState& state,
 auth::AuthResult add_user(auth::AuthState& state,
                           const std::string& name,
                           const std::string& hash,
-                          bool as_etcd) {
+                          const auth::AccessRules& rules) {
   if (state.users.contains(name)) {
     return precondition_error("user name already exists");
   }
   auth::AuthResult error = check_new_name("user", name);
-  if (!error && !as_etcd) {
+  if (!error && !rules.accepts_any_name) {
     error = auth::set_user(state, name, {});
   }
   state.users[name].password_hash = hash;
   return error;
 }
 
-// etcd's documentation instructs operators to create the role "root". Under graftd's rules that
-// role always exists, so adding it succeeds without effect.
-auth::AuthResult add_role(auth::AuthState& state, const std::string& name, bool as_etcd) {
-  if (!as_etcd && name == auth::root_name) {
+// etcd's documentation instructs operators to create the role "root". If that
+// role is built in, adding it succeeds without effect.
+auth::AuthResult add_role(auth::AuthState& state,
+                          const std::string& name,
+                          const auth::AccessRules& rules) {
+  if (rules.auth_api_has_builtin_roles && name == auth::root_name) {
     return std::nullopt;
   }
   // The new role must not hide a built-in one that a user has.
   const auto has_role = [&](const auto& user) { return user.second.roles.contains(name); };
-  if (role_exists(state, name, as_etcd) ||
+  if (role_exists(state, name, rules) ||
       (name != auth::root_name && std::ranges::any_of(state.users, has_role))) {
     return precondition_error("role name already exists");
   }
   auth::AuthResult error = check_new_name("role", name);
-  if (!error && !as_etcd) {
+  if (!error && !rules.accepts_any_name) {
     return auth::set_role(state, name, {});
   }
   state.roles.try_emplace(name);
@@ -198,9 +202,9 @@ auth::AuthResult add_role(auth::AuthState& state, const std::string& name, bool 
 void handle_auth_enable(ServiceContext& context,
                         const pb::AuthRequest& /*request*/,
                         const AuthResponder& respond) {
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
-    if (!(as_etcd ? auth::has_root_user(state) : auth::has_administrator(state))) {
+    if (!(rules.requires_root_user ? auth::has_root_user(state) : auth::has_administrator(state))) {
       return precondition_error(state.users.contains("root") ? "root user does not have root role"
                                                              : "root user does not exist");
     }
@@ -212,9 +216,9 @@ void handle_auth_enable(ServiceContext& context,
 void handle_auth_disable(ServiceContext& context,
                          const pb::AuthRequest& /*request*/,
                          const AuthResponder& respond) {
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) {
-    if (as_etcd) {
+    if (!rules.logins_survive_auth_disable) {
       std::erase_if(state.tokens, [](const auto& entry) { return entry.second.from_login; });
     }
     state.auth_enabled = false;
@@ -259,9 +263,9 @@ void handle_user_add(ServiceContext& context,
                      const pb::AuthUserAddRequest& request,
                      const AuthResponder& respond) {
   const UpdateCall call(context, respond);
-  const bool as_etcd = has_etcd_rules(context);
-  const auto add = [call, as_etcd, name = request.name()](const std::string& hash) {
-    call.update_state([=](auth::AuthState& state) { return add_user(state, name, hash, as_etcd); });
+  const auth::AccessRules rules = rules_of(context);
+  const auto add = [call, rules, name = request.name()](const std::string& hash) {
+    call.update_state([=](auth::AuthState& state) { return add_user(state, name, hash, rules); });
   };
   request.options().no_password() ? add("")
                                   : auth::hash_new_password(call.op, request.password(), add);
@@ -301,10 +305,10 @@ void handle_user_list(ServiceContext& context,
 void handle_user_delete(ServiceContext& context,
                         const pb::AuthUserRequest& request,
                         const AuthResponder& respond) {
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
     const std::string& name = request.name();
-    if (as_etcd && state.auth_enabled && name == auth::root_name) {
+    if (rules.requires_root_user && state.auth_enabled && name == auth::root_name) {
       return invalid_management();
     }
     return state.users.contains(name) ? auth::remove_user(state, name) : user_not_found();
@@ -320,7 +324,7 @@ void handle_user_change_password(ServiceContext& context,
       return state.users.contains(name) ? auth::set_password(state, name, hash) : user_not_found();
     });
   };
-  if (!request.password().empty() || !has_etcd_rules(context)) {
+  if (!request.password().empty() || !rules_of(context).accepts_hashed_passwords) {
     return auth::hash_new_password(call.op, request.password(), change);
   }
   // Without a password, etcd stores the given hash. One that is empty or not bcrypt disables
@@ -344,13 +348,13 @@ void handle_user_change_password(ServiceContext& context,
 void handle_user_grant_role(ServiceContext& context,
                             const pb::AuthUserGrantRoleRequest& request,
                             const AuthResponder& respond) {
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
     if (!state.users.contains(request.user())) {
       return user_not_found();
     }
     state.users[request.user()].roles.insert(request.role());
-    return request.role() != auth::root_name && !role_exists(state, request.role(), as_etcd)
+    return request.role() != auth::root_name && !role_exists(state, request.role(), rules)
                ? role_not_found()
                : auth::AuthResult();
   });
@@ -359,9 +363,9 @@ void handle_user_grant_role(ServiceContext& context,
 void handle_user_revoke_role(ServiceContext& context,
                              const pb::AuthUserRevokeRoleRequest& request,
                              const AuthResponder& respond) {
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
-    if (as_etcd && state.auth_enabled && request.name() == auth::root_name &&
+    if (rules.requires_root_user && state.auth_enabled && request.name() == auth::root_name &&
         request.role() == auth::root_name) {
       return invalid_management();
     }
@@ -376,9 +380,9 @@ void handle_user_revoke_role(ServiceContext& context,
 void handle_role_add(ServiceContext& context,
                      const pb::AuthRoleGrantRequest& request,
                      const AuthResponder& respond) {
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) {
-    return add_role(state, request.name(), as_etcd);
+    return add_role(state, request.name(), rules);
   });
 }
 
@@ -386,7 +390,7 @@ void handle_role_get(ServiceContext& context,
                      const pb::AuthRoleRequest& request,
                      const Responder<pb::AuthRoleGetResponse>& respond) {
   const auto fill =
-      [role = request.role(), client = context.auth_context(), as_etcd = has_etcd_rules(context)](
+      [role = request.role(), client = context.auth_context(), rules = rules_of(context)](
           const auth::ActiveAuthState& active,
           pb::AuthRoleGetResponse& response) -> auth::AuthResult {
     const auto user = active.state.users.find(client->user());
@@ -394,7 +398,7 @@ void handle_role_get(ServiceContext& context,
     if (auto denial = authorize_lookup(*client, active, is_own)) {
       return denial;
     }
-    if (!role_exists(active.state, role, as_etcd)) {
+    if (!role_exists(active.state, role, rules)) {
       return role_not_found();
     }
     if (role == auth::root_name) {
@@ -424,13 +428,13 @@ void handle_role_list(ServiceContext& context,
 void handle_role_delete(ServiceContext& context,
                         const pb::AuthRoleRequest& request,
                         const AuthResponder& respond) {
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
     const std::string& name = request.role();
     if (state.auth_enabled && name == auth::root_name) {
       return invalid_management();
     }
-    return role_exists(state, name, as_etcd) ? auth::remove_role(state, name) : role_not_found();
+    return role_exists(state, name, rules) ? auth::remove_role(state, name) : role_not_found();
   });
 }
 
@@ -448,9 +452,9 @@ void handle_role_grant_permission(ServiceContext& context,
   const auth::KeyGrant grant{.range = *range,
                              .read = request.perm().permtype() != pb::Permission::WRITE,
                              .write = request.perm().permtype() != pb::Permission::READ};
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) {
-    return set_grant(state, request.name(), grant, as_etcd);
+    return set_grant(state, request.name(), grant, rules);
   });
 }
 
@@ -460,9 +464,9 @@ void handle_role_revoke_permission(ServiceContext& context,
   const kv::KeyRange no_keys{"", ""};
   const kv::KeyRange range =
       auth::etcd_permission_range(request.key(), request.range_end()).value_or(no_keys);
-  const bool as_etcd = has_etcd_rules(context);
+  const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) {
-    return set_grant(state, request.role(), {.range = range}, as_etcd);
+    return set_grant(state, request.role(), {.range = range}, rules);
   });
 }
 

@@ -187,7 +187,7 @@ void handle_member_list(ServiceContext& context,
                              });
   };
   // Patroni lists the members before it logs in. etcd 3.6.6 sends such a client the complete list.
-  context.authorizer().service().has_etcd_rules()
+  context.authorizer().service().rules().anyone_may_read_full_member_list
       ? list_members(true)
       : context.auth_context()->check_optional_credentials(list_members);
 }

@@ -13,10 +13,9 @@ namespace graftd::etcd {
 
 namespace {
 
-// etcd's gateway never takes the user from a certificate.
 auth::Credentials gateway_credentials(ServiceContext& context, const http::Request& request) {
   auth::Credentials credentials = api::credentials_of(request);
-  if (context.authorizer().service().has_etcd_rules()) {
+  if (!context.authorizer().service().rules().gateway_accepts_certificates) {
     credentials.certificate = nullptr;
   }
   return credentials;

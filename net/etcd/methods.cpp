@@ -231,15 +231,18 @@ constexpr std::array methods = {
 }  // namespace
 
 // The handlers of Alarm, UserGet and RoleGet restrict further what an ordinary user may request.
-auth::RequiredPermission required_permission(const Method& method, auth::AccessRules rules) {
-  if (rules == auth::AccessRules::graftd || method.required == auth::RequiredPermission::keys) {
+auth::RequiredPermission required_permission(const Method& method, const auth::AccessRules& rules) {
+  if (method.required == auth::RequiredPermission::keys) {
     return method.required;
   }
   const std::string_view name = method.name.substr(method.name.rfind('/') + 1);
-  if (name == "Alarm" || name == "LeaseLeases" || name == "UserGet" || name == "RoleGet") {
+  if ((rules.any_user_may_list_leases_and_alarms && (name == "Alarm" || name == "LeaseLeases")) ||
+      (rules.any_user_may_read_own_roles && (name == "UserGet" || name == "RoleGet"))) {
     return auth::RequiredPermission::authenticated;
   }
-  return name == "AuthStatus" ? auth::RequiredPermission::admin : method.required;
+  return !rules.any_user_may_read_auth_status && name == "AuthStatus"
+             ? auth::RequiredPermission::admin
+             : method.required;
 }
 
 std::span<const Method> all_methods() { return methods; }

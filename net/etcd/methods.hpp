@@ -32,7 +32,7 @@ struct Method {
 };
 
 // Returns the permission that a caller of `method` needs under `rules`.
-auth::RequiredPermission required_permission(const Method& method, auth::AccessRules rules);
+auth::RequiredPermission required_permission(const Method& method, const auth::AccessRules& rules);
 
 // Returns the static table of all methods that graftd serves.
 std::span<const Method> all_methods();

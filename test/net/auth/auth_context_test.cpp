@@ -50,13 +50,13 @@ bool is_ok(const kv::Response& response) { return !std::holds_alternative<kv::Er
 // A node that requires TLS. It has committed sample_auth_state(), but its authorizer is recovering
 // and has no users yet.
 struct AuthFixture : AuthNode {
-  AuthFixture() : AuthNode(TlsMode::required, AccessRules::graftd, false) {
+  AuthFixture() : AuthNode(TlsMode::required, {}, false) {
     commit_elsewhere(sample_auth_state());
     auth_service.update_state(AuthSource::own_log, {});
   }
 
   // Creates a node without TLS and without users.
-  explicit AuthFixture(AccessRules rules) : AuthNode(TlsMode::disabled, rules) {}
+  explicit AuthFixture(const AccessRules& rules) : AuthNode(TlsMode::disabled, rules) {}
 
   // Commits `state` without notifying the auth service, whose cached state is then stale, as on a
   // node that was partitioned or has just started.
@@ -584,7 +584,7 @@ TEST_CASE_FIXTURE(AuthFixture, "a user who opens many sessions evicts only its o
 }
 
 TEST_CASE("under etcd's rules, a member that has missed AuthEnable rejects anonymous writes") {
-  AuthFixture node(AccessRules::etcd);
+  AuthFixture node(etcd_access_rules);
   CHECK(is_ok(node.submit({}, txn_with(kv::PutOp{"a", "1"}))));
   const auto stream = node.authenticate({}, RequiredPermission::keys);
   stream->on_access_revoked([&](const kv::Error&) { node.is_stream_ended = true; });

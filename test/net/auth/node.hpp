@@ -20,7 +20,7 @@ namespace graftd::test {
 class AuthNode {
  public:
   explicit AuthNode(auth::TlsMode tls_mode = auth::TlsMode::disabled,
-                    auth::AccessRules rules = auth::AccessRules::graftd,
+                    const auth::AccessRules& rules = {},
                     bool has_recovered = true)
       : auth_service({.tls_mode = tls_mode, .rules = rules, .bcrypt_cost = net::bcrypt_cost_min},
                      [this](const auth::AuditRecord& record) { audit_records.push_back(record); }),
