@@ -2,6 +2,7 @@
 
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/config_file.hpp"
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/help_text.hpp"
 #include "cmd/cli/hints.hpp"
 
@@ -41,14 +42,7 @@ std::string checked_value(const CLI::Option& flag,
   if (takes_value(flag)) {
     return value;
   }
-  if (value == "1" || value == "true" || value == "yes" || value == "on") {
-    return "true";
-  }
-  if (value == "0" || value == "false" || value == "no" || value == "off") {
-    return "false";
-  }
-  throw UsageError(
-      fmt::format("{} takes a boolean: \"{}\" is neither true nor false", source, value));
+  return parse_boolean_flag(source, value) ? "true" : "false";
 }
 
 // Rewrites Go-style arguments into the form `COMMAND... --flag=value... -- OPERAND...`. CLI11 knows

@@ -113,6 +113,15 @@ net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_
   return std::get<net::ListenAddress>(parsed);
 }
 
+bool parse_boolean_flag(std::string_view flag, std::string_view text) {
+  const bool is_true = text == "1" || text == "true" || text == "yes" || text == "on";
+  if (!is_true && text != "0" && text != "false" && text != "no" && text != "off") {
+    throw UsageError(
+        fmt::format("{} takes a boolean: \"{}\" is neither true nor false", flag, text));
+  }
+  return is_true;
+}
+
 std::vector<std::string> split_list(std::string_view text) {
   constexpr std::string_view skipped = ", \t\r\n";
   std::vector<std::string> items;

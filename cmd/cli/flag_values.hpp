@@ -55,6 +55,10 @@ std::vector<HostPort> parse_endpoints(std::string_view flag,
 // Parses the value of `flag` with net::parse_listen_address(). Throws UsageError if it is invalid.
 net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_view text);
 
+// Parses the value of `flag` as 1, true, yes or on, or their opposites. Throws UsageError
+// otherwise.
+bool parse_boolean_flag(std::string_view flag, std::string_view text);
+
 // Splits `text` at commas. Removes the whitespace around each item, and omits empty items.
 std::vector<std::string> split_list(std::string_view text);
 

@@ -31,16 +31,18 @@ Settings resolve_settings(Settings settings) {
                     "its value after '='",
                     settings.operands.front()));
   }
-  const std::string file = settings.has("config-file")
-                               ? settings.text("config-file")
+  const std::string file = settings.has(&Settings::config_file)
+                               ? settings.config_file
                                : cli::process_environment("ETCD_CONFIG_FILE").value_or("");
   if (!file.empty()) {
-    logging::log_info("reading the configuration file; other flags and variables have no effect",
-                      {{"path", file}});
+    logging::log_info(
+        "reading the configuration file; other flags and ETCD_* variables have no effect",
+        {{"path", file}});
     return read_config_file(file);
   }
   read_environment(cli::process_env_var_names(), cli::process_environment, settings);
-  if (settings.has("listen-client-urls") && !settings.has("advertise-client-urls")) {
+  if (settings.has(&Settings::listen_client_urls) &&
+      !settings.has(&Settings::advertise_client_urls)) {
     throw cli::UsageError(
         "--advertise-client-urls is required when --listen-client-urls is set explicitly");
   }
@@ -49,7 +51,7 @@ Settings resolve_settings(Settings settings) {
 
 // The values are not logged, because they may be secrets.
 void log_unused_settings(const Settings& settings) {
-  for (const auto& [name, value] : settings.values()) {
+  for (const auto& [name, value] : settings.given()) {
     if (const Flag& flag = *find_flag(name); flag.handling == Handling::ignored) {
       logging::log_warning("ignoring etcd flag",
                            {{"flag", "--" + name}, {"detail", std::string(flag.help)}});
@@ -84,7 +86,8 @@ cli::Command& add_etcd_command(cli::Command& graftd) {
        .description =
            "A binary or link named etcd runs this command. Each flag of etcd is honored, refused "
            "with the reason, or ignored with one log line; `graftd etcd --help` lists them. Every "
-           "flag can also be set in the environment, such as ETCD_DATA_DIR.",
+           "flag can also be set in the environment, such as ETCD_DATA_DIR. A setting of `graftd "
+           "node` that etcd lacks is read from its variable, such as GRAFTD_VIZOR.",
        .examples = "graftd etcd --name kv1 --data-dir /var/lib/etcd",
        .env_prefix = ""},
       [](const cli::Invocation& invocation) {
@@ -105,7 +108,7 @@ int run_etcd_command(const cli::Command& command, const std::vector<std::string>
     std::cout << cli::help_text(command) << flags_help();
     return 0;
   }
-  if (settings.boolean("version")) {
+  if (settings.version) {
     // Scripts read the third word, or the line that contains "Version".
     std::cout << fmt::format(
         "etcd Version: {}\nImplemented by graftd {}\n", net::etcd_server_version, GRAFTD_VERSION);

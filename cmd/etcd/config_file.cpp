@@ -113,7 +113,7 @@ Settings parse_config(const std::string& yaml) {
   }
   for (const auto& [key, value] : entries) {
     if (const Flag* flag = find_flag(key);
-        flag != nullptr && key != "version" && !settings.has(flag->name())) {
+        flag != nullptr && key != "version" && !settings.has(*flag)) {
       set_from_yaml(*flag, value, key, settings);
     } else {
       settings.unknown.push_back(key);

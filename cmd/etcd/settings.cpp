@@ -3,7 +3,6 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "core/duration.hpp"
-#include "core/ensure.hpp"
 
 #include <fmt/core.h>
 
@@ -41,48 +40,64 @@ std::int64_t parse_integer(const std::string& origin, const std::string& text) {
   return value;
 }
 
+Urls parse_urls(const std::string& origin, const std::string& text) {
+  std::set<std::string> unique;
+  for (const std::string& url : cli::split_list(text)) {
+    parse_url(origin, url);
+    unique.insert(url);
+  }
+  return {unique.begin(), unique.end()};
+}
+
+// Stores `value` in the field of `flag`, if it has one.
+template <class Value>
+void store(const Flag& flag, Value value, FlagValues& values) {
+  if (flag.field) {
+    values.*std::get<Value FlagValues::*>(*flag.field) = std::move(value);
+  }
+}
+
+// Validates `text`, also for a flag that is not honored, and stores its value.
+void parse_into(FlagValues& values,
+                const Flag& flag,
+                const std::string& text,
+                const std::string& origin) {
+  switch (flag.type) {
+    case FlagType::text:
+      return store(flag, text, values);
+    case FlagType::boolean:
+      return store(flag, parse_boolean(origin, text), values);
+    case FlagType::integer:
+      return store(flag, parse_integer(origin, text), values);
+    case FlagType::duration:
+      return store(flag, parse_go_duration(origin, text), values);
+    case FlagType::urls:
+      return store(flag, parse_urls(origin, text), values);
+    case FlagType::obsolete:
+      return;
+  }
+}
+
 }  // namespace
 
-void Settings::set(const Flag& flag, const std::string& value, const std::string& origin) {
-  std::string stored = value;
-  if (flag.type == FlagType::boolean) {
-    stored = parse_boolean(origin, value) ? "true" : "false";
-  } else if (flag.type == FlagType::integer) {
-    parse_integer(origin, value);
-  } else if (flag.type == FlagType::duration) {
-    parse_go_duration(origin, value);
-  } else if (flag.type == FlagType::urls) {
-    stored.clear();
-    for (const std::string& url : cli::split_list(value)) {
-      parse_url(origin, url);
-      stored += url + ",";
+Settings::Settings() {
+  for (const Flag& flag : all_flags()) {
+    if (!flag.default_value.empty()) {
+      parse_into(*this, flag, std::string(flag.default_value), flag.name());
     }
   }
-  if (stored.empty()) {
-    values_.erase(flag.name());
+}
+
+void Settings::set(const Flag& flag, const std::string& value, const std::string& origin) {
+  const bool unsets = flag.type == FlagType::urls ? cli::split_list(value).empty() : value.empty();
+  // An empty boolean, integer or duration is malformed.
+  const bool may_be_empty = flag.type == FlagType::text || flag.type == FlagType::urls;
+  parse_into(*this, flag, unsets && may_be_empty ? std::string(flag.default_value) : value, origin);
+  if (unsets) {
+    given_.erase(flag.name());
   } else {
-    values_[flag.name()] = stored;
+    given_[flag.name()] = value;
   }
-}
-
-std::string Settings::text(const std::string& name) const {
-  const Flag* flag = find_flag(name);
-  ensure(flag != nullptr, "only flags of the table are read");
-  return has(name) ? values_.at(name) : std::string(flag->default_value);
-}
-
-std::int64_t Settings::integer(const std::string& name) const {
-  return parse_integer("--" + name, text(name));
-}
-
-Duration Settings::duration(const std::string& name) const {
-  return parse_go_duration("--" + name, text(name));
-}
-
-std::vector<std::string> Settings::urls(const std::string& name) const {
-  const std::vector<std::string> items = cli::split_list(text(name));
-  const std::set<std::string> unique(items.begin(), items.end());
-  return {unique.begin(), unique.end()};
 }
 
 Duration parse_go_duration(const std::string& origin, const std::string& text) {
@@ -154,7 +169,7 @@ void read_environment(const std::vector<std::string>& names,
     if (flag == nullptr || name == "version" ||
         variable != cli::env_var_for_flag(name, variable_prefix)) {
       settings.unknown.push_back(variable);
-    } else if (settings.has(flag->name())) {
+    } else if (settings.has(*flag)) {
       throw cli::UsageError(
           fmt::format("conflicting environment variable {} is shadowed by --{}; remove one of them",
                       variable,

@@ -12,34 +12,29 @@
 
 namespace graftd::etcdmain {
 
-// The values of etcd's flags. The accessors take a Flag::name() and return the flag's default if it
-// is not set.
-class Settings {
+// The values of etcd's flags. A field has its flag's default unless the flag is set.
+class Settings : public FlagValues {
  public:
+  Settings();
+
   // Sets `flag`, or unsets it if `value` is empty. Throws a cli::UsageError that begins with
   // `origin` if the value does not have the flag's type.
   void set(const Flag& flag, const std::string& value, const std::string& origin);
 
-  bool has(const std::string& name) const { return values_.contains(name); }
+  // Returns true if the operator has set the flag.
+  bool has(const Flag& flag) const { return given_.contains(flag.name()); }
 
-  std::string text(const std::string& name) const;
+  bool has(Field field) const { return has(flag_of(field)); }
 
-  bool boolean(const std::string& name) const { return text(name) == "true"; }
-
-  std::int64_t integer(const std::string& name) const;
-  Duration duration(const std::string& name) const;
-  // Returns the URLs in sorted order and without duplicates, as etcd lists them.
-  std::vector<std::string> urls(const std::string& name) const;
-
-  // Returns the flags that are set, by name. A boolean is "true" or "false".
-  const std::map<std::string, std::string>& values() const { return values_; }
+  // Returns the text of the flags that are set, by name, including refused and ignored ones.
+  const std::map<std::string, std::string>& given() const { return given_; }
 
   bool wants_help = false;
   std::vector<std::string> operands;  // The arguments after the last flag, which etcd rejects.
   std::vector<std::string> unknown;   // The variables or YAML keys that name no flag.
 
  private:
-  std::map<std::string, std::string> values_;
+  std::map<std::string, std::string> given_;
 };
 
 // Parses a duration in Go's notation. Throws a cli::UsageError that begins with `origin`.

@@ -5,6 +5,7 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/certificates.hpp"
+#include "cmd/node/flags.hpp"
 #include "cmd/node/limits.hpp"
 #include "cmd/node/sizing.hpp"
 #include "core/kv/quota.hpp"
@@ -26,9 +27,10 @@ namespace {
 
 using namespace std::chrono_literals;
 using Listeners = std::vector<net::ListenAddress>;
+using UrlsField = Urls FlagValues::*;
 
 void reject_refused_flags(const Settings& settings) {
-  for (const auto& [name, value] : settings.values()) {
+  for (const auto& [name, value] : settings.given()) {
     const Flag& flag = *find_flag(name);
     if (flag.handling == Handling::refused && value != flag.default_value) {
       throw cli::UsageError(fmt::format("--{} is not supported: {}", name, flag.help));
@@ -36,12 +38,18 @@ void reject_refused_flags(const Settings& settings) {
   }
 }
 
-void set_identity(const Settings& settings, node::Options& options) {
-  options.id = {settings.text("name")};
-  node::validate_etcd_name("--name", options.id.text);
+void set_policy(node::Options& options) {
+  options.policy = node::etcd_policy;
   options.prefers_stored_id = true;
+  options.restrict_learner = true;
+  options.etcd_log_lines = true;
+}
+
+void set_identity(const Settings& settings, node::Options& options) {
+  options.id = {settings.name};
+  node::validate_etcd_name("--name", options.id.text);
   const std::string directory =
-      settings.has("data-dir") ? settings.text("data-dir") : options.id.text + ".etcd";
+      settings.has(&Settings::data_dir) ? settings.data_dir : options.id.text + ".etcd";
   // etcd follows a symbolic link, which a node would reject.
   std::error_code error;
   const std::filesystem::path resolved = std::filesystem::canonical(directory, error);
@@ -58,11 +66,12 @@ bool is_ip_address(const std::string& host) {
   return host.find(':') != std::string::npos || ::inet_pton(AF_INET, host.c_str(), &address) == 1;
 }
 
-// Appends the URLs of the flag `name` to `listeners`, except those that are already there.
-void add_listeners(const Settings& settings, const std::string& name, Listeners& listeners) {
-  for (const std::string& url : settings.urls(name)) {
+// Appends the URLs in `field` to `listeners`, except those that are already there.
+void add_listeners(const Settings& settings, UrlsField field, Listeners& listeners) {
+  const std::string name = flag_of(field).name();
+  for (const std::string& url : settings.*field) {
     net::ListenAddress listen = parse_url(name, url);
-    listen.http1_only = name == "listen-client-http-urls";
+    listen.http1_only = field == &Settings::listen_client_http_urls;
     std::string& host = listen.address.host;
     if (host == "localhost") {
       host = "127.0.0.1";
@@ -83,34 +92,34 @@ void add_listeners(const Settings& settings, const std::string& name, Listeners&
   }
 }
 
-// Returns the URLs of the flag `name`. Like etcd, replaces the default with an address of this
+// Returns the URLs in `field`. Like etcd, replaces the default with an address of this
 // machine if the member listens on all interfaces.
-std::vector<std::string> advertised_urls(const Settings& settings,
-                                         const std::string& name,
-                                         const std::string& listen_name) {
-  const net::ListenAddress listen = parse_url(listen_name, settings.urls(listen_name).front());
-  if (!settings.has(name) && listen.address.host == "0.0.0.0" && listen.address.port != 0) {
+Urls advertised_urls(const Settings& settings, UrlsField field, UrlsField listen_field) {
+  const net::ListenAddress listen = parse_url("", (settings.*listen_field).front());
+  if (!settings.has(field) && listen.address.host == "0.0.0.0" && listen.address.port != 0) {
     if (const std::vector<std::string> hosts = cli::reachable_addresses(); !hosts.empty()) {
       return {(listen.plaintext ? "http://" : "https://") +
               to_string(HostPort{hosts.front(), listen.address.port})};
     }
   }
-  return settings.urls(name);
+  return settings.*field;
 }
 
 void set_urls(const Settings& settings, node::Options& options) {
   options.loopback_only = false;
   options.http_listen.clear();
-  add_listeners(settings, "listen-client-urls", options.http_listen);
-  add_listeners(settings, "listen-client-http-urls", options.http_listen);
-  add_listeners(settings, "listen-peer-urls", options.raft_listen);
-  add_listeners(settings, "listen-metrics-urls", options.metrics_listen);
-  options.peer_urls = advertised_urls(settings, "initial-advertise-peer-urls", "listen-peer-urls");
+  add_listeners(settings, &Settings::listen_client_urls, options.http_listen);
+  add_listeners(settings, &Settings::listen_client_http_urls, options.http_listen);
+  add_listeners(settings, &Settings::listen_peer_urls, options.raft_listen);
+  add_listeners(settings, &Settings::listen_metrics_urls, options.metrics_listen);
+  options.peer_urls = advertised_urls(
+      settings, &Settings::initial_advertise_peer_urls, &Settings::listen_peer_urls);
   // No peer can dial port 0, and the member list cannot store it.
-  if (options.peer_urls.front().ends_with(":0") && !settings.has("initial-cluster")) {
-    options.peer_urls = Settings().urls("initial-advertise-peer-urls");
+  if (options.peer_urls.front().ends_with(":0") && !settings.has(&Settings::initial_cluster)) {
+    options.peer_urls = Settings().initial_advertise_peer_urls;
   }
-  options.client_urls = advertised_urls(settings, "advertise-client-urls", "listen-client-urls");
+  options.client_urls =
+      advertised_urls(settings, &Settings::advertise_client_urls, &Settings::listen_client_urls);
   options.raft_advertised = parse_url("", options.peer_urls.front()).address;
   options.http_advertised = {"localhost", 2379};  // Remains if all client URLs are Unix sockets.
   for (const std::string& url : options.client_urls) {
@@ -123,7 +132,7 @@ void set_urls(const Settings& settings, node::Options& options) {
 
 void set_cluster(const Settings& settings, node::Options& options) {
   node::InitialCluster cluster;
-  for (const std::string& member : cli::split_list(settings.text("initial-cluster"))) {
+  for (const std::string& member : cli::split_list(settings.initial_cluster)) {
     const std::size_t equals = member.find('=');
     if (equals == std::string::npos) {
       throw cli::UsageError(fmt::format(
@@ -136,26 +145,25 @@ void set_cluster(const Settings& settings, node::Options& options) {
     std::ranges::sort(urls);
   }
   // etcd treats its default value in the same way, and sample files spell that value out.
-  if (cluster.peer_urls.empty() ||
-      settings.text("initial-cluster") == "default=http://localhost:2380") {
+  if (cluster.peer_urls.empty() || settings.initial_cluster == "default=http://localhost:2380") {
     cluster.peer_urls = {{options.id, options.peer_urls}};
   }
-  cluster.token = settings.text("initial-cluster-token");
+  cluster.token = settings.initial_cluster_token;
   cluster.exists = cli::parse_choice<bool>("--initial-cluster-state",
-                                           settings.text("initial-cluster-state"),
+                                           settings.initial_cluster_state,
                                            {{"new", false}, {"existing", true}});
   options.initial_cluster = cluster;
-  options.force_new_cluster = settings.boolean("force-new-cluster");
-  options.restrict_learner = true;
-  options.replica.strict_reconfig_check = settings.boolean("strict-reconfig-check");
+  options.force_new_cluster = settings.force_new_cluster;
+  options.replica.strict_reconfig_check = settings.strict_reconfig_check;
   options.replica.learners_max =
-      static_cast<std::uint64_t>(std::max<std::int64_t>(settings.integer("max-learners"), 0));
+      static_cast<std::uint64_t>(std::max<std::int64_t>(settings.max_learners, 0));
 }
 
 // A node uses TLS either with all of its peers or with none.
 void require_one_peer_scheme(const Settings& settings, const node::Options& options) {
-  std::vector<std::string> urls = settings.urls("listen-peer-urls");
-  if (settings.has("initial-advertise-peer-urls") || settings.has("initial-cluster")) {
+  std::vector<std::string> urls = settings.listen_peer_urls;
+  if (settings.has(&Settings::initial_advertise_peer_urls) ||
+      settings.has(&Settings::initial_cluster)) {
     for (const auto& [name, member_urls] : options.initial_cluster->peer_urls) {
       urls.insert(urls.end(), member_urls.begin(), member_urls.end());
     }
@@ -174,12 +182,11 @@ void require_one_peer_scheme(const Settings& settings, const node::Options& opti
 }
 
 // Checks the `files` of the flags that begin with `prefix`, and clears them if no URL needs them.
-void match_files_to_urls(const Settings& settings,
-                         const std::string& prefix,
+void match_files_to_urls(const std::string& prefix,
+                         bool requires_certificates,
                          bool has_tls_url,
                          tls::Files& files,
                          std::vector<std::string>& warnings) {
-  const bool requires_certificates = settings.boolean(prefix + "client-cert-auth");
   if (has_tls_url) {
     if (files.empty()) {
       throw cli::UsageError(fmt::format(
@@ -214,7 +221,7 @@ bool any_uses_tls(const Listeners& listeners) {
 
 // The Bitnami chart asks for JWT by default. Clients treat tokens as opaque, so graftd's own serve.
 void set_login_ttl(const Settings& settings, node::Options& options) {
-  const std::vector<std::string> items = cli::split_list(settings.text("auth-token"));
+  const std::vector<std::string> items = cli::split_list(settings.auth_token);
   if (items.empty() || (items.front() != "simple" && items.front() != "jwt")) {
     throw cli::UsageError("--auth-token has an unknown type; begin its value with simple or jwt");
   }
@@ -228,7 +235,7 @@ void set_login_ttl(const Settings& settings, node::Options& options) {
     options.warnings.emplace_back(
         "--auth-token: graftd issues its own tokens instead of JWTs, and counts the ttl from a "
         "token's last use");
-  } else if (const std::chrono::seconds ttl{settings.integer("auth-token-ttl")}; ttl > 0s) {
+  } else if (const std::chrono::seconds ttl{settings.auth_token_ttl}; ttl > 0s) {
     options.login_ttl = std::min<std::chrono::seconds>(ttl, auth::login_ttl_max);
   }
   options.login_ttl =
@@ -237,7 +244,7 @@ void set_login_ttl(const Settings& settings, node::Options& options) {
 
 // Like etcd, accepts any value.
 void set_bcrypt_cost(const Settings& settings, node::Options& options) {
-  const std::int64_t cost = settings.integer("bcrypt-cost");
+  const std::int64_t cost = settings.bcrypt_cost;
   options.bcrypt_cost = cost < net::bcrypt_cost_min
                             ? net::bcrypt_cost_default
                             : static_cast<int>(std::min<std::int64_t>(cost, net::bcrypt_cost_max));
@@ -253,28 +260,27 @@ void set_access(const Settings& settings, node::Options& options) {
   require_one_peer_scheme(settings, options);
   set_login_ttl(settings, options);
   set_bcrypt_cost(settings, options);
-  options.allowed_hosts = {"*"};  // The default of --host-whitelist.
-  node::parse_tls_flags({.value_of = [&](const std::string& name) { return settings.text(name); },
-                         .auto_tls = settings.boolean("auto-tls"),
-                         .peer_auto_tls = settings.boolean("peer-auto-tls")},
-                        options);
+  node::parse_tls_flags(settings, options);
   const bool has_tls_clients =
       any_uses_tls(options.http_listen) || any_uses_tls(options.metrics_listen);
-  match_files_to_urls(settings, "", has_tls_clients, options.client_tls, options.warnings);
   match_files_to_urls(
-      settings, "peer-", any_uses_tls(options.raft_listen), options.peer_tls, options.warnings);
+      "", settings.client_cert_auth, has_tls_clients, options.client_tls, options.warnings);
+  match_files_to_urls("peer-",
+                      settings.peer_client_cert_auth,
+                      any_uses_tls(options.raft_listen),
+                      options.peer_tls,
+                      options.warnings);
   options.has_plain_client_listener =
       std::ranges::any_of(options.http_listen, &net::ListenAddress::plaintext);
-  options.client_cert_auth = settings.boolean("client-cert-auth");
-  options.checks_peer_address = !settings.boolean("peer-skip-client-san-verification");
-  options.serves_json_apis = settings.boolean("enable-grpc-gateway");
+  options.client_cert_auth = settings.client_cert_auth;
+  options.serves_json_apis = settings.enable_grpc_gateway;
   node::validate_tls_files(options);
 }
 
 void set_timing(const Settings& settings, node::Options& options) {
   constexpr std::int64_t election_ms_max = 50'000;
-  const std::int64_t heartbeat_ms = settings.integer("heartbeat-interval");
-  const std::int64_t election_ms = settings.integer("election-timeout");
+  const std::int64_t heartbeat_ms = settings.heartbeat_interval;
+  const std::int64_t election_ms = settings.election_timeout;
   if (heartbeat_ms <= 0 || election_ms / 5 < heartbeat_ms || election_ms > election_ms_max) {
     throw cli::UsageError(
         fmt::format("--election-timeout ({} ms) must be at least 5 times --heartbeat-interval ({} "
@@ -289,15 +295,16 @@ void set_timing(const Settings& settings, node::Options& options) {
   raft.broken_link_delay_max = std::min(raft.broken_link_delay_max, raft.election_timeout);
   // Operators raise the election timeout so that a leader survives a slow disk.
   raft.disk_stall_timeout = std::max(raft.disk_stall_timeout, raft.election_timeout);
-  const Duration progress = settings.duration("watch-progress-notify-interval");
+  const Duration progress = settings.watch_progress_notify_interval;
   options.watch_progress_interval =
       progress == 0s ? Duration(10min)
                      : std::clamp<Duration>(progress, 100ms, std::chrono::years(1));
 }
 
 void set_sizes(const Settings& settings, node::Options& options) {
-  const auto at_most = [&](const std::string& name, std::uint64_t max) {
-    const std::int64_t value = settings.integer(name);
+  const auto at_most = [&](std::int64_t FlagValues::*field, std::uint64_t max) {
+    const std::string name = flag_of(field).name();
+    const std::int64_t value = settings.*field;
     if (value <= 0) {
       throw cli::UsageError(fmt::format("--{}: {} is not a positive number", name, value));
     }
@@ -306,31 +313,29 @@ void set_sizes(const Settings& settings, node::Options& options) {
     }
     return std::min(static_cast<std::uint64_t>(value), max);
   };
-  options.http_threads = node::http_threads_default();
-  options.memory_limit = node::find_memory_limit(options.http_threads);
-  node::scale_defaults_to_memory(options);
-  options.replica.request_bytes_max = at_most("max-request-bytes", replica::request_bytes_ceiling);
-  node::set_etcd_txn_ops_max(options, at_most("max-txn-ops", node::etcd_txn_ops_ceiling));
+  options.replica.request_bytes_max =
+      at_most(&Settings::max_request_bytes, replica::request_bytes_ceiling);
+  node::set_etcd_txn_ops_max(options, at_most(&Settings::max_txn_ops, node::etcd_txn_ops_ceiling));
   // In etcd, a negative value disables the quota.
-  const std::int64_t quota = settings.integer("quota-backend-bytes");
-  node::set_strict_quota(options,
-                         quota < 0    ? kv::quota_bytes_max
-                         : quota == 0 ? std::uint64_t{2} << 30
-                                      : at_most("quota-backend-bytes", kv::quota_bytes_max));
+  const std::int64_t quota = settings.quota_backend_bytes;
+  node::set_quota(options,
+                  quota < 0    ? kv::quota_bytes_max
+                  : quota == 0 ? std::uint64_t{2} << 30
+                               : at_most(&Settings::quota_backend_bytes, kv::quota_bytes_max));
 }
 
 void set_compaction(const Settings& settings, replica::Options& options) {
   constexpr std::uint64_t hours_max = 1'000'000;
-  const std::string name = "auto-compaction-retention";
-  const std::string retention = settings.text(name);
+  const std::string name = "--auto-compaction-retention";
+  const std::string& retention = settings.auto_compaction_retention;
   const bool is_number = retention.find_first_not_of("0123456789") == std::string::npos;
   const std::uint64_t number =
-      is_number ? node::parse_count("--" + name, retention, json_safe_limit, 0) : 0;
+      is_number ? node::parse_count(name, retention, json_safe_limit, 0) : 0;
   const Duration period = is_number ? Duration(std::chrono::hours(std::min(number, hours_max)))
-                                    : settings.duration(name);
+                                    : parse_go_duration(name, retention);
   options.history_retention = {};
   if (cli::parse_choice<bool>("--auto-compaction-mode",
-                              settings.text("auto-compaction-mode"),
+                              settings.auto_compaction_mode,
                               {{"periodic", false}, {"revision", true}})) {
     // etcd takes the nanoseconds of a duration for revisions, so in effect it keeps everything.
     options.history_revisions = number;
@@ -344,7 +349,7 @@ void set_compaction(const Settings& settings, replica::Options& options) {
 void set_observability(const Settings& settings, node::Options& options) {
   using logging::Level;
   options.log_level = cli::parse_choice<Level>("--log-level",
-                                               to_lowercase(settings.text("log-level")),
+                                               to_lowercase(settings.log_level),
                                                {{"debug", Level::debug},
                                                 {"info", Level::info},
                                                 {"warn", Level::warn},
@@ -355,11 +360,21 @@ void set_observability(const Settings& settings, node::Options& options) {
                                                 {"fatal", Level::error}});
   options.log_format = cli::parse_choice<logging::Format>(
       "--log-format",
-      settings.text("log-format"),
+      settings.log_format,
       {{"json", logging::Format::json}, {"console", logging::Format::text}});
-  options.etcd_log_lines = true;
-  options.grpc_histograms = settings.text("metrics") == "extensive";
-  options.replica.trace = event::TraceLevel::operator_log;
+  options.grpc_histograms = settings.metrics == "extensive";
+}
+
+void read_graftd_variables(const cli::Environment& environment, node::Options& options) {
+  node::read_variables(environment, options);
+  if (options.allowed_hosts.empty()) {
+    options.allowed_hosts = {"*"};  // The default of --host-whitelist.
+  }
+  if (options.vizor_url.starts_with("https://") && options.client_tls.ca.empty()) {
+    throw cli::UsageError(
+        options.name_of(node::Setting::vizor) +
+        ": https:// requires TLS; serve clients over https, with vizor's CA in --trusted-ca-file");
+  }
 }
 
 // The scripts of Bitnami's image act on these variables. Without the scripts, the store would be
@@ -394,15 +409,16 @@ void reject_bitnami_variables(const cli::Environment& environment, const node::O
 node::Options translate(const Settings& settings, const cli::Environment& environment) {
   reject_refused_flags(settings);
   node::Options options;
-  options.policy = node::etcd_policy;
+  set_policy(options);
   set_identity(settings, options);
   set_urls(settings, options);
   set_cluster(settings, options);
   set_access(settings, options);
   set_timing(settings, options);
-  set_sizes(settings, options);
   set_compaction(settings, options.replica);
   set_observability(settings, options);
+  read_graftd_variables(environment, options);
+  set_sizes(settings, options);
   reject_bitnami_variables(environment, options);
   return options;
 }

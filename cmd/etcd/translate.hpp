@@ -7,8 +7,8 @@
 namespace graftd::etcdmain {
 
 // Returns the options of a node that behaves as etcd does with `settings`. `environment` is read
-// only for the variables of Bitnami's image. Throws cli::UsageError if a flag is refused or if the
-// settings are invalid.
+// for the GRAFTD_* variables and those of Bitnami's image. Throws cli::UsageError if a flag is
+// refused or if the settings are invalid.
 node::Options translate(const Settings& settings, const cli::Environment& environment);
 
 }  // namespace graftd::etcdmain

@@ -19,18 +19,19 @@ bool changes_auth_state(const Entry& entry) {
 
 std::string peer_port_hint(const Options& options) {
   return fmt::format(
-      "the peer port gives full access to the store; protect it with {0}peer-cert-file, "
-      "{0}peer-key-file and {0}peer-trusted-ca-file{1}",
-      options.flag_dashes(),
-      options.initial_cluster ? "" : ", or with -certs and without -insecure");
+      "the peer port gives full access to the store; protect it with {}, {} and {}{}",
+      options.name_of(Setting::peer_cert_file),
+      options.name_of(Setting::peer_key_file),
+      options.name_of(Setting::peer_trusted_ca_file),
+      options.can_set(Setting::certs) ? ", or with -certs and without -insecure" : "");
 }
 
 void warn_about_plaintext_ports(const Options& options) {
   if (!options.client_uses_tls() || options.has_plain_client_listener) {
     const std::string hint = fmt::format(
-        "keys, values and passwords can be read on the network; serve clients with {0}cert-file "
-        "and {0}key-file",
-        options.flag_dashes());
+        "keys, values and passwords can be read on the network; serve clients with {} and {}",
+        options.name_of(Setting::cert_file),
+        options.name_of(Setting::key_file));
     logging::log_warning("client traffic is not encrypted", {{"hint", hint}});
   }
   if (!options.peers_use_tls()) {
@@ -41,9 +42,10 @@ void warn_about_plaintext_ports(const Options& options) {
 void warn_about_unverified_tls(const Options& options) {
   if (options.client_tls.generated_days > 0) {
     const std::string hint = fmt::format(
-        "an attacker on the network can impersonate this node; replace {0}auto-tls with "
-        "{0}cert-file and {0}key-file",
-        options.flag_dashes());
+        "an attacker on the network can impersonate this node; replace {} with {} and {}",
+        options.name_of(Setting::auto_tls),
+        options.name_of(Setting::cert_file),
+        options.name_of(Setting::key_file));
     logging::log_warning("clients cannot verify the generated certificate", {{"hint", hint}});
   }
   if (!options.peer_tls.empty() && !options.authenticates_peers()) {

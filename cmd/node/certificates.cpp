@@ -16,111 +16,155 @@
 #include <memory>
 #include <optional>
 #include <stdexcept>
-#include <string_view>
 #include <vector>
 
 namespace graftd::node {
 namespace {
 
-// Parses the flags of one port. `prefix` is empty for the client port, or "peer-".
-tls::Files parse_port_flags(const TlsFlags& flags,
-                            const std::string& prefix,
-                            const std::string& dashes) {
-  tls::Files port{.certificate = flags.value_of(prefix + "cert-file"),
-                  .key = flags.value_of(prefix + "key-file"),
-                  .ca = flags.value_of(prefix + "trusted-ca-file")};
-  const auto restriction = [&](const std::string& name) {
-    std::string value = flags.value_of(name);
-    if (!value.empty() && port.ca.empty()) {
-      throw cli::UsageError(fmt::format(
-          "{0}{1} has no certificates to check without a CA; give {0}{2}trusted-ca-file",
-          dashes,
-          name,
-          prefix));
-    }
-    if (!value.empty() && cli::split_list(value).empty()) {
-      throw cli::UsageError(fmt::format(
-          "{}{}: \"{}\" contains no name; give one, or remove the flag", dashes, name, value));
-    }
-    return value;
-  };
-  const bool is_peer = !prefix.empty();
-  port.crl = restriction(is_peer ? "peer-crl-file" : "client-crl-file");
-  port.allowed_hosts = cli::split_list(
-      restriction(is_peer ? "peer-cert-allowed-hostname" : "client-cert-allowed-hostname"));
-  if (is_peer) {
-    port.allowed_common_names = cli::split_list(restriction("peer-cert-allowed-cn"));
-    port.client_certificate = flags.value_of("peer-client-cert-file");
-    port.client_key = flags.value_of("peer-client-key-file");
+// The settings that both ports have.
+struct PortSettings {
+  Setting certificate;
+  Setting key;
+  Setting ca;
+  Setting auto_tls;
+};
+
+constexpr PortSettings client_port{
+    Setting::cert_file, Setting::key_file, Setting::trusted_ca_file, Setting::auto_tls};
+constexpr PortSettings peer_port{Setting::peer_cert_file,
+                                 Setting::peer_key_file,
+                                 Setting::peer_trusted_ca_file,
+                                 Setting::peer_auto_tls};
+
+// Returns `value`, the value of a `setting` that restricts the certificates from the CAs in
+// `ca_file`.
+const std::string& checked_restriction(const std::string& value,
+                                       Setting setting,
+                                       const std::string& ca_file,
+                                       Setting ca_setting,
+                                       const Options& options) {
+  if (!value.empty() && ca_file.empty()) {
+    throw cli::UsageError(fmt::format("{} has no certificates to check without a CA; give {}",
+                                      options.name_of(setting),
+                                      options.name_of(ca_setting)));
   }
-  if ((is_peer ? flags.peer_auto_tls : flags.auto_tls) && port.certificate.empty() &&
-      port.key.empty()) {
-    constexpr std::uint64_t years_max = 1000;
-    const std::string years = flags.value_of("self-signed-cert-validity");
-    port.generated_days =
-        365 *
-        static_cast<int>(years.empty()
-                             ? 1
-                             : parse_count(dashes + "self-signed-cert-validity", years, years_max));
+  if (!value.empty() && cli::split_list(value).empty()) {
+    throw cli::UsageError(fmt::format("{}: \"{}\" contains no name; give one, or remove the flag",
+                                      options.name_of(setting),
+                                      value));
+  }
+  return value;
+}
+
+// Makes `port` use a generated certificate, unless it has files.
+void generate_if_missing(const TlsFlags& flags, const Options& options, tls::Files& port) {
+  if (port.certificate.empty() && port.key.empty()) {
+    const std::uint64_t years = parse_count(options.name_of(Setting::self_signed_cert_validity),
+                                            std::to_string(flags.self_signed_cert_validity),
+                                            validity_years_max);
+    port.generated_days = 365 * static_cast<int>(years);
+  }
+}
+
+tls::Files parse_client_flags(const TlsFlags& flags, const Options& options) {
+  const auto restriction = [&](const std::string& value, Setting setting) {
+    return checked_restriction(value, setting, flags.trusted_ca_file, client_port.ca, options);
+  };
+  tls::Files port{.certificate = flags.cert_file,
+                  .key = flags.key_file,
+                  .ca = flags.trusted_ca_file,
+                  .crl = restriction(flags.client_crl_file, Setting::client_crl_file),
+                  .allowed_hosts = cli::split_list(restriction(
+                      flags.client_cert_allowed_hostname, Setting::client_cert_allowed_hostname))};
+  if (flags.auto_tls) {
+    generate_if_missing(flags, options, port);
   }
   return port;
 }
 
-tls::Protocol parse_protocol_flags(const TlsFlags& flags, const std::string& dashes) {
+tls::Files parse_peer_flags(const TlsFlags& flags, const Options& options) {
+  const auto restriction = [&](const std::string& value, Setting setting) {
+    return checked_restriction(value, setting, flags.peer_trusted_ca_file, peer_port.ca, options);
+  };
+  tls::Files port{.certificate = flags.peer_cert_file,
+                  .key = flags.peer_key_file,
+                  .client_certificate = flags.peer_client_cert_file,
+                  .client_key = flags.peer_client_key_file,
+                  .ca = flags.peer_trusted_ca_file,
+                  .crl = restriction(flags.peer_crl_file, Setting::peer_crl_file),
+                  .allowed_common_names = cli::split_list(
+                      restriction(flags.peer_cert_allowed_cn, Setting::peer_cert_allowed_cn)),
+                  .allowed_hosts = cli::split_list(restriction(
+                      flags.peer_cert_allowed_hostname, Setting::peer_cert_allowed_hostname))};
+  if (flags.peer_auto_tls) {
+    generate_if_missing(flags, options, port);
+  }
+  return port;
+}
+
+tls::Protocol parse_protocol_flags(const TlsFlags& flags, const Options& options) {
+  const std::string& min_name = options.name_of(Setting::tls_min_version);
+  const std::string& max_name = options.name_of(Setting::tls_max_version);
+  const std::string& suites_name = options.name_of(Setting::cipher_suites);
   tls::Protocol protocol;
-  if (const std::string text = flags.value_of("tls-min-version"); !text.empty()) {
+  if (!flags.tls_min_version.empty()) {
     protocol.allows_tls12 = cli::parse_choice<bool>(
-        dashes + "tls-min-version", text, {{"TLS1.2", true}, {"TLS1.3", false}});
+        min_name, flags.tls_min_version, {{"TLS1.2", true}, {"TLS1.3", false}});
   }
-  if (const std::string text = flags.value_of("tls-max-version"); !text.empty()) {
+  if (!flags.tls_max_version.empty()) {
     protocol.allows_tls13 = cli::parse_choice<bool>(
-        dashes + "tls-max-version", text, {{"TLS1.2", false}, {"TLS1.3", true}});
+        max_name, flags.tls_max_version, {{"TLS1.2", false}, {"TLS1.3", true}});
   }
-  if (const std::vector<std::string> suites = cli::split_list(flags.value_of("cipher-suites"));
+  if (const std::vector<std::string> suites = cli::split_list(flags.cipher_suites);
       !suites.empty()) {
     if (!protocol.allows_tls12) {
-      throw cli::UsageError(fmt::format(
-          "cipher suites cannot be configured when only TLS1.3 is enabled; remove {}cipher-suites",
-          dashes));
+      throw cli::UsageError(
+          "cipher suites cannot be configured when only TLS1.3 is enabled; remove " + suites_name);
     }
     try {
       protocol.cipher_list = tls::make_cipher_list(suites);
     } catch (const std::invalid_argument& error) {
-      throw cli::UsageError(fmt::format("{}cipher-suites: {}", dashes, error.what()));
+      throw cli::UsageError(fmt::format("{}: {}", suites_name, error.what()));
     }
     protocol.allows_tls12 = !protocol.cipher_list.empty();
   }
   if (!protocol.allows_tls12 && !protocol.allows_tls13) {
-    throw cli::UsageError(fmt::format(
-        "{0}tls-max-version is TLS1.2, but {0}{1} allows only TLS1.3; change one of them",
-        dashes,
-        protocol.cipher_list.empty() ? "cipher-suites" : "tls-min-version"));
+    throw cli::UsageError(fmt::format("{} is TLS1.2, but {} allows only TLS1.3; change one of them",
+                                      max_name,
+                                      protocol.cipher_list.empty() ? suites_name : min_name));
   }
   return protocol;
 }
 
-// `prefix` is the beginning of the port's flags, such as "-" or "--peer-".
-void validate_port_files(const tls::Files& port, std::string_view prefix) {
+void validate_port_files(const tls::Files& port,
+                         const PortSettings& settings,
+                         const Options& options) {
+  const auto incomplete = [&](Setting certificate, Setting key) {
+    return cli::UsageError(fmt::format("TLS needs a certificate and its key; give both {} and {}",
+                                       options.name_of(certificate),
+                                       options.name_of(key)));
+  };
   if (port.generated_days > 0) {
     if (port != tls::Files{.generated_days = port.generated_days}) {
-      throw cli::UsageError(fmt::format(
-          "{0}auto-tls uses no files and verifies no certificates; give {0}cert-file and "
-          "{0}key-file, or remove the port's other TLS flags, such as {0}trusted-ca-file",
-          prefix));
+      throw cli::UsageError(
+          fmt::format("{} uses no files and verifies no certificates; give {} and {}, or remove "
+                      "the port's other TLS flags, such as {}",
+                      options.name_of(settings.auto_tls),
+                      options.name_of(settings.certificate),
+                      options.name_of(settings.key),
+                      options.name_of(settings.ca)));
     }
   } else if (!port.empty() && (port.certificate.empty() || port.key.empty())) {
-    throw cli::UsageError(fmt::format(
-        "TLS needs a certificate and its key; give both {0}cert-file and {0}key-file", prefix));
+    throw incomplete(settings.certificate, settings.key);
   }
+  // Only the peer port has the remaining settings.
   if (port.client_certificate.empty() != port.client_key.empty()) {
-    throw cli::UsageError(fmt::format(
-        "TLS needs a certificate and its key; give both {0}client-cert-file and {0}client-key-file",
-        prefix));
+    throw incomplete(Setting::peer_client_cert_file, Setting::peer_client_key_file);
   }
   if (!port.allowed_common_names.empty() && !port.allowed_hosts.empty()) {
-    throw cli::UsageError(fmt::format(
-        "{0}cert-allowed-cn and {0}cert-allowed-hostname are mutually exclusive; remove one",
-        prefix));
+    throw cli::UsageError(fmt::format("{} and {} are mutually exclusive; remove one",
+                                      options.name_of(Setting::peer_cert_allowed_cn),
+                                      options.name_of(Setting::peer_cert_allowed_hostname)));
   }
 }
 
@@ -135,9 +179,10 @@ void keep_earliest_expiry(std::optional<std::int64_t>& earliest_us, std::time_t 
 }  // namespace
 
 void parse_tls_flags(const TlsFlags& flags, Options& options) {
-  options.client_tls = parse_port_flags(flags, "", options.flag_dashes());
-  options.peer_tls = parse_port_flags(flags, "peer-", options.flag_dashes());
-  options.tls_protocol = parse_protocol_flags(flags, options.flag_dashes());
+  options.client_tls = parse_client_flags(flags, options);
+  options.peer_tls = parse_peer_flags(flags, options);
+  options.tls_protocol = parse_protocol_flags(flags, options);
+  options.checks_peer_address = !flags.peer_skip_client_san_verification;
 }
 
 void validate_tls_files(const Options& options) {
@@ -152,9 +197,8 @@ void validate_tls_files(const Options& options) {
     }
     return;
   }
-  const std::string dashes = options.flag_dashes();
-  validate_port_files(options.client_tls, dashes);
-  validate_port_files(options.peer_tls, dashes + "peer-");
+  validate_port_files(options.client_tls, client_port, options);
+  validate_port_files(options.peer_tls, peer_port, options);
   if (!options.client_tls.ca.empty()) {
     return;
   }

@@ -3,21 +3,41 @@
 #include "cmd/node/options.hpp"
 #include "viz/diagnosis/member_report.hpp"
 
-#include <functional>
+#include <cstdint>
 #include <string>
 
 namespace graftd::node {
 
-// The TLS flags, which have the same names in `graftd node` and `graftd etcd`.
+// The largest value of TlsFlags::self_signed_cert_validity.
+constexpr std::uint64_t validity_years_max = 1000;
+
+// The values of the TLS flags, which have the same names in `graftd node` and `graftd etcd`. An
+// empty string means that the flag was not given.
 struct TlsFlags {
-  // Returns the value of the flag `name`, which has no leading dashes, or an empty string.
-  std::function<std::string(const std::string& name)> value_of;
+  std::string cert_file;
+  std::string key_file;
+  std::string trusted_ca_file;
+  std::string client_crl_file;
+  std::string client_cert_allowed_hostname;
+  std::string peer_cert_file;
+  std::string peer_key_file;
+  std::string peer_trusted_ca_file;
+  std::string peer_crl_file;
+  std::string peer_cert_allowed_hostname;
+  std::string peer_cert_allowed_cn;
+  std::string peer_client_cert_file;
+  std::string peer_client_key_file;
+  std::string tls_min_version;
+  std::string tls_max_version;
+  std::string cipher_suites;
+  std::int64_t self_signed_cert_validity = 1;  // In years.
   bool auto_tls = false;
   bool peer_auto_tls = false;
+  bool peer_skip_client_san_verification = false;
 };
 
-// Sets Options::client_tls, Options::peer_tls and Options::tls_protocol. Throws cli::UsageError if
-// a value is invalid, or if a flag restricts certificates that no CA verifies.
+// Sets `client_tls`, `peer_tls`, `tls_protocol` and `checks_peer_address`. Throws cli::UsageError
+// if a value is invalid, or if a flag restricts certificates that no CA verifies.
 void parse_tls_flags(const TlsFlags& flags, Options& options);
 
 // Throws cli::UsageError unless Options::client_tls and Options::peer_tls are complete and agree

@@ -146,11 +146,12 @@ auth::RequiredPermission permission_for(const http::Request& request,
                                           : api::required_permission_for(request);
 }
 
-http::Response chaos_disabled_response() {
+http::Response chaos_disabled_response(std::string_view setting) {
   return http::json_error(
       403,
       "forbidden",
-      "fault injection is disabled on this node; start it with -chaos to enable it");
+      fmt::format("fault injection is disabled on this node; start it with {}=true to enable it",
+                  setting));
 }
 
 // Renders `result`, unless the connection is being closed. A value that is streamed counts toward
@@ -205,7 +206,7 @@ api::Limits make_api_limits(const Options& options) {
 
 net::ClientBudgetOptions make_budget_options(const Options& options) {
   net::ClientBudgetOptions budget = net::client_budget_for_memory(options.client_memory_bytes);
-  budget.flag = "-client-memory";
+  budget.flag = options.name_of(Setting::client_memory);
   // The replica's limits leave room for the budget's reserve and for the node's own requests.
   budget.limits.requests = options.replica.pending_requests_max * 3 / 4 + 1;
   budget.limits.request_bytes = options.replica.pending_bytes_max * 3 / 4 + 1;
@@ -227,7 +228,7 @@ http::ServerOptions make_http_options(const Options& options) {
     return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max(request_bytes_max)
                                        : api::body_limit_for(path);
   };
-  http.body_limit_flag = "-request-bytes-max";
+  http.body_limit_flag = options.name_of(Setting::request_bytes_max);
   http.is_priority = [](const std::string& path) {
     return api::is_chaos_path(path) || api::is_priority_path(path);
   };
@@ -245,6 +246,7 @@ HttpRouter::HttpRouter(const Options& options,
     : callbacks_(std::move(callbacks)),
       limits_(make_api_limits(options)),
       serves_json_apis_(options.serves_json_apis),
+      chaos_setting_(options.name_of(Setting::chaos)),
       node_info_(make_node_info(options)),
       started_at_(callbacks_.now()),
       prober_(
@@ -362,7 +364,7 @@ void HttpRouter::render_next() {
 
 void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&& respond) {
   if (!callbacks_.chaos) {
-    return respond(chaos_disabled_response());
+    return respond(chaos_disabled_response(chaos_setting_));
   }
   callbacks_.chaos(std::move(request), std::move(respond));
 }
@@ -501,7 +503,9 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
     }
   });
   server_pool_.on_http2(
-      [this](asio::io_context& worker_loop) { return make_grpc_handler(worker_loop); });
+      [this, &name = options.name_of(Setting::request_bytes_max)](asio::io_context& worker_loop) {
+        return make_grpc_handler(worker_loop, name);
+      });
   for (const net::ListenAddress& address : options.http_listen) {
     log_selected_port("client", address, server_pool_.listen(address));
   }
@@ -541,11 +545,12 @@ HttpRouter& ClientServer::router_of(const asio::io_context& worker_loop) {
 
 // Returns the handler for the HTTP/2 connections of `worker_loop`. Their gRPC calls run on that
 // thread and share its router's etcd context.
-http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop) {
-  return [&router = router_of(worker_loop)](http::ConnectionHandoff connection) {
+http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop,
+                                                     std::string_view size_setting) {
+  return [&router = router_of(worker_loop), size_setting](http::ConnectionHandoff connection) {
     grpc::Limits limits;
     limits.message_bytes_max = etcd::message_bytes_max(router.etcd()->options().request_bytes_max);
-    limits.message_size_flag = "-request-bytes-max";
+    limits.message_size_flag = size_setting;
     limits.logger = logging::detail_logger(logging::Level::warn, "gRPC server problem");
     return grpc::serve(std::move(connection), limits, etcd::make_call_factory(router.etcd()));
   };

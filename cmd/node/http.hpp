@@ -174,6 +174,7 @@ class HttpRouter {
   HttpCallbacks callbacks_;
   api::Limits limits_;
   bool serves_json_apis_;
+  std::string_view chaos_setting_;  // The name of Setting::chaos.
   api::NodeInfo node_info_;
   Instant started_at_;
   api::Prober prober_;
@@ -228,7 +229,7 @@ class ClientServer {
                            boost::asio::io_context& worker_loop,
                            const Options& options);
   std::function<std::shared_ptr<http::UpgradedConnection>(http::ConnectionHandoff)>
-  make_grpc_handler(boost::asio::io_context& worker_loop);
+  make_grpc_handler(boost::asio::io_context& worker_loop, std::string_view size_setting);
   void listen_for_monitoring(boost::asio::io_context& loop, const Options& options);
   HttpRouter& router_of(const boost::asio::io_context& worker_loop);
   HttpCallbacks make_same_thread_callbacks();

@@ -26,12 +26,56 @@ class Certificates;
 
 namespace graftd::node {
 
-// Environment variables of the original Go demo that are accepted, so that its scripts keep
-// working, but have no effect.
-struct LegacySettings {
-  // COMMIT_TIMEOUT. Unused, because followers learn of a commit with the next message, which graftd
-  // does not delay.
-  std::optional<Duration> commit_timeout;
+// The settings that messages and other code refer to, by their flags in `graftd node`. Each has a
+// row in flags.cpp.
+enum class Setting : std::uint8_t {
+  data_dir,
+  id,
+  haddr,
+  http_threads,
+  client_memory,
+  quota_bytes,
+  raddr,
+  join,
+  peers,
+  certs,
+  cert_file,
+  key_file,
+  trusted_ca_file,
+  peer_cert_file,
+  peer_key_file,
+  peer_trusted_ca_file,
+  peer_client_cert_file,
+  peer_client_key_file,
+  peer_cert_allowed_cn,
+  peer_cert_allowed_hostname,
+  client_cert_allowed_hostname,
+  client_crl_file,
+  peer_crl_file,
+  self_signed_cert_validity,
+  tls_min_version,
+  tls_max_version,
+  cipher_suites,
+  join_timeout,
+  vizor,
+  events,
+  trace,
+  election_timeout,
+  heartbeat,
+  snapshot_interval,
+  host,
+  chaos,
+  client_cert_auth,
+  auto_tls,
+  peer_auto_tls,
+  force_new_cluster,
+  bump_revision,
+  request_bytes_max,
+  nested_ops_max,
+  txn_ops_max,
+  snapshot_threshold,
+  trailing_logs,
+  count,  // The number of settings above.
 };
 
 // etcd's --initial-cluster settings, which matter only until the node has become a member.
@@ -43,8 +87,8 @@ struct InitialCluster {
   std::vector<HostPort> further_addresses{};
 };
 
-// The validated settings of `graftd node`. The command line takes precedence over the environment,
-// and the environment over the -config file. See docs/reference/configuration.md.
+// The validated settings of a node, from `graftd node` or `graftd etcd`. See
+// docs/reference/configuration.md.
 struct Options {
   Policy policy;
   bool json = false;  // `node check` prints one JSON object per line.
@@ -140,7 +184,6 @@ struct Options {
 
   // The replica's timeouts, trace level and limits. RunningNode sets the random `seed`.
   replica::Options replica;
-  LegacySettings legacy;
 
   // Warnings for the operator that arose during parsing, such as an address that was chosen
   // automatically. Reported at startup.
@@ -164,8 +207,12 @@ struct Options {
     return certs_directory.empty() ? !peer_tls.ca.empty() : !insecure;
   }
 
-  // Returns what precedes the name of a flag in messages. `graftd etcd` uses two dashes.
-  const char* flag_dashes() const { return policy.uses_etcd_flags ? "--" : "-"; }
+  // Returns the name under which the operator can change `setting`, for messages: a flag of `graftd
+  // node` ("-id"), or else a flag of etcd ("--name") or a variable ("GRAFTD_CHAOS"). The string is
+  // static. Thread-safe.
+  const std::string& name_of(Setting setting) const;
+  // Returns false if the operator has no such name, as for -certs under `graftd etcd`.
+  bool can_set(Setting setting) const;
 
   bool requires_client_certificate() const { return client_cert_auth || !client_tls.ca.empty(); }
 };

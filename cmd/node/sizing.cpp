@@ -70,9 +70,9 @@ std::uint64_t default_quota_bytes(const Options& options) {
   return std::min(quota_for_two_stores(options), 4096 * one_mib);
 }
 
-void set_strict_quota(Options& options, std::uint64_t encoded_bytes) {
-  options.strict_quota_bytes = encoded_bytes;
-  options.quota_bytes = quota_for_two_stores(options);
+void set_quota(Options& options, std::uint64_t bytes) {
+  options.strict_quota_bytes = options.policy.strict_quota ? bytes : 0;
+  options.quota_bytes = options.policy.strict_quota ? quota_for_two_stores(options) : bytes;
 }
 
 std::string quota_warning(const Options& options) {
@@ -91,11 +91,13 @@ std::string quota_warning(const Options& options) {
   }
   return fmt::format(
       "the quota is {}, but {} ({}) has room for only {} of data; the node may run out of memory: "
-      "give it more, or lower -quota-bytes or -client-memory",
+      "give it more, or lower {} or {}",
       format_bytes(options.quota_bytes),
       options.memory_limit.source,
       format_bytes(options.memory_limit.bytes),
-      format_bytes(fitting));
+      format_bytes(fitting),
+      options.name_of(Setting::quota_bytes),
+      options.name_of(Setting::client_memory));
 }
 
 std::string format_bytes(std::uint64_t bytes) {

@@ -18,9 +18,9 @@ void scale_defaults_to_memory(Options& options);
 // memory beside the other limits in `options`.
 std::uint64_t default_quota_bytes(const Options& options);
 
-// Selects etcd's quota rules with a limit of `encoded_bytes`, and sets Options::quota_bytes to what
-// fits in memory.
-void set_strict_quota(Options& options, std::uint64_t encoded_bytes);
+// Sets the quota to `bytes`. With Policy::strict_quota, that limits the encoded size, and
+// Options::quota_bytes becomes what fits in memory.
+void set_quota(Options& options, std::uint64_t bytes);
 
 // Returns a warning if a store that fills the quota may not fit in memory, or an empty string.
 std::string quota_warning(const Options& options);

@@ -57,11 +57,11 @@ TEST_CASE("the command line follows the rules of Go's flag package") {
                                                 "--force-new-cluster",
                                                 "false",
                                                 "--debug"});
-  CHECK(settings.text("name") == "-b");
-  CHECK(settings.integer("max-txn-ops") == 16);
-  CHECK(settings.integer("max-learners") == 3);
-  CHECK_FALSE(settings.boolean("strict-reconfig-check"));
-  CHECK(settings.boolean("force-new-cluster"));
+  CHECK(settings.name == "-b");
+  CHECK(settings.max_txn_ops == 16);
+  CHECK(settings.max_learners == 3);
+  CHECK_FALSE(settings.strict_reconfig_check);
+  CHECK(settings.force_new_cluster);
   CHECK(settings.operands == Words{"false", "--debug"});
   for (const std::string word : {"--nam=a",
                                  "---name=a",
@@ -85,6 +85,58 @@ TEST_CASE("a variable sets a flag, unless it is empty or the flag is given") {
         "a");
   CHECK(options_of({"--name=b"}, {{"ETCD_NAME", ""}}).id.text == "b");
   CHECK_THROWS_AS(options_of({"--name=a"}, {{"ETCD_NAME", "a"}}), cli::UsageError);
+}
+
+TEST_CASE("a GRAFTD_ variable applies only to a setting that etcd has no equivalent for") {
+  const node::Options options = options_of({},
+                                           {{"GRAFTD_CHAOS", "yes"},
+                                            {"GRAFTD_EVENTS", "file"},
+                                            {"GRAFTD_TRACE", "full"},
+                                            {"GRAFTD_HOST", "a.example"},
+                                            {"GRAFTD_SESSIONS_MAX", "7"},
+                                            {"GRAFTD_VIZOR", "tcp://10.0.0.1:8090"},
+                                            {"GRAFTD_ID", "unused"},
+                                            {"GRAFTD_HEARTBEAT", "1s"},
+                                            {"GRAFTD_ACCESS_RULES", "graftd"},
+                                            {"SNAPSHOT_THRESHOLD", "1"}});
+  CHECK(options.chaos);
+  CHECK(options.events_file == "file");
+  CHECK(options.replica.trace == event::TraceLevel::full);
+  CHECK(options.allowed_hosts == Words{"a.example"});
+  CHECK(options.replica.sessions_max == 7);
+  CHECK(options.vizor_url.empty());
+  CHECK(options.id.text == "default");
+  CHECK(options.replica.heartbeat_interval == 100ms);
+  CHECK(options.policy.access.requires_root_user);
+  CHECK(options.replica.snapshot_threshold == 8192);
+  CHECK_THROWS_WITH(options_of({}, {{"GRAFTD_SESSIONS_MAX", "0"}}),
+                    "GRAFTD_SESSIONS_MAX: \"0\" is not a number between 1 and 16384");
+  CHECK_THROWS_AS(options_of({}, {{"GRAFTD_VIZOR", "https://a:1"}}), cli::UsageError);
+}
+
+TEST_CASE("messages name a setting by a flag that etcd honors, or else by its variable") {
+  using node::Setting;
+  const node::Options options = options_of({});
+  CHECK(node::Options().name_of(Setting::quota_bytes) == "-quota-bytes");
+  CHECK(options.name_of(Setting::quota_bytes) == "--quota-backend-bytes");
+  CHECK(options.name_of(Setting::client_memory) == "GRAFTD_CLIENT_MEMORY");
+  CHECK_FALSE(options.can_set(Setting::certs));
+  for (int index = 0; index < static_cast<int>(Setting::count); ++index) {
+    const auto setting = static_cast<Setting>(index);
+    const std::string name = options.name_of(setting);
+    if (options.can_set(setting) && !name.starts_with("GRAFTD_")) {
+      CAPTURE(name);
+      const Flag* flag = find_flag(name.substr(2));
+      CHECK((flag != nullptr && flag->handling == Handling::honored));
+    }
+  }
+}
+
+TEST_CASE("an empty value restores the default") {
+  const Settings settings = parse_command_line({"--name=a", "--name=", "--listen-peer-urls=,"});
+  CHECK(settings.name == "default");
+  CHECK(settings.listen_peer_urls == Words{"http://localhost:2380"});
+  CHECK(settings.given().empty());
 }
 
 TEST_CASE("the token flags set the lifetime of logins") {
@@ -155,16 +207,16 @@ peer-transport-security:
   cert-file: p.crt
   allowed-cn: [x]
 )");
-  CHECK(settings.values() == Variables{{"name", "a"},
-                                       {"log-outputs", "stderr,file"},
-                                       {"watch-progress-notify-interval", "5000000000ns"},
-                                       {"cert-file", "c.crt"},
-                                       {"client-cert-auth", "true"},
-                                       {"peer-cert-file", "p.crt"},
-                                       {"peer-client-cert-auth", "true"},
-                                       {"peer-cert-allowed-cn", "x"}});
+  CHECK(settings.given() == Variables{{"name", "a"},
+                                      {"log-outputs", "stderr,file"},
+                                      {"watch-progress-notify-interval", "5000000000ns"},
+                                      {"cert-file", "c.crt"},
+                                      {"client-cert-auth", "true"},
+                                      {"peer-cert-file", "p.crt"},
+                                      {"peer-client-cert-auth", "true"},
+                                      {"peer-cert-allowed-cn", "x"}});
   CHECK(settings.unknown == Words{"color"});
-  CHECK(parse_config("").values().empty());
+  CHECK(parse_config("").given().empty());
   for (const std::string& yaml : Words{"ETCD_NAME=a",
                                        "name: [",
                                        "name: {a: b}",

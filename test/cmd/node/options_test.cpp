@@ -161,7 +161,8 @@ TEST_CASE("events are traced only if they have a destination") {
   const Options without_sink = parse_args(base_args_with({"-trace", "full"}));
   CHECK(without_sink.replica.trace == event::TraceLevel::operator_log);
   REQUIRE(without_sink.warnings.size() == 1);
-  CHECK(without_sink.warnings.front().find("add -vizor http://host:8090") != std::string::npos);
+  CHECK(without_sink.warnings.front().find("set -vizor to a URL such as http://host:8090") !=
+        std::string::npos);
 }
 
 TEST_CASE("-log-format selects text or JSON") {
@@ -181,7 +182,6 @@ TEST_CASE("the original Go demo's variables apply, but flags and GRAFTD_ variabl
   Options options = parse_args(base_args_with({}), legacy_variables);
   CHECK(options.replica.election_timeout == 900ms);
   CHECK(options.replica.heartbeat_interval == 300ms);
-  CHECK(options.legacy.commit_timeout == 50ms);
   CHECK(options.replica.snapshot_interval == 60s);
   CHECK(options.replica.snapshot_threshold == 4096);
   CHECK(options.replica.trailing_logs == 5120);

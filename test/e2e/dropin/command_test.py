@@ -60,6 +60,20 @@ class CommandLine(unittest.TestCase):
             self.assertEqual(request(member.client_port, "POST", "/v3/kv/range", '{"key":"YQ=="}').status, 404)
             self.assertEqual(member.terminate(), 0)
 
+    def test_graftd_variables_set_what_etcd_has_no_flag_for(self):
+        with EtcdCluster(1) as cluster:
+            member, events = cluster.members[0], pathlib.Path(cluster.directory, "events.ndjson")
+            member.environment = {"GRAFTD_EVENTS": str(events), "GRAFTD_TXN_OPS_MAX": "700"}
+            port = member.start().wait_ready().client_port
+            wait_until("an event", lambda: events.exists() and '"role.change"' in events.read_text())
+            self.assertIn("GRAFTD_CHAOS=true", str(request(port, "GET", "/chaos").body))
+            pairs = json.dumps({f"k{i}": "" for i in range(701)})
+            self.assertIn("more than 700 pairs", str(request(port, "POST", "/key", pairs).body))
+            self.assertEqual(member.terminate(), 0)
+            member.environment = {"GRAFTD_CHAOS": "true"}
+            member.start().wait_ready()
+            self.assertEqual(request(port, "GET", "/chaos").status, 200)
+
     def test_the_command_line_of_the_kubernetes_integration_tests(self):
         with EtcdCluster(1) as cluster:
             member = cluster.members[0]
