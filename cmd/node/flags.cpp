@@ -655,6 +655,9 @@ Flags read_settings(const Source& source, Options& options) {
   options.memory_limit = find_memory_limit(options.http_threads);
   scale_defaults_to_memory(options);
   std::ranges::for_each(table, store);
+  options.replica.limit_names = {.request_bytes_max = options.name_of(Setting::request_bytes_max),
+                                 .txn_ops_max = options.name_of(Setting::txn_ops_max),
+                                 .nested_ops_max = options.name_of(Setting::nested_ops_max)};
   set_trace(flags, options);
   if (options.bump_revision != 0 && !options.force_new_cluster) {
     throw cli::UsageError(fmt::format("{} has no effect without {}; remove it",

@@ -201,6 +201,7 @@ api::Limits make_api_limits(const Options& options) {
   api::Limits limits;
   limits.request_bytes_max = options.replica.request_bytes_max;
   limits.pairs_max = options.replica.txn_ops_max;
+  limits.names = options.replica.limit_names;
   return limits;
 }
 
@@ -217,6 +218,7 @@ net::ClientBudgetOptions make_budget_options(const Options& options) {
 http::ServerOptions make_http_options(const Options& options) {
   http::ServerOptions http;
   http.origin_check.hosts = options.allowed_hosts;
+  http.origin_check.hosts_flag = options.name_of(Setting::host);
   http.response_headers = {{std::string(http::served_by_header), options.id.text}};
   const std::size_t request_bytes_max = options.replica.request_bytes_max;
   http.body_bytes_max = std::max(http.body_bytes_max, 2 * request_bytes_max);

@@ -48,7 +48,7 @@ kv::Error command_error(kv::TxnError error, const Revisions& revisions) {
     case kv::TxnError::quota_exceeded:
       return {kv::ErrorCode::quota_exceeded,
               "the store has reached its quota (NOSPACE alarm); nothing was written: delete keys, "
-              "or raise -quota-bytes on every member"};
+              "or raise the quota on every member"};
     case kv::TxnError::corrupt:
       return {kv::ErrorCode::corrupt,
               "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl "

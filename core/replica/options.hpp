@@ -5,12 +5,21 @@
 #include "core/types.hpp"
 
 #include <cstdint>
+#include <string_view>
 
 namespace graftd::replica {
 
 // The highest Options::request_bytes_max, and the size limit of the auth state. Whatever is stored
 // therefore fits into a snapshot chunk and a backup chunk, even after the option is lowered.
 constexpr std::uint64_t request_bytes_ceiling = 16 << 20;
+
+// The names under which the operator raises the limits on requests, for error messages. The strings
+// must be static.
+struct LimitNames {
+  std::string_view request_bytes_max = "-request-bytes-max";
+  std::string_view txn_ops_max = "-txn-ops-max";
+  std::string_view nested_ops_max = "-nested-ops-max";
+};
 
 // All settings of a replica: Raft's own, and the limits on requests, snapshots and the store.
 struct Options : raft::Options {
@@ -61,6 +70,7 @@ struct Options : raft::Options {
   std::uint64_t txn_ops_max = 1000;  // Pairs of a put; comparisons and operations of a transaction.
   // The comparisons and operations of all transactions that are nested in one transaction.
   std::uint64_t nested_ops_max = 100'000;
+  LimitNames limit_names{};
 
   // The work that one step may spend on applying entries, in the units of kv::WorkBudget. The
   // default takes a millisecond or two. Members may use different values.

@@ -132,7 +132,7 @@ std::optional<kv::Error> QuotaMonitor::check_join(const kv::JoinRequest& join) c
                        " bytes, but the store holds " +
                        std::to_string(fits_memory ? status.used_bytes() : status.memory_bytes) +
                        " bytes, of which " + std::to_string(status.history_bytes) +
-                       " are history; give the server more memory or a larger -quota-bytes, or "
+                       " are history; give the server more memory or a larger quota, or "
                        "delete keys and compact first"};
 }
 

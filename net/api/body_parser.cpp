@@ -62,13 +62,13 @@ class PairsHandler {
       return reject(http::bad_request("a key must have at least one character"), ec);
     }
     if (pairs.size() == limits_.pairs_max) {
-      return reject(
-          http::json_error(
-              413,
-              "too_large",
-              fmt::format("more than {} pairs in one request (-txn-ops-max); nothing was written",
-                          limits_.pairs_max)),
-          ec);
+      return reject(http::json_error(
+                        413,
+                        "too_large",
+                        fmt::format("more than {} pairs in one request ({}); nothing was written",
+                                    limits_.pairs_max,
+                                    limits_.names.txn_ops_max)),
+                    ec);
     }
     pairs.push_back({std::exchange(key_, {}), {}});
     return true;
@@ -182,8 +182,9 @@ http::Response pair_too_large_error(const Limits& limits) {
   return http::json_error(413,
                           "too_large",
                           fmt::format("a key and its value are together longer than {} bytes "
-                                      "(-request-bytes-max); nothing was written",
-                                      limits.request_bytes_max));
+                                      "({}); nothing was written",
+                                      limits.request_bytes_max,
+                                      limits.names.request_bytes_max));
 }
 
 std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,

@@ -2,6 +2,7 @@
 
 #include "core/kv/request.hpp"
 #include "core/replica/effects.hpp"
+#include "core/replica/options.hpp"
 #include "core/types.hpp"
 #include "net/auth/required_permission.hpp"
 #include "net/http/message.hpp"
@@ -54,6 +55,7 @@ struct Limits {
   // A request that exceeds one of these two limits gets 413 `too_large` and writes nothing.
   std::size_t request_bytes_max = 3 << 19;  // The size of a key together with its value.
   std::size_t pairs_max = 1000;             // Key-value pairs in one POST /key.
+  replica::LimitNames names{};
   // A request that exceeds one of the following maximums gets 400.
   std::size_t node_id_bytes_max = 64;
   std::size_t op_id_bytes_max = 128;                   // The X-Graftd-Trace header.

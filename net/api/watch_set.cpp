@@ -69,8 +69,9 @@ std::optional<kv::Error> WatchSet::check_size(std::size_t bytes) const {
   return kv::Error{kv::ErrorCode::bad_request,
                    fmt::format("this stream's watches with long keys would need more than {} "
                                "bytes of memory, counting several copies of each key; use "
-                               "another stream, or raise -client-memory",
-                               limit)};
+                               "another stream, or raise {}",
+                               limit,
+                               account_->budget().options().flag)};
 }
 
 std::optional<kv::Error> WatchSet::add(std::int64_t id,

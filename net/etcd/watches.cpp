@@ -280,10 +280,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
           output.id,
           latest_state(),
           fmt::format("graftd: the events of revision {} have {} bytes, more than one response may "
-                      "have ({}); watch with the fragment option, or raise -client-memory",
+                      "have ({}); watch with the fragment option, or raise {}",
                       output.events.back()->revision.value,
                       bytes,
-                      bytes_max));
+                      bytes_max,
+                      account().budget().options().flag));
     }
     sending_ = Sending{.output = std::move(output)};
     send_events();

@@ -68,23 +68,25 @@ bool may_be_rebound(std::string_view name, const std::vector<std::string>& hosts
          !is_allowed_host(name, hosts) && !is_allowed_host("*", hosts);
 }
 
-Response cross_origin_error(const std::string* origin) {
+Response cross_origin_error(const std::string* origin, std::string_view flag) {
   const std::string site(origin == nullptr ? "" : strip_port(origin_host(*origin)));
   return json_error(403,
                     "forbidden",
                     fmt::format("cross-origin requests from {} are not allowed; to allow them, "
-                                "start this server with -host {}",
+                                "start this server with {}={}",
                                 site.empty() ? "other sites" : "the site " + site,
-                                site.empty() ? "followed by the site's host name" : site));
+                                flag,
+                                site.empty() ? "HOST" : site));
 }
 
-Response misdirected_error(std::string_view name) {
+Response misdirected_error(std::string_view name, std::string_view flag) {
   const std::string quoted(name);
   return json_error(421,
                     "misdirected_request",
                     fmt::format("the host name \"{}\" is not allowed (DNS rebinding protection); "
-                                "use an IP address, or start the server with -host {}",
+                                "use an IP address, or start the server with {}={}",
                                 quoted,
+                                flag,
                                 quoted));
 }
 
@@ -96,7 +98,7 @@ bool is_browser_header(std::string_view header) {
 
 std::optional<Response> check_origin(const Request& request, const OriginCheckOptions& options) {
   if (is_cross_origin(request, options.hosts)) {
-    return cross_origin_error(request.header("origin"));
+    return cross_origin_error(request.header("origin"), options.hosts_flag);
   }
   const std::string* host = request.header("host");
   if (host == nullptr) {
@@ -107,7 +109,7 @@ std::optional<Response> check_origin(const Request& request, const OriginCheckOp
   const bool is_ui_path =
       !options.ui_path_prefix.empty() && request.path.starts_with(options.ui_path_prefix);
   if (may_be_rebound(name, options.hosts) && (is_ui_path || is_from_browser(request))) {
-    return misdirected_error(name);
+    return misdirected_error(name, options.hosts_flag);
   }
   return std::nullopt;
 }
@@ -117,7 +119,7 @@ std::optional<std::string> origin_rejection_reason(const Response& rejection) {
     return "cross-origin request";
   }
   if (rejection.status == 421) {
-    return "the Host header is not allowed by -host";
+    return "the Host header is not allowed";
   }
   return std::nullopt;
 }

@@ -38,6 +38,7 @@ struct OriginCheckOptions {
   // every request under this prefix. Elsewhere it applies only to requests with headers that
   // browsers send, such as Origin (see is_browser_header()).
   std::string ui_path_prefix;
+  std::string hosts_flag = "-host";  // The flag or variable that sets `hosts`, for error messages.
 };
 
 // Returns true if the lowercase header name `header` indicates a browser: Origin, Accept-Language

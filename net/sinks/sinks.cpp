@@ -387,10 +387,8 @@ std::unique_ptr<Sink> make_descriptor_sink(int descriptor) {
 std::unique_ptr<Sink> make_file_sink(const std::string& path) {
   const int descriptor = open_event_file(path);
   if (descriptor < 0) {
-    throw std::runtime_error(
-        fmt::format("cannot write events to {}: {}; choose another file with -events",
-                    path,
-                    errno_message(errno)));
+    throw std::runtime_error(fmt::format(
+        "cannot write events to {}: {}; choose another file", path, errno_message(errno)));
   }
   return std::make_unique<FileSink>(path, descriptor);
 }

@@ -156,7 +156,7 @@ void request_reopen() noexcept;
 // The failure reason that is reported when vizor, the cluster visualizer, rejects exported events
 // with 401 or 403.
 constexpr std::string_view vizor_token_required_message =
-    "vizor accepts events only with a member certificate or an ingest token: -vizor "
+    "vizor accepts events only with a member certificate or an ingest token: use the URL "
     "https://NAME:TOKEN@HOST:PORT";
 
 // Returns a sink that posts each batch to vizor's /ingest endpoint over a keep-alive connection.

@@ -68,7 +68,8 @@ class CommandLine(unittest.TestCase):
             wait_until("an event", lambda: events.exists() and '"role.change"' in events.read_text())
             self.assertIn("GRAFTD_CHAOS=true", str(request(port, "GET", "/chaos").body))
             pairs = json.dumps({f"k{i}": "" for i in range(701)})
-            self.assertIn("more than 700 pairs", str(request(port, "POST", "/key", pairs).body))
+            self.assertIn("more than 700 pairs in one request (GRAFTD_TXN_OPS_MAX)",
+                          str(request(port, "POST", "/key", pairs).body))
             self.assertEqual(member.terminate(), 0)
             member.environment = {"GRAFTD_CHAOS": "true"}
             member.start().wait_ready()
