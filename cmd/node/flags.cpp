@@ -180,6 +180,10 @@ void set_auto_compaction(const Value& value, replica::Options& replica) {
 constexpr const char* by_variable = "variable";  // `graftd etcd` reads GRAFTD_<FLAG>.
 constexpr const char* node_only = "none";        // etcd's rules or URLs decide the matter.
 
+// The Row::help of a tuning flag, which any release may change or remove. The help, the man page
+// and completion omit it.
+constexpr std::string_view unstable;
+
 struct Row {
   std::string flag;  // The flag of `graftd node`, without its dash.
   Field field;
@@ -526,21 +530,6 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
       {"pending-bytes-max",
        byte_limit(replica.pending_bytes_max, 16 * gibibyte),
        "reject requests with 429 busy when pending client requests reach this size"},
-      {"append-entries-max",
-       limit(replica.append_entries_max, 100'000),
-       "maximum entries per AppendEntries message"},
-      {"append-bytes-max",
-       byte_limit(replica.append_bytes_max, gibibyte),
-       "maximum size of an AppendEntries message"},
-      {"inflight-messages-max",
-       limit(replica.inflight_messages_max, 100'000),
-       "maximum unacknowledged AppendEntries messages per follower"},
-      {"inflight-bytes-max",
-       byte_limit(replica.inflight_bytes_max, 16 * gibibyte),
-       "maximum size of unacknowledged AppendEntries messages per follower"},
-      {"uncommitted-bytes-max",
-       byte_limit(replica.uncommitted_bytes_max, 16 * gibibyte),
-       "delay writes while the uncommitted log entries have this size"},
       {"sessions-max",
        limit(replica.sessions_max, 16'384),
        "maximum client sessions; beyond N, the least recently used session is evicted"},
@@ -550,35 +539,26 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        "last one",
        by_variable,
        Setting::snapshot_threshold},
-      {"snapshot-bytes-max",
-       byte_limit(replica.snapshot_bytes_max, 16 * gibibyte),
-       "take a snapshot as soon as the entries applied since the last one reach this size"},
       {"trailing-logs",
        limit(replica.trailing_logs, 1'000'000'000),
        "log entries to keep after a snapshot, for lagging followers",
        by_variable,
        Setting::trailing_logs},
-      {"trailing-bytes-max",
-       byte_limit(replica.trailing_bytes_max, 16 * gibibyte),
-       "maximum size of the log entries kept after a snapshot"},
-      {"unsaved-bytes-max",
-       byte_limit(replica.unsaved_bytes_max, 64 * gibibyte),
-       "slow writes down so that the log entries that wait for a snapshot stay below this size"},
       {"disk-reserve",
        byte_limit(replica.disk_reserve, 1024 * gibibyte),
        "reject writes when free disk space falls below this size"},
-      {"snapshot-part-bytes-max",
-       byte_limit(replica.snapshot_chunk_bytes_max, 16 << 20),
-       "maximum size of a snapshot chunk sent to a follower"},
-      {"read-slice-work",
-       limit(replica.read_slice_work, 1'000'000),
-       "let other requests run after a read has done the work of scanning N keys"},
-      {"apply-slice-work",
-       limit(replica.apply_slice_work, 1'000'000),
-       "let other requests run after writes have done the work of scanning N keys"},
-      {"promote-lag-max",
-       limit(replica.promote_lag_max, 1'000'000),
-       "promote a learner to voter only if it is at most N entries behind"},
+      {"append-entries-max", limit(replica.append_entries_max, 100'000), unstable},
+      {"append-bytes-max", byte_limit(replica.append_bytes_max, gibibyte), unstable},
+      {"inflight-messages-max", limit(replica.inflight_messages_max, 100'000), unstable},
+      {"inflight-bytes-max", byte_limit(replica.inflight_bytes_max, 16 * gibibyte), unstable},
+      {"uncommitted-bytes-max", byte_limit(replica.uncommitted_bytes_max, 16 * gibibyte), unstable},
+      {"snapshot-bytes-max", byte_limit(replica.snapshot_bytes_max, 16 * gibibyte), unstable},
+      {"trailing-bytes-max", byte_limit(replica.trailing_bytes_max, 16 * gibibyte), unstable},
+      {"unsaved-bytes-max", byte_limit(replica.unsaved_bytes_max, 64 * gibibyte), unstable},
+      {"snapshot-part-bytes-max", byte_limit(replica.snapshot_chunk_bytes_max, 16 << 20), unstable},
+      {"read-slice-work", limit(replica.read_slice_work, 1'000'000), unstable},
+      {"apply-slice-work", limit(replica.apply_slice_work, 1'000'000), unstable},
+      {"promote-lag-max", limit(replica.promote_lag_max, 1'000'000), unstable},
   };
 }
 
@@ -696,6 +676,9 @@ void declare_flags(cli::Command& command) {
             ? command.option(row.flag, command.make_state<std::vector<std::string>>(), help)
             : command.option(row.flag, command.make_state<std::string>(), help);
     flag->type_name(field.placeholder);
+    if (row.help == flag_table::unstable) {
+      flag->group("");
+    }
   }
 }
 

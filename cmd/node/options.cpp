@@ -201,7 +201,8 @@ void declare_command(cli::Command& graftd,
            {{"Settings",
              "every flag can also be set in the environment (GRAFTD_HADDR for -haddr) or in "
              "the -config file (haddr = 0.0.0.0:11000). The command line takes precedence, "
-             "then the environment. Sizes are in bytes, or have the suffix KiB, MiB or GiB."}},
+             "then the environment. Sizes are in bytes, or have the suffix KiB, MiB or GiB. Tuning "
+             "flags that are not listed here are unstable."}},
        .examples = node_examples,
        .has_own_operands = true});
   node.config_option(

@@ -1,7 +1,7 @@
 """Checks the documentation against `graftd ... --help`.
 
-Every flag that a page mentions must exist, every flag must be documented, and the table of limits must
-have the same defaults as the help. Each check_* function yields Findings.
+Every flag that a page mentions must exist, every flag in the help must be documented, and the table of
+limits must have the same defaults as the help. Each check_* function yields Findings.
 """
 
 import json
@@ -131,7 +131,13 @@ def code_texts(page):
         yield block.line, block.text
 
 
-def check_flags_exist(page, commands):
+def is_hidden_flag(page, flag, commands, program):
+    """Returns True if `graftd node` accepts `flag` and `page` is the one page that may list hidden flags."""
+    return (page.path == REFERENCE_PAGES["node"]
+            and help_of(program, ("node", f"-{flag}=1")) == commands[("node",)].text)
+
+
+def check_flags_exist(page, commands, program):
     """Checks that every graftd flag on the page exists."""
     known = {flag for command in commands.values() for flag in command.flags}
     for line, text in code_texts(page):
@@ -145,7 +151,8 @@ def check_flags_exist(page, commands):
                     yield Finding(f"{where}: graftd {' '.join(path)} has no flag -{flag}; "
                                   f"see graftd {' '.join((*path, '--help'))}")
     for line, text in page.code_spans:
-        if (match := FLAG.match(text)) and match[1] not in known | {"help", "version"}:
+        if (match := FLAG.match(text)) and match[1] not in known | {"help", "version"} and \
+                not is_hidden_flag(page, match[1], commands, program):
             yield Finding(f"{page.path}:{line}: graftd has no flag {match[0]}; if it belongs to "
                           "another program, write it together with that program's name")
 
@@ -251,6 +258,6 @@ def findings(root, pages, program):
     return [*(finding for page in invariant_pages for finding in check_invariants(page, program)),
             *(finding for page in pages if page.path == LIMITS
               for finding in check_limits(root, page, commands)),
-            *(finding for page in pages for finding in check_flags_exist(page, commands)),
+            *(finding for page in pages for finding in check_flags_exist(page, commands, program)),
             *(finding for page in pages for finding in check_scripts(root, page)),
             *check_documented(pages, commands)]

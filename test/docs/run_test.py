@@ -12,7 +12,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 PROGRAM = """#!/usr/bin/env bash
 case "$*" in
   --help) printf '  node   a member\\n' ;;
-  'node --help') printf 'Usage: graftd node\\n\\n  -id ...    name of it\\n  -quiet     say less\\n'
+  'node --help' | 'node -hidden=1 --help')
+    printf 'Usage: graftd node\\n\\n  -id ...    name of it\\n  -quiet     say less\\n'
     printf '  -bytes-max N\\n             largest value (default\\n             2048, 2 KiB)\\n' ;;
   *) echo "$@" ;;
 esac
@@ -138,6 +139,11 @@ class DocumentationChecks(unittest.TestCase):
     def test_reports_an_unknown_flag_on_a_continuation_line(self):
         self.append_block("true | graftd node -id a \\\n    -idd b >/dev/null")
         self.expect("graftd node has no flag -idd", "flags")
+
+    def test_allows_a_hidden_flag_only_on_the_reference_page(self):
+        self.write("docs/reference/configuration.md", SETTINGS + "Avoid `-hidden`.\n")
+        self.write("README.md", README + "Say `-hidden`.\n")
+        self.expect("graftd has no flag -hidden", "flags")
 
     def test_reports_an_undocumented_flag(self):
         self.write("docs/reference/configuration.md", SETTINGS.replace("`-quiet`", "something"))

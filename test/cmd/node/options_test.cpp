@@ -266,6 +266,15 @@ TEST_CASE("an invalid command line is rejected with a message that says what to 
   CHECK(usage_error(base_args_with({"-election-timeout", "300ms"})) == "");
 }
 
+TEST_CASE("a tuning flag is accepted, but the help omits it") {
+  CHECK(parse_args(base_args_with({"-read-slice-work", "7"})).replica.read_slice_work == 7);
+  CHECK(parse_args(base_args_with({}), {{"GRAFTD_APPEND_BYTES_MAX", "1KiB"}})
+            .replica.append_bytes_max == 1024);
+  const std::string help = command_output(
+      [](cli::Command& graftd) { declare_command(graftd, {}, {}); }, {"node", "-help"});
+  CHECK(help.find("-read-slice-work") == std::string::npos);
+}
+
 TEST_CASE("help names every flag and shows an example") {
   const std::string help = command_output(
       [](cli::Command& graftd) { declare_command(graftd, {}, {}); }, {"node", "-help"});
