@@ -10,6 +10,8 @@
 // Two consumers interpret the messages. The live path (viz/ingest/hclog.hpp) must derive a node's
 // state from each line as it arrives. `vizor explain` (viz/explain/hashicorp.hpp) records what each
 // line states, and resolves names, clocks and causes only after it has read every file.
+// The latter cannot serve the live path: it has no records for the indexes that show replication,
+// and it binds an address to one server for good, whereas containers reuse addresses.
 
 namespace graftd::viz::ingest {
 
