@@ -7,8 +7,8 @@
 option(GRAFTD_MUTANTS "Build the libraries that the mutation tests need" OFF)
 set(graftd_not_unity store)
 if(GRAFTD_MUTANTS)
-  list(APPEND graftd_not_unity core core/kv core/raft core/replica store/log store/state
-       net/discovery)
+  list(APPEND graftd_not_unity core core/kv core/raft core/replica core/formation store/log
+       store/state net/discovery)
 endif()
 
 # These modules parse command lines and print results, and are compiled with -O1. -O2 would take 50%

@@ -125,6 +125,31 @@ bool Configuration::awaits_voters() const {
   return missing > 0 && missing >= present;
 }
 
+void Configuration::promote(const NodeId& id) {
+  members.at(id).role = MemberRole::voter;
+  members.at(id).auto_promote = false;
+  if (is_forming && !awaits_voters()) {
+    is_forming = false;
+    // Such a place only counted toward the majority. Its node can join without it.
+    std::erase_if(unstarted, [](const auto& place) { return place.second.peer_urls.empty(); });
+  }
+}
+
+void write_unstarted_member(ByteWriter& out, const UnstartedMember& member) {
+  out.text(member.name);
+  write_urls(out, member.peer_urls);
+  out.boolean(member.is_learner);
+}
+
+UnstartedMember read_unstarted_member(ByteReader& in) {
+  UnstartedMember member{
+      .name = std::string(in.text()), .peer_urls = read_urls(in), .is_learner = in.boolean()};
+  if (!member.peer_urls.empty() && !are_valid_peer_urls(member.peer_urls)) {
+    in.fail();
+  }
+  return member;
+}
+
 void write_urls(ByteWriter& out, const std::vector<std::string>& urls) {
   out.varint(urls.size());
   for (const std::string& url : urls) {
@@ -146,9 +171,7 @@ void write_configuration(ByteWriter& out, const Configuration& configuration) {
   for (const auto& [id, member] : configuration.unstarted) {
     out.text("");
     out.fixed64(id);
-    out.text(member.name);
-    write_urls(out, member.peer_urls);
-    out.boolean(member.is_learner);
+    write_unstarted_member(out, member);
   }
   for (const auto& [id, member] : configuration.members) {
     out.text(id.text);
@@ -156,6 +179,7 @@ void write_configuration(ByteWriter& out, const Configuration& configuration) {
   }
   out.fixed64(configuration.hash_key.low);
   out.fixed64(configuration.hash_key.high);
+  out.boolean(configuration.is_forming);
 }
 
 Configuration read_configuration(ByteReader& in) {
@@ -167,14 +191,11 @@ Configuration read_configuration(ByteReader& in) {
       configuration.members[id] = read_member(in);
       continue;
     }
-    UnstartedMember& member = configuration.unstarted[in.fixed64()];
-    member = {
-        .name = std::string(in.text()), .peer_urls = read_urls(in), .is_learner = in.boolean()};
-    if (!are_valid_peer_urls(member.peer_urls)) {
-      in.fail();
-    }
+    const std::uint64_t member_id = in.fixed64();
+    configuration.unstarted[member_id] = read_unstarted_member(in);
   }
   configuration.hash_key = {.low = in.fixed64(), .high = in.fixed64()};
+  configuration.is_forming = in.boolean();
   return configuration;
 }
 

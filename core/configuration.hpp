@@ -52,8 +52,9 @@ struct Member {
 // or --initial-cluster. Raft ignores it. The server claims the place once, with its name and its
 // storage ID, and becomes a Member. No server therefore votes before its data directory is known.
 struct UnstartedMember {
-  std::string name;                    // Empty unless the member is an initial member.
-  std::vector<std::string> peer_urls;  // Satisfies are_valid_peer_urls().
+  std::string name;  // Empty unless the place comes from the member list of a new cluster.
+  // Satisfies are_valid_peer_urls(), or is empty if that list has only client addresses.
+  std::vector<std::string> peer_urls;
   bool is_learner = false;
   bool operator==(const UnstartedMember&) const = default;
 };
@@ -75,6 +76,9 @@ struct Configuration {
   // configuration, so a server has the key as soon as it has anything to hash.
   HashKey hash_key{};
   std::map<std::uint64_t, UnstartedMember> unstarted{};  // By numeric member ID.
+  // True from the creation of a cluster until it first has no reason to await voters. No client has
+  // written to a log whose latest configuration is forming (core/formation/formation.hpp).
+  bool is_forming = false;
   bool operator==(const Configuration&) const = default;
 
   // Returns true if `id` is a member, either a voter or a learner.
@@ -101,6 +105,8 @@ struct Configuration {
   // Returns true if the voters are no majority once unstarted and pending voters are counted. The
   // cluster then serves no writes and no linearizable reads.
   bool awaits_voters() const;
+  // Makes the member `id` a voter, and ends `is_forming` if no further voter is awaited.
+  void promote(const NodeId& id);
 };
 
 class ByteReader;
@@ -114,6 +120,9 @@ Configuration read_configuration(ByteReader& in);
 void write_member(ByteWriter& out, const Member& member);
 // Decodes a member written by write_member(). Malformed input or an unknown flag fails the reader.
 Member read_member(ByteReader& in);
+void write_unstarted_member(ByteWriter& out, const UnstartedMember& member);
+// Malformed input or an invalid URL fails the reader.
+UnstartedMember read_unstarted_member(ByteReader& in);
 // Encodes a list of URLs.
 void write_urls(ByteWriter& out, const std::vector<std::string>& urls);
 // Decodes a list written by write_urls(), without validating the URLs.

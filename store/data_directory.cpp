@@ -230,7 +230,7 @@ bool DataDirectory::is_empty_or_initialized() const {
     const std::string_view name = entry->d_name;
     // `graftd restore` writes beside "member", which holds the data of etcd.
     if (name != "." && name != ".." && name != "lock" && name != "member" && name != "lost+found" &&
-        name != "join-only" && !name.starts_with(diverged_directory_prefix)) {
+        !name.starts_with("formation")) {
       return false;
     }
   }

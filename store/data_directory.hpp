@@ -63,11 +63,6 @@ class FileDescriptor {
   int descriptor_;
 };
 
-// The name prefix of the subdirectories "diverged-1", "diverged-2" and so on. A node whose log has
-// diverged from the cluster's moves its files into one before it starts over
-// (store/state/wipe.hpp).
-constexpr std::string_view diverged_directory_prefix = "diverged-";
-
 // How far the loading of a database has come. Any thread may read the fields.
 struct LoadProgress {
   // Reports that `database`, a string literal, is being loaded until this object is destroyed.

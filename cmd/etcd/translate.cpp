@@ -38,13 +38,6 @@ void reject_refused_flags(const Settings& settings) {
   }
 }
 
-void set_policy(node::Options& options) {
-  options.policy = node::etcd_policy;
-  options.prefers_stored_id = true;
-  options.restrict_learner = true;
-  options.etcd_log_lines = true;
-}
-
 void set_identity(const Settings& settings, node::Options& options) {
   options.id = {settings.name};
   node::validate_etcd_name("--name", options.id.text);
@@ -131,7 +124,6 @@ void set_urls(const Settings& settings, node::Options& options) {
 }
 
 void set_cluster(const Settings& settings, node::Options& options) {
-  node::InitialCluster cluster;
   for (const std::string& member : cli::split_list(settings.initial_cluster)) {
     const std::size_t equals = member.find('=');
     if (equals == std::string::npos) {
@@ -140,19 +132,19 @@ void set_cluster(const Settings& settings, node::Options& options) {
     }
     const NodeId name{member.substr(0, equals)};
     node::validate_etcd_name("--initial-cluster", name.text);
-    std::vector<std::string>& urls = cluster.peer_urls[name];
+    std::vector<std::string>& urls = options.initial_cluster[name];
     parse_url("--initial-cluster", urls.emplace_back(member.substr(equals + 1)));
     std::ranges::sort(urls);
   }
   // etcd treats its default value in the same way, and sample files spell that value out.
-  if (cluster.peer_urls.empty() || settings.initial_cluster == "default=http://localhost:2380") {
-    cluster.peer_urls = {{options.id, options.peer_urls}};
+  if (options.initial_cluster.empty() || settings.initial_cluster == "default=http://localhost:2380") {
+    options.initial_cluster = {{options.id, options.peer_urls}};
   }
-  cluster.token = settings.initial_cluster_token;
-  cluster.exists = cli::parse_choice<bool>("--initial-cluster-state",
+  options.cluster_token = settings.initial_cluster_token;
+  options.may_create_cluster = cli::parse_choice<bool>("--initial-cluster-state",
                                            settings.initial_cluster_state,
-                                           {{"new", false}, {"existing", true}});
-  options.initial_cluster = cluster;
+                                           {{"new", true}, {"existing", false}});
+  options.join_timeout = std::chrono::seconds(8);  // The supervisor then restarts the member.
   options.force_new_cluster = settings.force_new_cluster;
   options.replica.strict_reconfig_check = settings.strict_reconfig_check;
   options.replica.learners_max =
@@ -164,7 +156,7 @@ void require_one_peer_scheme(const Settings& settings, const node::Options& opti
   std::vector<std::string> urls = settings.listen_peer_urls;
   if (settings.has(&Settings::initial_advertise_peer_urls) ||
       settings.has(&Settings::initial_cluster)) {
-    for (const auto& [name, member_urls] : options.initial_cluster->peer_urls) {
+    for (const auto& [name, member_urls] : options.initial_cluster) {
       urls.insert(urls.end(), member_urls.begin(), member_urls.end());
     }
     urls.insert(urls.end(), options.peer_urls.begin(), options.peer_urls.end());
@@ -409,7 +401,7 @@ void reject_bitnami_variables(const cli::Environment& environment, const node::O
 node::Options translate(const Settings& settings, const cli::Environment& environment) {
   reject_refused_flags(settings);
   node::Options options;
-  set_policy(options);
+  options.policy = node::etcd_policy;
   set_identity(settings, options);
   set_urls(settings, options);
   set_cluster(settings, options);

@@ -214,7 +214,8 @@ void warn_about_address_conflicts(const Configuration& members,
                                   const NodeId& self,
                                   const HostPort& via) {
   for (const std::string& warning : find_address_conflicts(members, self, via)) {
-    logging::log_warning("member advertises an address of this machine", {{"detail", warning}});
+    logging::log_persistent_warning("member advertises an address of this machine",
+                                    {{"detail", warning}});
   }
 }
 

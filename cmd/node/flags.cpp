@@ -280,8 +280,8 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        Setting::join},
       {"peers",
        text(flags.peers, "HOST:PORT,..."),
-       "client addresses of all initial members, including this one, identical on every node; one "
-       "bootstraps the cluster and the others join it",
+       "client addresses of all initial members, including this one, identical on every node; a "
+       "majority of them forms the cluster",
        "--initial-cluster",
        Setting::peers},
       {"certs",
@@ -504,8 +504,17 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        "that only the other nodes had are lost",
        "--force-new-cluster",
        Setting::force_new_cluster},
+      {"confirm-force",
+       text(options.confirm_force.text, "CLUSTER-ID"),
+       "force a new cluster if DATA-DIR belongs to this one, although -force-new-cluster was "
+       "already applied",
+       by_variable,
+       Setting::confirm_force},
       {"bump-revision",
-       {"N", [&](const Value& value) { options.bump_revision = parse_revision_bump(value.text); }},
+       {"N",
+        [&](const Value& value) {
+          options.bump_revision = parse_revision_bump(value.name, value.text);
+        }},
        "with -force-new-cluster: advance the revision by N (default: derived from the clock)",
        by_variable,
        Setting::bump_revision},

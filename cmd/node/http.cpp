@@ -79,7 +79,8 @@ api::NodeInfo make_node_info(const Options& options) {
                        {"heartbeat", format_milliseconds(replica.heartbeat_interval)},
                        {"trace", std::string(name_of(replica.trace))},
                        {"chaos", options.chaos ? "on" : "off"},
-                       {"vizor", net::strip_userinfo(options.vizor_url)}}};
+                       {"vizor", net::strip_userinfo(options.vizor_url)}},
+          .raft_address = to_string(options.raft_advertised)};
 }
 
 WallInstant wall_now() {

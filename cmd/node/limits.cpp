@@ -104,7 +104,7 @@ std::string expand_home(const std::string& path, const cli::Environment& environ
   const std::optional<std::string> home = environment("HOME");
   if (!home || home->empty()) {
     throw cli::UsageError(fmt::format(
-        "DATA-DIR: \"{}\" needs HOME in the environment; write the full path instead", path));
+        "the path \"{}\" needs HOME in the environment; write the full path instead", path));
   }
   return *home + path.substr(1);
 }

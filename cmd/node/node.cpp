@@ -4,18 +4,15 @@
 #include "cmd/cli/log_reopen.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
-#include "cmd/node/bootstrap.hpp"
 #include "cmd/node/certificates.hpp"
 #include "cmd/node/etcd_directory.hpp"
 #include "cmd/node/http.hpp"
 #include "cmd/node/open_store.hpp"
 #include "cmd/node/preflight.hpp"
 #include "cmd/node/process.hpp"
-#include "cmd/node/restored_members.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/http/fd_limit.hpp"
 #include "store/heap.hpp"
-#include "store/state/wipe.hpp"
 
 #include <chrono>
 #include <csignal>
@@ -49,13 +46,6 @@ void raise_fd_limit(Options& options) {
   }
 }
 
-RunResult run_once(const Options& configured, store::DataDirectory& directory) {
-  exit_immediately_on_signal();
-  const Options options = with_restored_members(configured, directory);
-  Process process(options);
-  return process.run(directory);
-}
-
 // Reports a problem with the command itself: as a plain line, unless a program reads the log.
 void report_command_problem(logging::Level level,
                             const std::string& text,
@@ -71,8 +61,9 @@ NodeId choose_node_id(const Options& options, store::DataDirectory& directory) {
   if (options.id.text.empty()) {
     return store::log::LogStore::stored_node_id(directory);
   }
-  if (!options.prefers_stored_id || directory.contains(wiping_marker) ||
-      directory.contains(restoring_marker) || !store::log::LogStore::exists(directory)) {
+  const formation::Record::Stage stage = read_record(directory).stage;
+  if (!options.policy.prefers_stored_id || stage == formation::Record::Stage::discarding ||
+      stage == formation::Record::Stage::restoring || !store::log::LogStore::exists(directory)) {
     return options.id;
   }
   NodeId stored = store::log::LogStore::stored_node_id(directory);
@@ -85,7 +76,6 @@ NodeId choose_node_id(const Options& options, store::DataDirectory& directory) {
 
 }  // namespace
 
-// If the node has to rejoin a cluster, this function empties the data directory and runs it again.
 int run_node(const Options& initial_options) {
   store::configure_heap();
   cli::install_sighup_handler();
@@ -115,21 +105,13 @@ int run_node(const Options& initial_options) {
     }
     raise_fd_limit(options);
     load_certificates(options);
-    RunResult result = run_once(options, directory);
-    while (!result.rejoin_endpoints.empty()) {
-      if (result.diverged) {
-        logging::log_warning(
-            "moved diverged data aside; rejoining with an empty log",
-            {{"path", directory.path_of(store::state::archive_stores(directory))}});
-      }
-      wipe_data_directory(directory);
-      options.join = std::move(result.rejoin_endpoints);
-      result = run_once(options, directory);
+    StoredFormation formation(options, directory);
+    std::optional<int> exit_code;
+    while (!exit_code) {
+      exit_immediately_on_signal();
+      exit_code = Process(options).run(formation);
     }
-    if (result.never_joined) {
-      wipe_data_directory(directory);
-    }
-    return result.exit_code;
+    return *exit_code;
   } catch (const StartupError& error) {
     report_command_problem(logging::Level::error, "cannot run node", error.what());
     return error.exit_code;

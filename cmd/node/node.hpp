@@ -12,18 +12,18 @@
 //
 //   1. options.hpp       Flags, environment and -config file become an Options.
 //   2. process.hpp       Process opens the client port (http.hpp), which rejects requests at first.
-//   3. open_store.hpp    open_store() recovers the data directory, bootstraps a new cluster
-//                        (bootstrap.hpp) or prepares to join one (membership.hpp).
+//   3. open_store.hpp    open_store() recovers the data directory, and creates or joins a
+//                        cluster as core/formation decides.
 //   4. running_node.hpp  RunningNode opens the peer port and runs the replica on the event loop.
 //   5. shutdown.hpp      Shutdown drains requests and stops the loop.
 //
-// A node that must switch to another cluster, or whose log has diverged, empties its data directory
-// and repeats steps 2 to 5 in the same process (bootstrap_machine.hpp). `graftd node check` runs
+// A node that may have to leave its cluster for another one repeats steps 2 to 5 in the same
+// process. `graftd node check` runs
 // only step 1 and the checks in preflight.hpp.
 //
 // The replica and the peer connections are used only on the thread of the event loop, called "the
 // loop" in this module. Blocking work runs elsewhere and posts its result to the loop: log and
-// snapshot writes (disk_threads.hpp) and HTTP queries to other nodes (background_task.hpp). Client
+// snapshot writes (disk_threads.hpp) and queries to other nodes (background_task.hpp). Client
 // connections may have threads of their own (-http-threads).
 //
 // The exit code is 0 after a signal or a removal from the cluster, 1 if the node cannot run, 2 for

@@ -4,20 +4,19 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/addresses.hpp"
-#include "cmd/node/bootstrap.hpp"
-#include "cmd/node/initial_cluster.hpp"
-#include "cmd/node/membership.hpp"
-#include "cmd/node/peer_query.hpp"
-#include "cmd/node/process.hpp"
-#include "core/kv/command.hpp"
-#include "core/replica/replica.hpp"
+#include "cmd/node/clock.hpp"
+#include "cmd/node/formation_settings.hpp"
+#include "cmd/nodelog/sd_notify.hpp"
+#include "core/ensure.hpp"
+#include "net/peers/network.hpp"
+#include "store/state/wipe.hpp"
 
+#include <boost/asio/io_context.hpp>
 #include <fmt/core.h>
 
-#include <atomic>
 #include <charconv>
 #include <chrono>
-#include <cstdlib>
+#include <future>
 #include <optional>
 #include <utility>
 
@@ -25,306 +24,323 @@ namespace graftd::node {
 
 namespace {
 
-const std::atomic<bool> never_canceled = false;
-constexpr const char* backup_id_file = "backup-id";
+using formation::Action;
+using formation::Record;
+using formation::Rule;
 
-OpenedStore open_with_log(store::DataDirectory& directory, store::log::LogStore log) {
-  return {.stores = store::state::open_stores(directory, std::move(log)),
-          .recovered = {},
-          .known_members = {},
-          .join = {},
-          .must_join = false};
-}
+constexpr Duration survey_interval = std::chrono::milliseconds(100);
+// Nodes that start together wait for each other for a moment, which is not worth a warning.
+constexpr Duration quiet_period = std::chrono::seconds(2);
+// Longer than the time for which LocalMember works on a join.
+constexpr Duration join_query_timeout = std::chrono::seconds(4);
 
-[[noreturn]] void throw_never_joined(const Options& options) {
-  throw StartupError(1,
-                     fmt::format("directory {} was prepared to join a cluster but never did; start "
-                                 "it with -join host:port, or use an empty directory",
-                                 options.data_directory));
-}
-
-[[noreturn]] void throw_nothing_to_force(const Options& options) {
-  throw StartupError(1,
-                     fmt::format("directory {} contains no node data; -force-new-cluster requires "
-                                 "the data directory of a former member",
-                                 options.data_directory));
-}
-
-void reject_partial_restore(const Options& options, const store::DataDirectory& directory) {
-  if (directory.contains(restoring_marker)) {
+Record read_record_for_start(const store::DataDirectory& directory) {
+  Record record = read_record(directory);
+  if (record.stage == Record::Stage::restoring) {
     throw StartupError(1,
                        fmt::format("directory {} contains a partial restore because graftd restore "
                                    "did not finish; run it again",
-                                   options.data_directory));
+                                   directory.path()));
   }
+  return record;
 }
 
-// Moves the recovered state into `opened`. A node with an empty log must join, so this throws if it
-// has no address to join through.
-OpenedStore finish_recovery(const Options& options, OpenedStore opened) {
-  opened.recovered = opened.stores.release_recovered();
-  opened.must_join = opened.must_join || opened.is_empty();
-  if (opened.must_join && opened.join.empty()) {
-    throw_never_joined(options);
-  }
-  return opened;
-}
-
-void create_quorum_marker(const Options& options, store::DataDirectory& directory) {
-  if (quorum_size(options.peers) > 1 && !directory.contains(awaiting_quorum_marker)) {
-    directory.create_empty(awaiting_quorum_marker);
-  }
-}
-
-OpenedStore bootstrap_cluster(const Options& options, store::DataDirectory& directory) {
-  create_quorum_marker(options, directory);
-  if (!directory.contains(bootstrapped_marker)) {
-    directory.create_empty(bootstrapped_marker);
-  }
-  if (const std::size_t quorum = quorum_size(options.peers); quorum > 1) {
-    logging::log_info("bootstrapping cluster from -peers",
-                      {{"quorum", fmt::format("{}/{}", quorum, options.peers.size())}});
-  }
-  const StorageId id = store::log::random_storage_id();
-  const Member self = make_own_member(options, id);
-  return open_with_log(
-      directory,
-      store::log::LogStore::create(directory,
-                                   {cli::make_cluster_id(), options.id, id, next_incarnation()},
-                                   replica::bootstrap(options.id, self, cli::make_hash_key())));
-}
-
-ClusterInfo find_cluster_to_join(const Options& options) {
-  logging::log_info("looking for a cluster to join",
-                    {{"addresses", format_endpoints(options.join)}});
-  reject_etcd_servers(options, options.join);
-  auto found = find_cluster(options.join, options.join_timeout, never_canceled);
-  if (const auto* error = std::get_if<JoinError>(&found)) {
-    throw StartupError(error->rejected ? exit_rejected : 3, error->message);
-  }
-  return std::get<ClusterInfo>(std::move(found));
-}
-
-OpenedStore prepare_to_join(const Options& options,
-                            store::DataDirectory& directory,
-                            ClusterInfo info) {
-  create_quorum_marker(options, directory);
-  OpenedStore opened = open_with_log(
-      directory,
-      store::log::LogStore::create(
-          directory,
-          {info.cluster, options.id, store::log::random_storage_id(), next_incarnation()},
-          raft::RecoveredLog()));
-  opened.known_members = std::move(info.members);
-  opened.join = options.join;
-  opened.must_join = true;
-  return opened;
-}
-
-// Handles an empty directory without -join. Joins a cluster that is found through -peers or that
-// dials this node as its member; otherwise bootstraps a new one.
-OpenedStore bootstrap_or_rejoin(Options options, store::DataDirectory& directory) {
-  if (!options.peers.empty()) {
-    if (auto others = wait_for_bootstrap_node(options)) {
-      options.join = std::move(*others);
-      return prepare_to_join(options, directory, find_cluster_to_join(options));
+// The state of open_store().
+class Opener {
+ public:
+  Opener(const Options& options, StoredFormation& stored_formation)
+      : options_(options),
+        formation_(stored_formation),
+        machine_(stored_formation.machine()),
+        directory_(stored_formation.directory()) {
+    if (store::log::LogStore::exists(directory_)) {
+      open(store::log::LogStore::open(directory_, options_.id, next_incarnation()));
     }
   }
-  for (const peers::ClusterMismatch& claim : listen_for_claims(options)) {
-    options.join = verify_claim_endpoints(claim, never_canceled);
-    if (options.join.empty()) {
-      continue;  // The claim may be forged.
+
+  OpenedStore run() {
+    if (!view_.has_data && !options_.join.empty()) {
+      logging::log_info("looking for a cluster to join",
+                        {{"address", to_string(options_.join.front())}});
     }
-    logging::log_warning("data directory is empty, but a peer lists this node as a member",
-                         {{"data_dir", directory.path()},
-                          {"peer", claim.sender.text},
-                          {"cluster", claim.cluster.text}});
-    ClusterInfo info = find_cluster_to_join(options);
-    if (info.members.contains(options.id)) {
-      logging::log_warning("rejoining the existing cluster instead of bootstrapping");
-      return prepare_to_join(options, directory, std::move(info));
-    }
-  }
-  return bootstrap_cluster(options, directory);
-}
-
-// Exists from the start that applies -force-new-cluster until the next start without that flag.
-constexpr const char* forced_marker = "forced";
-
-// The flag may stay in a systemd unit for years, and must not create a new cluster at every
-// restart.
-bool is_force_already_applied(store::DataDirectory& directory) {
-  if (!directory.contains(forced_marker)) {
-    return false;
-  }
-  logging::log_warning(
-      "ignoring -force-new-cluster because it was already applied",
-      {{"hint", "remove the flag; to apply it again, first start once without it"}});
-  return true;
-}
-
-// Makes this node the only member of a new cluster with the data that it has. Writes that only
-// other members had stay lost. The cluster gets a new ID, so that the members of the old one can
-// never mix with it.
-OpenedStore force_new_cluster(const Options& options, store::DataDirectory& directory) {
-  OpenedStore opened = open_with_log(
-      directory, store::log::LogStore::open(directory, options.id, next_incarnation()));
-  const ClusterId old_cluster = opened.stores.log.identity().cluster;
-  const ClusterId new_cluster = cli::make_cluster_id();
-  Member self = make_own_member(options, opened.stores.log.identity().storage_id);
-  if (const Member* old = opened.stores.snapshot.metadata.configuration.find(options.id)) {
-    self.member_id = old->member_id;
-  }
-  const std::optional<Position> last =
-      opened.stores.log.force_new_cluster(new_cluster,
-                                          self,
-                                          make_revision_bump(options.bump_revision),
-                                          opened.stores.snapshot.metadata.configuration.hash_key);
-  if (!last) {
-    throw StartupError(1,
-                       fmt::format("directory {} contains no log entries, so there is nothing to "
-                                   "recover; start the node without -force-new-cluster",
-                                   options.data_directory));
-  }
-  logging::log_warning(
-      "forced a new single-member cluster; writes not replicated to this node are lost, and "
-      "unacknowledged writes may "
-      "have been applied",
-      {{"previous_cluster", old_cluster.text},
-       {"cluster", new_cluster.text},
-       {"last_index", last->index.value},
-       {"last_term", last->term.value},
-       {"hint",
-        options.initial_cluster
-            ? "add the other members again with `etcdctl member add`, and start them with empty "
-              "data directories; start this one without --force-new-cluster from now on"
-            : fmt::format(
-                  "delete the other members' data directories and start them with -join {}; "
-                  "start this node without -force-new-cluster from now on",
-                  to_string(options.http_advertised))}});
-  directory.create_empty(forced_marker);
-  // The old members may keep dialing this node, but the operator has chosen the new cluster, so
-  // their claims must be ignored.
-  directory.remove(bootstrapped_marker);
-  return opened;
-}
-
-OpenedStore open_existing(const Options& options, store::DataDirectory& directory) {
-  OpenedStore opened = open_with_log(
-      directory, store::log::LogStore::open(directory, options.id, next_incarnation()));
-  opened.join = options.peers.empty() ? options.join : other_peers(options);
-  return opened;
-}
-
-Configuration last_configuration(const replica::RecoveredState& recovered) {
-  Configuration last = recovered.snapshot.metadata.configuration;
-  for (const Entry& entry : recovered.entries) {
-    const auto command =
-        is_configuration_entry(entry.payload) ? kv::decode_command(entry.payload) : std::nullopt;
-    if (command) {
-      last = std::get<kv::ChangeConfiguration>(*command).configuration;
+    for (SurveyResult survey = take_survey();;) {
+      const auto [decision, explanation] = formation_.decide(view_, survey);
+      tell_operator(decision, explanation);
+      switch (decision.action()) {
+        case Action::wait:
+          pause(survey_interval);
+          survey = take_survey();
+          break;
+        case Action::run:
+          return finish(decision, std::move(survey));
+        case Action::create:
+          create_cluster();
+          break;
+        case Action::prepare:
+          create_store(decision.evidence.cluster, store::log::random_storage_id(), {});
+          break;
+        case Action::join:
+          survey = join(decision);
+          break;
+        case Action::discard:
+          discard_store();
+          break;
+        case Action::force:
+          force_new_cluster();
+          break;
+        case Action::restart:
+          ensure(false, "only a running replica is restarted");
+          break;
+        case Action::exit:
+          if (machine_.record().stage == Record::Stage::discarding) {
+            discard_store();
+          }
+          throw StartupError(explanation.exit_code,
+                             explanation.exit_code == 0
+                                 ? explanation.message + ": " + explanation.detail
+                                 : explanation.detail);
+      }
     }
   }
-  return last;
-}
 
-std::optional<raft::Identity> identify_node_at(const Options& options, const HostPort& address) {
-  if (!options.initial_cluster) {
-    return fetch_identity(address);
-  }
-  const PeerSurvey survey = query_peers(options, {address}, {}, std::chrono::milliseconds(300));
-  if (survey.reports.empty()) {
-    return std::nullopt;
-  }
-  return raft::Identity{.node = survey.reports.front().node,
-                        .storage_id = survey.reports.front().storage_id};
-}
-
-// A cloned machine has a copy of a running member's data directory. The two nodes would keep
-// displacing each other, and everything that the original acknowledged since the copy was made
-// would be lost with it.
-void reject_clone_of_running_node(const Options& options, const OpenedStore& opened) {
-  const raft::Identity& identity = opened.stores.log.identity();
-  const Configuration members = last_configuration(opened.recovered);
-  const Member* self = members.find(identity.node);
-  if (self == nullptr || (options.initial_cluster && members.members.size() == 1)) {
-    return;
-  }
-  const auto address =
-      parse_endpoint(options.initial_cluster ? self->raft_address : self->http_address);
-  const auto* original = std::get_if<HostPort>(&address);
-  const std::optional<raft::Identity> running =
-      original != nullptr ? identify_node_at(options, *original) : std::nullopt;
-  if (running && running->node == identity.node && running->storage_id == identity.storage_id) {
-    throw StartupError(
-        exit_rejected,
-        fmt::format("this data directory is a copy of the directory of {}, which is running at {}; "
-                    "to add a member, start this node with an empty directory, another -id and "
-                    "-join; to replace that node, stop it first",
-                    identity.node.text,
-                    to_string(*original)));
-  }
-}
-
-void reject_loopback_conflict(const Options& options, const OpenedStore& opened) {
-  const std::string message =
-      loopback_conflict_message(last_configuration(opened.recovered), options);
-  if (!message.empty()) {
-    throw StartupError(2, message);
-  }
-}
-
-std::function<void()> quorum_marker_remover(store::DataDirectory& directory) {
-  return [&directory] {
-    try {
-      directory.remove(awaiting_quorum_marker);
-    } catch (const store::StoreError& error) {
-      logging::log_warning("cannot remove marker file", {{"error", error.what()}});
+ private:
+  void tell_operator(const formation::Decision& decision, const Explanation& explanation) {
+    // The unit of the first node must become active, so that a script goes on to the next one.
+    if (decision.rule == Rule::await_majority && !options_.peers.empty()) {
+      systemd_.notify_waiting();
     }
-  };
-}
+    const bool is_quiet =
+        decision.action() == Action::wait && instant_now() - started_at_ < quiet_period;
+    if (!explanation.message.empty() && !is_quiet && decision.action() != Action::exit) {
+      logging::log_persistent_warning(explanation.message, {{"detail", explanation.detail}});
+    }
+  }
 
-OpenedStore reopen_with_initial_cluster(const Options& options, store::DataDirectory& directory) {
-  OpenedStore opened = open_existing(options, directory);
-  opened.recovered = opened.stores.release_recovered();
-  if (opened.is_empty() || directory.contains(restored_marker)) {
-    return enter_initial_cluster(options, directory, std::move(opened));
+  peers::Callbacks listener_callbacks() {
+    return {
+        .on_message = [](const raft::ReceivedMessage&) {},
+        .on_link = [](const NodeId&, peers::LinkState, const std::string&) {},
+        .on_drop = [](const raft::Message&, const std::string&) {},
+        .on_fault = {},
+        .on_cluster_mismatch = [this](const std::string& address) { machine_.on_dialed(address); },
+        .on_auth_failure =
+            [](const std::string& /*remote*/, const std::string& reason) {
+              logging::log_persistent_warning("peer connection rejected", {{"error", reason}});
+            },
+        .on_query =
+            [this](const peers::Query&, const peers::QueryResponder& respond) {
+              respond(formation::encode_report(machine_.report(view_)));
+            }};
   }
-  reject_clone_of_running_node(options, opened);
-  return opened;
-}
 
-OpenedStore open_or_create(const Options& options, store::DataDirectory& directory) {
-  if (store::log::LogStore::exists(directory)) {
-    const bool must_force = options.force_new_cluster && !is_force_already_applied(directory);
-    if (!options.force_new_cluster && directory.contains(forced_marker)) {
-      directory.remove(forced_marker);
-    }
-    if (must_force) {
-      directory.remove(restored_marker);
-      return finish_recovery(options, force_new_cluster(options, directory));
-    }
-    if (options.initial_cluster) {
-      return reopen_with_initial_cluster(options, directory);
-    }
-    OpenedStore opened = finish_recovery(options, open_existing(options, directory));
-    reject_loopback_conflict(options, opened);
-    reject_clone_of_running_node(options, opened);
-    return opened;
+  bool is_newcomer() const {
+    return !view_.has_data || machine_.record().stage == Record::Stage::restored;
   }
-  if (options.force_new_cluster) {
-    throw_nothing_to_force(options);
+
+  // A member does not listen meanwhile, because the listener rejects the handshakes of its peers.
+  void pause(Duration duration) {
+    if (!listener_ && is_newcomer()) {
+      listener_.emplace(loop_,
+                        raft::Identity{.node = options_.id},
+                        peers::Limits{},
+                        listener_callbacks(),
+                        options_.peer_certificates);
+      listener_->listen(options_.raft_listen);
+    }
+    loop_.run_for(duration);
   }
-  if (options.initial_cluster) {
-    return enter_initial_cluster(options, directory, std::nullopt);
+
+  SurveyResult take_survey() {
+    const formation::Survey survey = machine_.begin_survey(instant_now(), view_);
+    auto result = std::async(std::launch::async, [&, checks_for_etcd = is_newcomer()] {
+      SurveyResult outcome = run_survey(options_, survey);
+      if (checks_for_etcd) {
+        reject_etcd_servers(options_, outcome.other_servers);
+      }
+      return outcome;
+    });
+    do {
+      pause(std::chrono::milliseconds(2));
+    } while (result.wait_for(Duration::zero()) != std::future_status::ready);
+    return result.get();
   }
-  return finish_recovery(options,
-                         options.join.empty()
-                             ? bootstrap_or_rejoin(options, directory)
-                             : prepare_to_join(options, directory, find_cluster_to_join(options)));
-}
+
+  SurveyResult join(const formation::Decision& decision) {
+    listener_.reset();  // The members dial this node next.
+    const kv::JoinRequest self = make_own_join_request(options_, view_.storage_id);
+    return run_survey(
+        options_,
+        {{decision.evidence.endpoint}, machine_.join_query(decision, self), join_query_timeout});
+  }
+
+  OpenedStore finish(const formation::Decision& decision, SurveyResult survey) {
+    if (const std::string conflict = loopback_conflict_message(view_.configuration, options_);
+        !conflict.empty()) {
+      throw StartupError(2, conflict);
+    }
+    if (decision.rule == Rule::joined) {
+      const formation::Report& cluster = decision.evidence;
+      logging::log_info("joined cluster",
+                        {{"cluster", cluster.cluster.text}, {"via", cluster.endpoint.address}});
+      warn_about_address_conflicts(cluster.configuration,
+                                   options_.id,
+                                   std::get<HostPort>(parse_endpoint(cluster.endpoint.address)));
+      stored_->known_members = cluster.configuration;
+      stored_->mode = "join";
+    }
+    stored_->reports = std::move(survey.reports);
+    return *std::move(stored_);
+  }
+
+  void create_cluster() {
+    listener_.reset();
+    const StorageId storage_id = stored_ ? view_.storage_id : store::log::random_storage_id();
+    const Configuration first =
+        machine_.first_configuration(make_own_member(options_, storage_id),
+                                     stored_ ? view_.configuration.hash_key : cli::make_hash_key());
+    if (stored_) {
+      stored_->stores.log.write(formation::append_first_entries(stored_->recovered, first));
+      update_view();
+    } else {
+      raft::RecoveredLog log;
+      formation::append_first_entries(log, first);
+      create_store(cli::make_cluster_id(), storage_id, log);
+    }
+    stored_->mode = "bootstrap";
+    if (machine_.record().lineage.admits_any_copy && !options_.policy.joins_freely) {
+      logging::log_warning(
+          "restored member lists only itself and creates its own cluster",
+          {{"hint", "if there are other members, check that `etcdctl member list` shows them"}});
+    }
+  }
+
+  // The cluster gets a new ID, so that the members of the old one can never mix with it.
+  void force_new_cluster() {
+    const ClusterId old_cluster = view_.cluster;
+    Member self = make_own_member(options_, view_.storage_id);
+    if (const Member* old = view_.configuration.find(options_.id)) {
+      self.member_id = old->member_id;
+    }
+    const Configuration alone{.members = {{options_.id, self}},
+                              .hash_key = view_.configuration.hash_key};
+    const raft::LogWrite write = formation::append_first_entries(
+        stored_->recovered, alone, make_revision_bump(options_.bump_revision));
+    stored_->stores.log.force_new_cluster(cli::make_cluster_id(), write);
+    update_view();
+    logging::log_warning(
+        "forced a new single-member cluster; writes not replicated to this node are lost, and "
+        "unacknowledged writes may have been applied",
+        {{"previous_cluster", old_cluster.text},
+         {"cluster", view_.cluster.text},
+         {"last_index", write.entries.front().index.value - 1},
+         {"hint",
+          fmt::format("delete the other members' data directories and {}; remove {}",
+                      options_.policy.joins_freely
+                          ? "start them with -join " + to_string(options_.http_advertised)
+                          : "add them again with `etcdctl member add`",
+                      options_.name_of(Setting::force_new_cluster))}});
+  }
+
+  void create_store(const ClusterId& cluster, StorageId storage_id, const raft::RecoveredLog& log) {
+    open(store::log::LogStore::create(
+        directory_, {cluster, options_.id, storage_id, next_incarnation()}, log));
+  }
+
+  void discard_store() {
+    stored_.reset();
+    view_ = {};
+    store::state::remove_stores(directory_);
+  }
+
+  void open(store::log::LogStore log) {
+    stored_.emplace(OpenedStore{store::state::open_stores(directory_, std::move(log)), {}});
+    stored_->recovered = stored_->stores.release_recovered();
+    update_view();
+  }
+
+  void update_view() {
+    view_ = formation::view_of(stored_->stores.log.identity(), stored_->recovered);
+  }
+
+  const Options& options_;
+  StoredFormation& formation_;
+  formation::Formation& machine_;
+  store::DataDirectory& directory_;
+  std::optional<OpenedStore> stored_;
+  formation::View view_;
+  const Instant started_at_ = instant_now();
+  nodelog::SystemdNotifier systemd_{cli::process_environment};
+  boost::asio::io_context loop_{1};
+  const boost::asio::executor_work_guard<boost::asio::io_context::executor_type> keeps_running_{
+      loop_.get_executor()};
+  std::optional<peers::Network> listener_;
+};
 
 }  // namespace
+
+Record read_record(const store::DataDirectory& directory) {
+  constexpr std::size_t bytes_max = std::size_t{1} << 20;
+  const std::optional<std::string> bytes = directory.read(record_file, bytes_max);
+  const std::optional<Record> record = bytes ? formation::decode_record(*bytes) : Record{};
+  if (!record) {
+    throw store::StoreError(
+        directory.path_of(record_file) +
+        " is damaged; restore this directory from a backup, or empty it and add "
+        "this node to its cluster again");
+  }
+  return *record;
+}
+
+void write_record(store::DataDirectory& directory, const Record& record) {
+  directory.replace(record_file, formation::encode_record(record));
+}
+
+StoredFormation::StoredFormation(const Options& options, store::DataDirectory& directory)
+    : options_(options),
+      directory_(directory),
+      saved_(read_record_for_start(directory)),
+      machine_(make_formation_settings(options,
+                                       saved_.stage == Record::Stage::ordinary &&
+                                           store::log::LogStore::exists(directory)),
+               saved_) {
+  if (saved_.stage == Record::Stage::discarding) {
+    store::state::remove_stores(directory);
+  }
+}
+
+std::pair<formation::Decision, Explanation> StoredFormation::decide(const formation::View& view,
+                                                                    const SurveyResult& survey) {
+  const formation::Decision decision = machine_.decide(instant_now(), view, survey.reports);
+  if (machine_.record() != saved_) {
+    write_record(directory_, machine_.record());
+    saved_ = machine_.record();
+  }
+  return {decision, explain(decision, view, saved_, options_, survey.errors)};
+}
+
+OpenedStore open_store(const Options& options, StoredFormation& formation) {
+  return Opener(options, formation).run();
+}
+
+void check_store(const Options& options, store::DataDirectory& directory) {
+  const Record record = read_record_for_start(directory);
+  const bool has_log =
+      record.stage != Record::Stage::discarding && store::log::LogStore::exists(directory);
+  const auto refuse = [&](Rule rule) {
+    throw StartupError(1, explain({rule}, {}, record, options, "").detail);
+  };
+  if (options.force_new_cluster && !has_log) {
+    refuse(Rule::nothing_to_force);
+  }
+  if (has_log) {
+    const NodeId node =
+        options.id.text.empty() ? store::log::LogStore::stored_node_id(directory) : options.id;
+    if (!store::state::verify_stores(directory, node) && options.join.empty() &&
+        options.peers.empty()) {
+      refuse(Rule::not_found);
+    }
+  }
+}
 
 Incarnation incarnation_at(std::chrono::system_clock::time_point now) {
   constexpr std::uint64_t headroom = std::uint64_t{1} << 40;
@@ -336,15 +352,16 @@ Incarnation incarnation_at(std::chrono::system_clock::time_point now) {
 
 Incarnation next_incarnation() { return incarnation_at(std::chrono::system_clock::now()); }
 
-std::uint64_t parse_revision_bump(const std::string& text) {
+std::uint64_t parse_revision_bump(const std::string& name, const std::string& text) {
   constexpr std::uint64_t amount_max = 10'000'000'000'000;  // See kv::bumped_revision().
   std::uint64_t amount = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
   if (error != std::errc{} || end != text.data() + text.size() || amount == 0 ||
       amount > amount_max) {
     throw cli::UsageError(
-        fmt::format("-bump-revision: \"{}\" is not a number from 1 to {}; give more than the "
+        fmt::format("{}: \"{}\" is not a number from 1 to {}; give more than the "
                     "number of writes that may have been lost",
+                    name,
                     text,
                     amount_max));
   }
@@ -354,55 +371,6 @@ std::uint64_t parse_revision_bump(const std::string& text) {
 kv::BumpRevision make_revision_bump(std::uint64_t amount) {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
   return {.wall_us = std::chrono::duration_cast<Duration>(since_epoch).count(), .amount = amount};
-}
-
-std::uint64_t read_backup_id(const store::DataDirectory& directory) {
-  return std::strtoull(directory.read(backup_id_file, 16).value_or("").c_str(), nullptr, 16);
-}
-
-void write_backup_id(store::DataDirectory& directory, std::uint64_t id) {
-  directory.replace(backup_id_file, fmt::format("{:016x}\n", id));
-}
-
-void check_store(const Options& options, store::DataDirectory& directory) {
-  reject_partial_restore(options, directory);
-  if (directory.contains(wiping_marker)) {
-    return;  // The next start deletes the remaining data.
-  }
-  const bool has_log = store::log::LogStore::exists(directory);
-  if (options.force_new_cluster && !has_log) {
-    throw_nothing_to_force(options);
-  }
-  if (has_log) {
-    const NodeId node =
-        options.id.text.empty() ? store::log::LogStore::stored_node_id(directory) : options.id;
-    if (!store::state::verify_stores(directory, node) && options.join.empty() &&
-        options.peers.empty()) {
-      throw_never_joined(options);
-    }
-  }
-}
-
-OpenedStore open_store(const Options& options, store::DataDirectory& directory) {
-  resume_wipe(directory);
-  reject_partial_restore(options, directory);
-  // An operator who drops -peers or forces a new cluster asserts that there is no older cluster.
-  const bool needs_no_quorum = options.initial_member_count() <= 1 || options.force_new_cluster;
-  if (needs_no_quorum && directory.contains(awaiting_quorum_marker)) {
-    directory.remove(awaiting_quorum_marker);
-  }
-  OpenedStore opened = open_or_create(options, directory);
-  if (directory.contains(restored_marker)) {
-    directory.remove(restored_marker);
-  }
-  opened.backup_id = read_backup_id(directory);
-  const bool bootstrapped_here = directory.contains(bootstrapped_marker);
-  opened.bootstrap = {.awaiting_quorum = directory.contains(awaiting_quorum_marker),
-                      .bootstrapped_here = bootstrapped_here,
-                      .had_other_members = bootstrapped_here && had_other_members(opened.recovered),
-                      .accepted_writes = has_accepted_writes(opened.recovered)};
-  opened.remove_quorum_marker = quorum_marker_remover(directory);
-  return opened;
 }
 
 }  // namespace graftd::node

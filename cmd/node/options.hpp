@@ -69,6 +69,7 @@ enum class Setting : std::uint8_t {
   auto_tls,
   peer_auto_tls,
   force_new_cluster,
+  confirm_force,
   bump_revision,
   request_bytes_max,
   nested_ops_max,
@@ -76,15 +77,6 @@ enum class Setting : std::uint8_t {
   snapshot_threshold,
   trailing_logs,
   count,  // The number of settings above.
-};
-
-// etcd's --initial-cluster settings, which matter only until the node has become a member.
-struct InitialCluster {
-  std::map<NodeId, std::vector<std::string>> peer_urls;  // The map includes this member.
-  std::string token;    // Initial members with different tokens do not form a cluster.
-  bool exists = false;  // The node joins a running cluster, and never bootstraps an empty one.
-  // Peer addresses at which the cluster may also be found; see restored_members.hpp.
-  std::vector<HostPort> further_addresses{};
 };
 
 // The validated settings of a node, from `graftd node` or `graftd etcd`. See
@@ -95,8 +87,6 @@ struct Options {
   // The node's name. Empty only with force_new_cluster, which then reads it from the data
   // directory.
   NodeId id;
-  // If the data directory has another name than `id`, use that name instead of failing.
-  bool prefers_stored_id = false;
   // Where the client port listens.
   std::vector<net::ListenAddress> http_listen = {
       net::ListenAddress{.address = {"127.0.0.1", 11000}}};
@@ -162,14 +152,14 @@ struct Options {
   // Client addresses of all initial members, including this one (-peers). Identical on every node.
   std::vector<HostPort> peers;
   Duration join_timeout = std::chrono::seconds(20);
-  // If set, the node uses only the peer ports of other nodes (initial_cluster.hpp). `peers` is then
-  // empty, and `join` holds further peer addresses to ask.
-  std::optional<InitialCluster> initial_cluster;
-  // As a learner, reject the calls of the etcd API that an etcd learner rejects.
-  bool restrict_learner = false;
+  // The peer URLs of all initial members, including this one. This is an alternative to `peers`.
+  std::map<NodeId, std::vector<std::string>> initial_cluster;
+  std::string cluster_token;       // Initial members with different tokens do not form a cluster.
+  bool may_create_cluster = true;  // If false, a node without data can only join.
 
   bool learner = false;            // Join as a learner that is not promoted automatically.
   bool force_new_cluster = false;  // Start a new single-member cluster from the stored data.
+  ClusterId confirm_force;         // Force in any case, if the stored data belongs to this cluster.
   // The number of revisions that force_new_cluster skips. 0 derives it from the clock.
   std::uint64_t bump_revision = 0;
   std::string vizor_url;         // Where to send events for the web UI; empty for none.
@@ -178,8 +168,6 @@ struct Options {
   bool grpc_histograms = false;  // Export grpc_server_handling_seconds.
   logging::Level log_level = logging::Level::info;
   logging::Format log_format = logging::Format::text;
-  // Also log the messages of etcd that scripts wait for, whatever the log level.
-  bool etcd_log_lines = false;
   std::string data_directory;
 
   // The replica's timeouts, trace level and limits. RunningNode sets the random `seed`.
@@ -188,11 +176,6 @@ struct Options {
   // Warnings for the operator that arose during parsing, such as an address that was chosen
   // automatically. Reported at startup.
   std::vector<std::string> warnings;
-
-  // Returns the number of nodes that `initial_cluster` or `peers` lists.
-  std::size_t initial_member_count() const {
-    return initial_cluster ? initial_cluster->peer_urls.size() : peers.size();
-  }
 
   // Returns the quota that the operator has set, or its default.
   std::uint64_t configured_quota_bytes() const {

@@ -1,145 +1,124 @@
 #include "cmd/node/peer_query.hpp"
 
-#include "core/bytes.hpp"
-#include "core/kv/quota.hpp"
+#include "cmd/cli/cluster_client.hpp"
+#include "cmd/cli/credentials.hpp"
+#include "cmd/node/addresses.hpp"
+#include "cmd/node/etcd_directory.hpp"
+#include "cmd/node/startup_error.hpp"
+#include "net/http/client.hpp"
 #include "net/peers/handshake.hpp"
 #include "net/peers/query.hpp"
 
+#include <boost/json.hpp>
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <future>
+#include <optional>
 #include <utility>
 #include <variant>
 
 namespace graftd::node {
 
-std::string encode_peer_query(const PeerQuery& query) {
-  std::string body;
-  ByteWriter out(body);
-  out.text(query.cluster.text);
-  out.varint(query.entry_index.value);
-  out.boolean(query.join.has_value());
-  if (query.join) {
-    kv::write_request(out, *query.join);
-  }
-  return body;
+namespace {
+
+std::optional<HostPort> parse_address(const std::string& text) {
+  const auto parsed = parse_endpoint(text);
+  const auto* address = std::get_if<HostPort>(&parsed);
+  return address != nullptr ? std::optional(*address) : std::nullopt;
 }
 
-std::optional<PeerQuery> decode_peer_query(std::string_view body) {
-  ByteReader in(body);
-  PeerQuery query{.cluster = {std::string(in.text())}, .entry_index = {in.varint()}};
-  if (in.boolean()) {
-    const kv::Request request = kv::read_request(in);
-    const auto* join = std::get_if<kv::JoinRequest>(&request);
-    if (join == nullptr || join->storage_id.value == 0 || !are_valid_peer_urls(join->peer_urls) ||
-        address_of_url(join->raft_address).empty() ||
-        std::max(join->quota_bytes, join->strict_quota_bytes) > kv::quota_bytes_max) {
-      return std::nullopt;
+// Returns a field of the response to GET /version, or an empty string.
+std::string version_field(const http::Response& response, std::string_view name) {
+  boost::system::error_code error;
+  const boost::json::value body = boost::json::parse(response.body, error);
+  const boost::json::value* field = body.is_object() ? body.as_object().if_contains(name) : nullptr;
+  return field != nullptr && field->is_string() ? std::string(field->as_string()) : "";
+}
+
+peers::QueryResult query_endpoint(const Options& options,
+                                  const formation::Endpoint& endpoint,
+                                  const peers::Query& query,
+                                  Duration timeout) {
+  const std::optional<HostPort> address = parse_address(endpoint.address);
+  if (!address) {
+    return {.error = endpoint.address + ": the address is invalid"};
+  }
+  std::optional<HostPort> peer_address = address;
+  std::string where = endpoint.address;
+  if (endpoint.is_client_address) {
+    http::Client client = cli::make_node_client(*address, timeout);
+    const auto version = client.call({.method = "GET", .target = "/version"}, timeout);
+    peer_address = version ? parse_address(version_field(*version, "raft_address")) : std::nullopt;
+    if (!peer_address) {
+      return {.error = version ? cli::describe_failure(*address, version) : version.error().message,
+              .connected = static_cast<bool>(version)};
     }
-    query.join = *join;
+    where += fmt::format(" has the peer address {}", to_string(*peer_address));
+    warn_about_address_conflicts(
+        {.members = {{{endpoint.address}, {.raft_address = to_string(*peer_address)}}}},
+        options.id,
+        *address);
   }
-  return in.ok() ? std::optional(std::move(query)) : std::nullopt;
+  peers::QueryResult result =
+      peers::send_query(*peer_address, options.peer_certificates, query, timeout);
+  result.error = where + ": " + (result.body ? "the response is malformed" : result.error);
+  return result;
 }
 
-std::string encode_peer_report(PeerReport report) {
-  report.configuration.hash_key = {};
-  std::string body;
-  ByteWriter out(body);
-  out.text(report.node.text);
-  out.fixed64(report.backup_id);
-  out.fixed64(report.initial_member_id);
-  out.boolean(report.can_bootstrap);
-  out.text(report.candidate.text);
-  out.text(report.cluster.text);
-  out.fixed64(report.storage_id.value);
-  write_configuration(out, report.configuration);
-  out.varint(report.configuration_index.value);
-  out.boolean(report.is_committed);
-  out.boolean(report.is_current);
-  out.boolean(report.is_leader);
-  out.varint(report.last_index.value);
-  out.varint(report.entry_term.value);
-  out.boolean(report.has_joined);
-  out.text(report.join_rejection);
-  return body;
+bool is_valid(const formation::Report& report) {
+  return peers::is_valid_id(report.node.text) &&
+         (report.configuration.members.empty() || peers::is_valid_id(report.cluster.text));
 }
 
-std::optional<PeerReport> decode_peer_report(std::string_view body) {
-  ByteReader in(body);
-  PeerReport report{.node = {std::string(in.text())},
-                    .backup_id = in.fixed64(),
-                    .initial_member_id = in.fixed64(),
-                    .can_bootstrap = in.boolean(),
-                    .candidate = {std::string(in.text())},
-                    .cluster = {std::string(in.text())},
-                    .storage_id = {in.fixed64()},
-                    .configuration = read_configuration(in),
-                    .configuration_index = {in.varint()},
-                    .is_committed = in.boolean(),
-                    .is_current = in.boolean(),
-                    .is_leader = in.boolean(),
-                    .last_index = {in.varint()},
-                    .entry_term = {in.varint()},
-                    .has_joined = in.boolean(),
-                    .join_rejection = std::string(in.text())};
-  const bool is_valid =
-      in.ok() && peers::is_valid_id(report.node.text) &&
-      (report.configuration.members.empty() || peers::is_valid_id(report.cluster.text));
-  return is_valid ? std::optional(std::move(report)) : std::nullopt;
-}
+}  // namespace
 
-PeerSurvey query_peers(const Options& options,
-                       const std::vector<HostPort>& addresses,
-                       const PeerQuery& query,
-                       Duration timeout) {
-  const peers::Query encoded{options.id, encode_peer_query(query)};
+SurveyResult run_survey(const Options& options, const formation::Survey& survey) {
+  const peers::Query query{options.id, formation::encode_query(survey.query)};
   std::vector<std::future<peers::QueryResult>> results;
-  results.reserve(addresses.size());
-  for (const HostPort& address : addresses) {
-    results.push_back(std::async(std::launch::async, [&, address] {
-      return peers::send_query(address, options.peer_certificates, encoded, timeout);
+  for (const formation::Endpoint& endpoint : survey.endpoints) {
+    results.push_back(std::async(std::launch::async, [&, endpoint] {
+      return query_endpoint(options, endpoint, query, survey.timeout);
     }));
   }
-  PeerSurvey survey;
-  for (std::size_t i = 0; i < addresses.size(); ++i) {
+  SurveyResult outcome;
+  for (std::size_t i = 0; i < results.size(); ++i) {
     const peers::QueryResult result = results[i].get();
-    if (std::optional<PeerReport> report = decode_peer_report(result.body.value_or(""))) {
-      report->address = addresses[i];
-      survey.reports.push_back(*std::move(report));
+    std::optional<formation::Report> report = formation::decode_report(result.body.value_or(""));
+    if (report && is_valid(*report)) {
+      report->endpoint = survey.endpoints[i];
+      outcome.reports.push_back(*std::move(report));
       continue;
     }
     if (result.connected) {
-      survey.other_servers.push_back(addresses[i]);
+      outcome.other_servers.push_back(survey.endpoints[i]);
     }
-    survey.errors += fmt::format("{}{}: {}",
-                                 survey.errors.empty() ? "" : "; ",
-                                 to_string(addresses[i]),
-                                 result.body ? "the response is malformed" : result.error);
+    outcome.errors += (outcome.errors.empty() ? "" : "; ") + result.error;
   }
-  return survey;
+  return outcome;
 }
 
-void add_peer_address(std::vector<HostPort>& addresses, const std::string& url) {
-  const auto parsed = parse_endpoint(url);
-  const auto* address = std::get_if<HostPort>(&parsed);
-  if (address != nullptr && std::ranges::find(addresses, *address) == addresses.end()) {
-    addresses.push_back(*address);
-  }
-}
-
-std::vector<HostPort> other_peer_addresses(const Configuration& members, const NodeId& self) {
-  std::vector<HostPort> addresses;
-  for (const auto& [id, member] : members.members) {
-    if (id == self) {
-      continue;
+// etcd serves /version on both of its ports. graftd's response also has a peer address.
+void reject_etcd_servers(const Options& options,
+                         const std::vector<formation::Endpoint>& endpoints) {
+  constexpr Duration timeout = std::chrono::milliseconds(500);
+  for (const formation::Endpoint& endpoint : endpoints) {
+    const HostPort address = parse_address(endpoint.address).value();
+    http::Client client = endpoint.is_client_address
+                              ? cli::make_node_client(address, timeout)
+                              : http::Client(address, timeout, {}, {options.peer_certificates});
+    const auto version = client.call({.method = "GET", .target = "/version"}, timeout);
+    if (version && !version_field(*version, "etcdserver").empty() &&
+        version_field(*version, "raft_address").empty()) {
+      throw StartupError(
+          1,
+          fmt::format(
+              "{} is an etcd server, and graftd cannot be in one cluster with etcd\n"
+              "Migrate the existing members first. If this node was never one of them, use their "
+              "endpoint,\nnames and directories in these steps, and add this node afterward.\n{}",
+              endpoint.address,
+              migration_steps(options)));
     }
-    add_peer_address(addresses, member.raft_address);
-    for (const std::string& url : member.peer_urls) {
-      add_peer_address(addresses, url);
-    }
   }
-  return addresses;
 }
 
 }  // namespace graftd::node

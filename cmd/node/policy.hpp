@@ -13,6 +13,18 @@ struct Policy {
   // Operators restore a backup on every member. If false, they restore it on one, which the others
   // join.
   bool restores_every_member = false;
+  // A node can join without a reserved place, and can replace a member that has lost its data.
+  bool joins_freely = true;
+  // A restart with another peer address changes the member's address, as MemberUpdate does.
+  bool follows_peer_address = true;
+  // If the data directory has another name than Options::id, the node uses it instead of failing.
+  bool prefers_stored_id = false;
+  // Requests wait for the store to open, for scripts that write at once and do not retry.
+  bool holds_early_requests = false;
+  // A learner rejects the calls of the etcd API that an etcd learner rejects.
+  bool restrict_learner = false;
+  // The node also logs the messages of etcd that scripts wait for, whatever the log level.
+  bool etcd_log_lines = false;
   // Operators set etcd's flags and GRAFTD_* variables, not the flags of `graftd node`. Only
   // Options::name_of() and Options::can_set() read this.
   bool uses_etcd_flags = false;
@@ -23,6 +35,12 @@ constexpr Policy etcd_policy{
     .access = auth::etcd_access_rules,
     .strict_quota = true,
     .restores_every_member = true,
+    .joins_freely = false,
+    .follows_peer_address = false,
+    .prefers_stored_id = true,
+    .holds_early_requests = true,
+    .restrict_learner = true,
+    .etcd_log_lines = true,
     .uses_etcd_flags = true,
 };
 

@@ -3,9 +3,9 @@
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/system_info.hpp"
-#include "cmd/node/bootstrap.hpp"
 #include "cmd/node/disk_threads.hpp"
 #include "cmd/node/etcd_directory.hpp"
+#include "cmd/node/formation_settings.hpp"
 #include "cmd/node/http.hpp"
 #include "cmd/node/open_store.hpp"
 #include "cmd/node/sizing.hpp"
@@ -218,7 +218,9 @@ std::vector<HostPort> configured_endpoints(const Options& options) {
   std::vector<HostPort> others = options.join;
   std::vector<HostPort> peers = options.peers;
   try {
-    peers = peers.empty() ? peers : other_peers(options);
+    if (!peers.empty()) {
+      std::erase(peers, find_self_in_peers(options));
+    }
   } catch (const StartupError&) {
     // check_members() reports that -peers does not list this node exactly once.
   }
@@ -721,7 +723,7 @@ Findings check_members(const Options& options) {
   Findings findings;
   if (!options.peers.empty()) {
     try {
-      other_peers(options);
+      find_self_in_peers(options);
     } catch (const StartupError& error) {
       findings.push_back({Severity::error, error.what()});
     }

@@ -88,10 +88,10 @@ class Process::Impl {
   explicit Impl(const Options& options)
       : options_(options), client_server_(loop_, options_, http_callbacks()) {}
 
-  RunResult run(store::DataDirectory& directory);
+  std::optional<int> run(StoredFormation& formation);
 
  private:
-  void start_node(OpenedStore opened);
+  void start_node(OpenedStore opened, StoredFormation& formation);
   void log_progress_after(Duration delay, const store::DataDirectory& directory);
   void wait_for_node(EarlyRequest request);
   HttpCallbacks http_callbacks();
@@ -111,25 +111,25 @@ class Process::Impl {
 
 // The loop runs on this thread from the start, while another thread opens the store. A request that
 // waited in its socket instead would be executed long after its client had given up.
-RunResult Process::Impl::run(store::DataDirectory& directory) {
+std::optional<int> Process::Impl::run(StoredFormation& formation) {
   client_server_.start();
-  log_progress_after(progress_interval_min, directory);
-  std::packaged_task<OpenedStore()> open([&] { return open_store(options_, directory); });
+  log_progress_after(progress_interval_min, formation.directory());
+  std::packaged_task<OpenedStore()> open([&] { return open_store(options_, formation); });
   std::future<OpenedStore> opened = open.get_future();
   const std::jthread opener([&] {
     open();
-    asio::post(loop_, [&] { start_node(opened.get()); });
+    asio::post(loop_, [&] { start_node(opened.get(), formation); });
   });
   loop_.run();
-  RunResult result = node_->result();
-  if (result.rejoin_endpoints.empty()) {
+  if (node_->exit_code()) {
     node_->abandon_store();
   }
-  return result;
+  return node_->exit_code();
 }
 
-void Process::Impl::start_node(OpenedStore opened) {
-  node_.emplace(options_, std::move(opened), loop_, client_server_, requests_, liveness_);
+void Process::Impl::start_node(OpenedStore opened, StoredFormation& formation) {
+  node_.emplace(
+      options_, std::move(opened), formation, loop_, client_server_, requests_, liveness_);
   opening_ = false;
   for (EarlyRequest& early : early_requests_) {
     early.timer.cancel();
@@ -183,10 +183,9 @@ HttpCallbacks Process::Impl::http_callbacks() {
               return node_->submit(
                   std::move(request), deadline, std::move(origin), std::move(done));
             }
-            // Scripts for etcd write as soon as the port is open, and do not retry.
             const bool is_probe =
                 std::holds_alternative<kv::StatusRequest>(request) && origin.account == nullptr;
-            if (!options_.initial_cluster || is_probe) {
+            if (!options_.policy.holds_early_requests || is_probe) {
               return done({{}, starting_error(), {}, {}, {}});
             }
             wait_for_node({std::move(request),
@@ -228,6 +227,6 @@ Process::Process(const Options& options) : impl_(std::make_unique<Impl>(options)
 
 Process::~Process() = default;
 
-RunResult Process::run(store::DataDirectory& directory) { return impl_->run(directory); }
+std::optional<int> Process::run(StoredFormation& formation) { return impl_->run(formation); }
 
 }  // namespace graftd::node

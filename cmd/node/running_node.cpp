@@ -28,9 +28,8 @@ using boost::system::error_code;
 // How long a health report may wait for a log write.
 constexpr Duration stat_delay_max = std::chrono::milliseconds(200);
 
-Options options_for_run(Options options, const OpenedStore& opened) {
+Options with_random_seed(Options options) {
   options.replica.seed = cli::random_number();
-  options.join = opened.join;
   return options;
 }
 
@@ -49,10 +48,6 @@ nodelog::OperatorLog::Thresholds make_log_thresholds(const Options& options) {
   thresholds.leaderless = std::max(thresholds.leaderless, 3 * election_timeout);
   thresholds.slow_write = std::max(thresholds.slow_write, election_timeout / 2);
   return thresholds;
-}
-
-std::string start_mode(bool bootstraps, bool joins) {
-  return bootstraps ? "bootstrap" : joins ? "join" : "restart";
 }
 
 // An unmounted disk leaves an empty directory, so `mode` shows whether the node found its data.
@@ -100,6 +95,7 @@ peers::Limits make_peer_limits(const replica::Options& options) {
 
 RunningNode::RunningNode(const Options& options,
                          OpenedStore opened,
+                         StoredFormation& formation,
                          asio::io_context& loop,
                          ClientServer& client_server,
                          InFlightRequests& requests,
@@ -108,7 +104,7 @@ RunningNode::RunningNode(const Options& options,
       client_server_(client_server),
       requests_(requests),
       liveness_(liveness),
-      options_(options_for_run(options, opened)),
+      options_(with_random_seed(options)),
       log_store_(std::move(opened.stores.log)),
       identity_(with_advertised_addresses(log_store_.identity(), options_)),
       events_(
@@ -132,7 +128,6 @@ RunningNode::RunningNode(const Options& options,
       shutdown_({loop, client_server, replica_loop_, peers_, events_, operator_log_, systemd_},
                 internal_submit(),
                 options_.replica.election_timeout),
-      bootstrap_(loop, options_, identity_, opened, replica_, peers_, shutdown_),
       snapshot_writer_(std::move(opened.stores.state),
                        [this](replica::SnapshotWritten written) {
                          asio::post(loop_, [this, written] {
@@ -141,21 +136,15 @@ RunningNode::RunningNode(const Options& options,
                          });
                        }),
       log_writer_(log_writer_callbacks()),
-      member_(loop,
-              options_,
-              identity_,
-              replica_,
-              peers_,
-              shutdown_,
-              internal_submit(),
-              opened.backup_id) {
+      member_(
+          loop, options_, identity_, replica_, peers_, shutdown_, internal_submit(), formation) {
   start(opened);
 }
 
 void RunningNode::start(OpenedStore& opened) {
   peers_.listen(options_.raft_listen);
   auth_.start(std::exchange(logged_auth_, {}));
-  member_.connect(std::move(opened.known_members));
+  member_.connect(std::move(opened.known_members), opened.reports);
   member_.publish(*liveness_.member);
   refresh_members();
   operator_log_.start(current_members(replica_, member_.known_members()),
@@ -170,20 +159,15 @@ void RunningNode::start(OpenedStore& opened) {
       on_signal();
     }
   });
-  member_.join(opened.must_join);
+  member_.announce_address(true);
   systemd_.notify_ready();
-  const bool is_new = identity_.incarnations.size() <= 1;
-  const bool bootstraps = opened.bootstrap.bootstrapped_here && !opened.bootstrap.had_other_members;
-  log_node_start(options_, identity_, start_mode(is_new && bootstraps, is_new && opened.must_join));
+  log_node_start(options_, identity_, opened.mode);
 }
 
 void RunningNode::submit(kv::Request&& request,
                          Instant deadline,
                          auth::RequestOrigin&& origin,
                          InFlightRequests::ResponseCallback&& done) {
-  if (const std::optional<replica::ClientResponse> response = bootstrap_.intercept(request)) {
-    return done(*response);
-  }
   const RequestKind kind = classify_request(request);
   replica_loop_.step(replica::ClientRequest{requests_.next_id(),
                                             std::move(request),
@@ -199,15 +183,6 @@ void RunningNode::submit(kv::Request&& request,
 
 http::Response RunningNode::chaos(const http::Request& request) {
   return api::handle_chaos(request, peers_.faults(), instant_now());
-}
-
-RunResult RunningNode::result() const {
-  RunResult result{.exit_code = shutdown_.exit_code(), .never_joined = member_.never_joined()};
-  if (const std::optional<OtherCluster>& destination = bootstrap_.destination()) {
-    result.rejoin_endpoints = destination->endpoints;
-    result.diverged = destination->cluster == identity_.cluster;
-  }
-  return result;
 }
 
 LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
@@ -290,8 +265,7 @@ peers::Callbacks RunningNode::peer_callbacks() {
           [this](const NodeId& peer, StorageId storage_id) {
             return replica_.last_incarnation_of(peer, storage_id);
           },
-      .on_cluster_mismatch =
-          [this](const peers::ClusterMismatch& claim) { bootstrap_.on_cluster_mismatch(claim); },
+      .on_cluster_mismatch = [this](const std::string& address) { member_.on_dialed(address); },
       .on_superseded =
           [this](const std::string& reason) {
             if (!shutdown_.in_progress()) {
@@ -329,7 +303,7 @@ void RunningNode::write_log(raft::LogWrite&& write) {
 
 void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::string& reason) {
   operator_log_.on_link_change(peer, link, reason, instant_now());
-  if (options_.etcd_log_lines && link == peers::LinkState::up &&
+  if (options_.policy.etcd_log_lines && link == peers::LinkState::up &&
       !std::exchange(has_logged_link_, true)) {
     logging::log_unfiltered("established TCP streaming connection with remote peer",
                             {{"peer", peer.text}});
@@ -342,7 +316,7 @@ void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::
     case peers::LinkState::rejected:
       logging::log_persistent_warning("peer connection rejected",
                                       {{"peer", peer.text}, {"error", reason}});
-      member_.on_link_rejected(peer);
+      member_.on_link_rejected();
       [[fallthrough]];
     case peers::LinkState::unreachable:
       emit(event::PeerConnection{
@@ -410,9 +384,7 @@ void RunningNode::on_tick() {
   const kv::StatusResponse status = replica_.status(now);
   report_health(status, time);
   liveness_.last_tick = now;
-  member_.check_removal(status);
-  bootstrap_.on_tick(status);
-  member_.check_address(status);
+  member_.on_tick(status);
   auth_.on_tick();
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
@@ -439,14 +411,12 @@ void RunningNode::on_signal() {
     }
   });
   logging::log_info("shutting down");
-  member_.cancel_join();
   shutdown_.stop_gracefully();
 }
 
 void RunningNode::refresh_members() {
   if (member_.refresh()) {
     member_.publish(*liveness_.member);
-    bootstrap_.on_members_changed(member_.known_members().members.size());
   }
 }
 
@@ -454,7 +424,7 @@ void RunningNode::refresh_members() {
 // require a leader.
 void RunningNode::refresh_leader_contact() {
   const replica::LeaderContact contact = replica_.leader_contact();
-  if (options_.etcd_log_lines && !has_logged_ready_ && replica_.has_recovered()) {
+  if (options_.policy.etcd_log_lines && !has_logged_ready_ && replica_.has_recovered()) {
     has_logged_ready_ = true;
     logging::log_unfiltered("ready to serve client requests");
   }

@@ -8,8 +8,7 @@
 //   LogWriterThread        writes the Raft log and monitors free disk space
 //   SnapshotWriterThread   writes the state machine to disk
 //   peers::Network         the connections to the other members
-//   BootstrapDriver        whether the node stays in this cluster and may serve clients
-//   LocalMember            joining, address changes and removal
+//   LocalMember            address changes, and whether the node stays in its cluster
 //   AuthStateUpdater       passes the replicated auth state to the client port
 //   StatsCollector         metrics and periodic samples
 //   HealthReporter         the metrics from which findings are derived
@@ -17,7 +16,6 @@
 //   Shutdown               the order in which the node stops
 
 #include "cmd/node/auth.hpp"
-#include "cmd/node/bootstrap_driver.hpp"
 #include "cmd/node/clock.hpp"
 #include "cmd/node/disk_threads.hpp"
 #include "cmd/node/heap_maintainer.hpp"
@@ -63,6 +61,7 @@ class RunningNode {
   // port cannot be opened. All references except `options` must outlive this object.
   RunningNode(const Options& options,
               OpenedStore opened,
+              StoredFormation& formation,
               boost::asio::io_context& loop,
               ClientServer& client_server,
               InFlightRequests& requests,
@@ -71,9 +70,7 @@ class RunningNode {
   RunningNode& operator=(const RunningNode&) = delete;
 
   // Passes a client request to the replica; `done` receives the response on the event loop.
-  // `origin` has its tracing and authorization metadata. If the request is rejected because a new
-  // -peers cluster has no majority yet or the node is leaving its cluster, `done` runs before this
-  // call returns.
+  // `origin` has its tracing and authorization metadata.
   void submit(kv::Request&& request,
               Instant deadline,
               auth::RequestOrigin&& origin,
@@ -97,8 +94,9 @@ class RunningNode {
   // response.
   http::Response chaos(const http::Request& request);
 
-  // Returns why the node stopped. Call it after the loop has returned.
-  RunResult result() const;
+  // Returns nullopt if the node has stopped in order to run again. Call it after the loop has
+  // returned.
+  std::optional<int> exit_code() const { return shutdown_.exit_code(); }
 
   // Leaves the store's memory to the operating system, because freeing millions of keys one by one
   // would delay the exit by seconds. Call it after the loop has stopped, if the process will exit.
@@ -125,7 +123,7 @@ class RunningNode {
   ClientServer& client_server_;
   InFlightRequests& requests_;
   Liveness& liveness_;
-  // Whether the messages of Options::etcd_log_lines have been logged.
+  // Whether the messages of Policy::etcd_log_lines have been logged.
   bool has_logged_ready_ = false;
   bool has_logged_link_ = false;
 
@@ -153,7 +151,6 @@ class RunningNode {
   AuthStateUpdater auth_;
   replica::Loop replica_loop_;
   Shutdown shutdown_;
-  BootstrapDriver bootstrap_;
   SnapshotWriterThread snapshot_writer_;
   LogWriterThread log_writer_;
   LocalMember member_;

@@ -11,6 +11,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <cstdint>
+#include <optional>
 
 namespace graftd::node {
 
@@ -51,8 +52,10 @@ class Shutdown {
   // with which stop_gracefully() begins.
   bool in_progress() const { return state_ != State::running; }
 
-  // Returns the code passed to the first stop(), or 0 if there was none.
-  int exit_code() const { return exit_code_; }
+  // Returns the code passed to the first stop(), or nullopt after stop_for_restart().
+  std::optional<int> exit_code() const {
+    return state_ == State::restarting ? std::nullopt : std::optional(exit_code_);
+  }
 
  private:
   enum class State : std::uint8_t { running, exiting, restarting };

@@ -28,6 +28,10 @@ class SystemdNotifier {
   // Notifies systemd that startup is complete, so that units ordered after this one may start.
   void notify_ready() const { send("READY=1"); }
 
+  // Like notify_ready(), for a node that waits for other nodes. Call it repeatedly, because it is
+  // also the watchdog's keep-alive.
+  void notify_waiting() const { send("READY=1\nWATCHDOG=1\nSTATUS=waiting for the other nodes"); }
+
   // Notifies systemd that the node has begun to shut down.
   void notify_stopping() const { send("STOPPING=1\nSTATUS=shutting down"); }
 

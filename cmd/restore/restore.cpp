@@ -4,7 +4,7 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/open_store.hpp"
 #include "cmd/node/options.hpp"
-#include "cmd/node/restored_members.hpp"
+#include "cmd/restore/etcd_members.hpp"
 #include "cmd/restore/etcd_users.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/digest.hpp"
@@ -36,7 +36,7 @@
 // * The cluster gets a new ID, so members of the old cluster cannot mix with it.
 // * The revision jumps ahead and all earlier revisions count as compacted. Clients may have seen
 //   revisions newer than the backup, and those must not be reused.
-// * The marker file node::restoring_marker exists while the data is incomplete. A node refuses to
+// * The formation::Record says `restoring` while the data is incomplete. A node refuses to
 //   start on such a directory, and another restore starts over in it.
 //
 // Login tokens and the MVCC history are not restored. etcd_users.hpp converts the users of an etcd
@@ -44,6 +44,8 @@
 
 namespace graftd::restore {
 namespace {
+
+using formation::Record;
 
 // The flags of `graftd restore`. An address may be empty; the node then announces it when it
 // starts.
@@ -106,6 +108,15 @@ kv::AuthRecord without_logins(const kv::AuthRecord& record) {
              : kv::AuthRecord{record.revision, auth::encode_auth_state(state)};
 }
 
+// The node replaces this configuration when it creates its cluster. A member that receives the
+// snapshot must not take the cluster for established before then.
+raft::RecoveredLog make_initial_log(const NodeId& name, const Member& self) {
+  raft::RecoveredLog log;
+  formation::append_first_entries(
+      log, {.members = {{name, self}}, .hash_key = cli::make_hash_key(), .is_forming = true});
+  return log;
+}
+
 // Creates the stores of the new cluster's only member, and writes the chunks of a backup as a
 // snapshot at the first log entry, which holds the initial configuration.
 class Restorer {
@@ -117,7 +128,7 @@ class Restorer {
               .http_address = flags.http_address,
               .storage_id = store::log::random_storage_id(),
               .auto_promote = false},
-        initial_log_(replica::bootstrap({flags.id}, self_, cli::make_hash_key())),
+        initial_log_(make_initial_log({flags.id}, self_)),
         stores_(store::state::open_stores(
             directory,
             store::log::LogStore::create(
@@ -179,7 +190,7 @@ class Restorer {
   }
 
   Member self_;
-  replica::RecoveredState initial_log_;
+  raft::RecoveredLog initial_log_;
   store::state::Stores stores_;
   Revisions revisions_;
   std::uint64_t state_hash_delta_ = 0;  // Corrects the backup's state hash for what changes.
@@ -191,15 +202,15 @@ class Restorer {
 // Marks the directory as being restored. Deletes the remains of an interrupted restore, but throws
 // if the directory holds a node's data.
 void prepare_directory(store::DataDirectory& directory) {
-  if (directory.contains(node::restoring_marker)) {
-    store::state::remove_stores(directory);
-  } else if (store::log::LogStore::exists(directory)) {
+  const Record::Stage stage = node::read_record(directory).stage;
+  if (stage != Record::Stage::restoring && stage != Record::Stage::discarding &&
+      store::log::LogStore::exists(directory)) {
     throw std::runtime_error(
         directory.path() +
         " already contains a node's data and was not modified; choose an empty directory");
-  } else {
-    directory.create_empty(node::restoring_marker);
   }
+  node::write_record(directory, {.stage = Record::Stage::restoring});
+  store::state::remove_stores(directory);
 }
 
 struct Summary {
@@ -269,7 +280,9 @@ Summary restore_backup(const std::string& path,
                        const std::string& data_directory,
                        const Flags& flags) {
   const std::uint64_t bump_amount =
-      flags.bump_revision.empty() ? 0 : node::parse_revision_bump(flags.bump_revision);
+      flags.bump_revision.empty()
+          ? 0
+          : node::parse_revision_bump("-bump-revision", flags.bump_revision);
   std::uint64_t key_count = 0;
   kv::BackupHeader header;
   const auto summarize = [&](const kv::BackupChunk& backup_chunk) {
@@ -294,7 +307,7 @@ Summary restore_backup(const std::string& path,
     cluster = restorer.cluster().text;
   } catch (...) {
     store::state::remove_stores(directory);
-    directory.remove(node::restoring_marker);
+    directory.remove(node::record_file);
     throw;
   }
   // Peers see this ID, so it covers no stored values.
@@ -303,14 +316,16 @@ Summary restore_backup(const std::string& path,
                                                  header.revision.value,
                                                  header.auth.revision.value,
                                                  key_count));
-  node::write_backup_id(directory, backup_id.value | 1);
-  if (!node::record_restored_members(directory, members)) {
+  const std::optional<std::vector<UnstartedMember>> backup_members = parse_etcd_members(members);
+  if (!backup_members) {
     std::cerr
         << "graftd restore: warning: the snapshot's members are invalid, duplicated or too many. "
            "With `graftd etcd`, give all members the same complete --initial-cluster.\n";
   }
-  directory.replace(node::restored_marker, "");
-  directory.remove(node::restoring_marker);
+  node::write_record(directory,
+                     {.stage = Record::Stage::restored,
+                      .lineage = {.backup_id = backup_id.value | 1},
+                      .backup_members = backup_members.value_or(std::vector<UnstartedMember>())});
   return {.header = std::move(header),
           .key_count = key_count,
           .revision = revision,

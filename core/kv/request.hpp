@@ -416,8 +416,7 @@ struct StatusResponse {
   // True if this member committed entries that the cluster no longer has. That can happen when the
   // data directories of other members revert to older copies (core/raft/incarnations.cpp).
   bool diverged = false;
-  Index recent_leader_commit;      // A recent commit index of the leader, or 0 if unknown.
-  std::string unavailable_reason;  // Why key requests are rejected; empty if they are not.
+  Index recent_leader_commit;  // A recent commit index of the leader, or 0 if unknown.
   DiskSpace disk_space = DiskSpace::enough;
   // True if a log write has been in progress for longer than raft::Options::disk_stall_timeout.
   bool is_disk_stalled = false;

@@ -198,8 +198,7 @@ void Raft::promote_learners(StepContext& ctx) {
       continue;
     }
     Configuration proposed = configuration();
-    proposed.members[id].role = MemberRole::voter;
-    proposed.members[id].auto_promote = false;
+    proposed.promote(id);
     if (!quorum_obstacle(proposed, ctx.now.mono)) {
       propose_configuration(ctx, proposed, "promote");
       return;

@@ -73,6 +73,13 @@ std::uint64_t claimed_member_id(const Configuration& configuration, const kv::Jo
   return configuration.unstarted.contains(owner) ? owner : 0;
 }
 
+// Only the listed members count toward the majority that a forming cluster waits for.
+bool is_listed_join(const Configuration& configuration, const kv::Request& request) {
+  const auto* join = std::get_if<kv::JoinRequest>(&request);
+  return join != nullptr &&
+         (configuration.contains(join->id) || claimed_member_id(configuration, *join) != 0);
+}
+
 // Returns the label that events use for a join.
 std::string_view change_kind(const Member* existing, const Member& desired) {
   if (existing == nullptr) {
@@ -114,7 +121,13 @@ void MembershipController::advance_changes(StepContext& ctx) {
     }
     // A copy, because a response removes the pending request.
     const kv::Request request = pending_.at(pending_id).request;
-    if (const auto* join = std::get_if<kv::JoinRequest>(&request)) {
+    if (raft_.configuration().is_forming && !is_listed_join(raft_.configuration(), request)) {
+      responder_.respond(ctx,
+                         pending_id,
+                         kv::Error{kv::ErrorCode::no_quorum,
+                                   "the cluster is waiting for a majority of its initial members; "
+                                   "start them before you change the membership"});
+    } else if (const auto* join = std::get_if<kv::JoinRequest>(&request)) {
       const std::uint64_t claimed = claimed_member_id(raft_.configuration(), *join);
       claimed != 0 ? advance_claim(ctx, pending_id, *join, claimed)
                    : advance_join(ctx, pending_id, *join);

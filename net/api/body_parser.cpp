@@ -6,7 +6,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string>
 #include <utility>
@@ -147,23 +146,6 @@ std::optional<std::string> find_duplicate_key(const std::vector<kv::PutOp>& pair
   return duplicate == keys.end() ? std::nullopt : std::optional(std::string(*duplicate));
 }
 
-std::optional<std::uint64_t> parse_quota(std::string_view text) {
-  std::uint64_t bytes = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes);
-  const bool is_valid = error == std::errc() && end == text.data() + text.size();
-  return is_valid && bytes <= kv::quota_bytes_max ? std::optional(bytes) : std::nullopt;
-}
-
-std::optional<StorageId> parse_storage_id(std::string_view text) {
-  StorageId storage_id;
-  const auto [end, ec] =
-      std::from_chars(text.data(), text.data() + text.size(), storage_id.value, 16);
-  if (ec != std::errc{} || end != text.data() + text.size() || text.size() > 16) {
-    return std::nullopt;
-  }
-  return storage_id;
-}
-
 // Moves out the value of the field `name` and clears its key, so that only unknown fields keep a
 // key. Returns nullopt if there is no such field.
 std::optional<std::string> extract_field(std::vector<kv::PutOp>& pairs, std::string_view name) {
@@ -239,11 +221,7 @@ std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view b
       normalize_address(extract_field(pairs, "addr").value_or(""));
   const std::string http_text = extract_field(pairs, "haddr").value_or("");
   const std::optional<std::string> http_address = normalize_address(http_text);
-  const std::optional<StorageId> storage_id =
-      parse_storage_id(extract_field(pairs, "storage_id").value_or("0"));
   const std::string role = extract_field(pairs, "role").value_or("voter");
-  const std::optional<std::uint64_t> quota_bytes =
-      parse_quota(extract_field(pairs, "quota_bytes").value_or("0"));
   if (!is_valid_node_id(id, limits)) {
     return http::bad_request(
         fmt::format("\"id\" must name the node: 1 to {} letters, digits, dots, dashes, underscores",
@@ -256,17 +234,6 @@ std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view b
   if (!http_text.empty() && !http_address) {
     return http::bad_request("\"haddr\" must be the node's HTTP address as host:port");
   }
-  if (!storage_id) {
-    return http::bad_request("\"storage_id\" must be at most 16 hex digits");
-  }
-  if (!quota_bytes) {
-    return http::bad_request("\"quota_bytes\" must be a number of bytes, at most 1 TiB");
-  }
-  const std::optional<std::uint64_t> strict_quota_bytes =
-      parse_quota(extract_field(pairs, "strict_quota_bytes").value_or("0"));
-  if (!strict_quota_bytes) {
-    return http::bad_request("\"strict_quota_bytes\" must be a number of bytes, at most 1 TiB");
-  }
   if (role != "voter" && role != "learner") {
     return http::bad_request(
         "\"role\" must be \"voter\" (the default) or \"learner\" (never promoted automatically)");
@@ -274,18 +241,14 @@ std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view b
   const auto unknown = std::find_if(
       pairs.begin(), pairs.end(), [](const kv::PutOp& pair) { return !pair.key.empty(); });
   if (unknown != pairs.end()) {
-    return http::bad_request(
-        fmt::format("\"{}\" is not a valid field; valid fields: id, addr, haddr, storage_id, role, "
-                    "quota_bytes, strict_quota_bytes",
-                    unknown->key));
+    return http::bad_request(fmt::format(
+        "\"{}\" is not a valid field; valid fields: id, addr, haddr, role", unknown->key));
   }
   return kv::JoinRequest{.id = {id},
                          .raft_address = *raft_address,
                          .http_address = http_address.value_or(""),
-                         .storage_id = *storage_id,
-                         .stay_learner = role == "learner",
-                         .quota_bytes = *quota_bytes,
-                         .strict_quota_bytes = *strict_quota_bytes};
+                         .storage_id = {},
+                         .stay_learner = role == "learner"};
 }
 
 std::variant<kv::JoinRequest, http::Response> parse_add_member_body(std::string_view body,

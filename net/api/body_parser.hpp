@@ -22,8 +22,8 @@ std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_vie
                                                                  const Limits& limits);
 
 // Parses the body of POST /join, {"addr":"host:port","id":"node1"}, where "addr" is the Raft
-// address of the joining node. The optional fields are "haddr" (its HTTP address), "storage_id"
-// (the ID of its data directory) and "role". Returns a 400 or 413 response if the body is invalid.
+// address of the joining node. The optional fields are "haddr" (its HTTP address) and "role".
+// Returns a 400 or 413 response if the body is invalid.
 std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view body,
                                                               const Limits& limits);
 

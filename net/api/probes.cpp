@@ -94,9 +94,6 @@ std::string describe_lag(const kv::StatusResponse& status) {
 // Returns why the node rejects some requests, or an empty string. That does not affect readiness,
 // so that it blocks neither the start of other nodes nor the reads that this node can serve.
 std::string readiness_warning(const kv::StatusResponse& status) {
-  if (!status.unavailable_reason.empty()) {
-    return status.unavailable_reason;
-  }
   if (status.quota.alarms.has(kv::AlarmType::no_space)) {
     return "the NOSPACE alarm is active, so writes that add data are rejected";
   }
@@ -149,9 +146,7 @@ bool check_status(ProbeState& probe, const kv::StatusResponse& status) {
     probe.failures[linearizable_read] = describe_lag(status);
     return false;
   }
-  // The first node of -peers rejects reads until others have joined, and they may start only once
-  // it is ready.
-  return probe.is_health || status.unavailable_reason.empty();
+  return true;
 }
 
 std::string_view visible_failure(const ProbeState& probe, std::size_t check) {

@@ -164,6 +164,7 @@ http::Response render_version(const NodeInfo& node) {
       {"etcdserver", net::etcd_server_version},
       {"etcdcluster", net::etcd_cluster_version},
       {"storage", net::etcd_cluster_version},
+      {"raft_address", node.raft_address},
   };
   return http::json_response(200, json::serialize(body));
 }

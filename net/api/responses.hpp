@@ -26,7 +26,8 @@ struct NodeInfo {
   std::vector<std::pair<std::string, std::uint64_t>> limits;
   // The effective settings that /v1/status reports, such as {"election-timeout", "500ms"}.
   std::vector<std::pair<std::string, std::string>> settings;
-  std::string health{};  // The latest health report as a JSON object, or empty.
+  std::string raft_address{};  // The advertised peer address, which joining nodes ask for.
+  std::string health{};        // The latest health report as a JSON object, or empty.
 };
 
 // Converts the replica's `result`, successful or not, into the HTTP response for `route`. Adds the
@@ -47,8 +48,8 @@ std::string_view name_of(kv::ErrorCode code);
 // been applied.
 constexpr std::string_view outcome_unknown_code = "outcome_unknown";
 
-// Formats `storage_id`, the random ID of a data directory, as 16 hex digits. This form is used in
-// events and in the body of POST /join.
+// Formats `storage_id`, the random ID of a data directory, as 16 hex digits. Events use the same
+// form.
 std::string to_text(StorageId storage_id);
 
 }  // namespace graftd::api

@@ -182,8 +182,4 @@ bool is_priority_path(const std::string& path);
 // Returns true if a metrics listener serves `path`: it is /metrics, /version or a probe.
 bool is_monitoring_path(std::string_view path);
 
-// Builds the POST /join request with which a node asks a cluster member to add it. `timeout` is
-// sent as the ?timeout parameter.
-http::Request make_join_request(const kv::JoinRequest& join, Duration timeout);
-
 }  // namespace graftd::api

@@ -609,21 +609,10 @@ void Network::Impl::on_superseded(const NodeId& by, const std::string& reason) {
 }
 
 void Network::Impl::report_cluster_mismatch(const Hello& hello) const {
-  if (!callbacks.on_cluster_mismatch) {
-    return;
+  const discovery::PeerAddress* sender = hello.addresses.find(hello.node);
+  if (callbacks.on_cluster_mismatch && sender != nullptr) {
+    callbacks.on_cluster_mismatch(sender->raft_address);
   }
-  ClusterMismatch mismatch{.cluster = hello.cluster, .sender = hello.node, .http_addresses = {}};
-  for (const auto& [id, address] : hello.addresses.entries()) {
-    if (id != identity.node && !address.http_address.empty()) {
-      const auto pos =
-          id == hello.node ? mismatch.http_addresses.begin() : mismatch.http_addresses.end();
-      mismatch.http_addresses.insert(pos, address.http_address);
-    }
-  }
-  if (const discovery::PeerAddress* sender = hello.addresses.find(hello.node)) {
-    mismatch.raft_address = sender->raft_address;
-  }
-  callbacks.on_cluster_mismatch(mismatch);
 }
 
 // Merges `update` into the address book. If that changes the book, sends it on all links and

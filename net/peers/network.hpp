@@ -73,17 +73,6 @@ enum class LinkState : std::uint8_t {
 // Returns "up", "down", "refused" (for `rejected`) or "unreachable".
 std::string_view name_of(LinkState state);
 
-// Describes a handshake in which a member of another cluster dialed this server as one of that
-// cluster's members. This can mean that this server belonged to that cluster, lost its disk, and
-// then bootstrapped a new cluster by mistake.
-struct ClusterMismatch {
-  ClusterId cluster;  // The other cluster.
-  NodeId sender;      // The member of that cluster that dialed this server.
-  // The HTTP addresses of the other cluster's members that the sender knows, its own first.
-  std::vector<std::string> http_addresses;
-  std::string raft_address{};  // The sender's peer address; empty if unknown.
-};
-
 // The callbacks from Network to its owner. on_message, on_link and on_drop are required; the others
 // may be empty. All run on the event loop thread. Only on_drop can be called from within
 // Network::send() for the message being sent.
@@ -105,8 +94,9 @@ struct Callbacks {
   // for a peer's node ID and data directory, or nullopt if there is none. The handshake sends it to
   // that peer, which can then detect that its disk was rolled back.
   std::function<std::optional<Incarnation>(const NodeId&, StorageId)> last_incarnation_of = {};
-  // Called when a member of another cluster dials this server as one of its own members.
-  std::function<void(const ClusterMismatch&)> on_cluster_mismatch = {};
+  // Called when a member of another cluster dials this server as one of its own members. This can
+  // mean that this server has lost its disk. The argument is the sender's unverified peer address.
+  std::function<void(const std::string&)> on_cluster_mismatch = {};
   // Called when a process that was started later on this data directory, or on a copy of it, has
   // taken this server's place. This process should exit.
   std::function<void(const std::string& reason)> on_superseded = {};

@@ -280,37 +280,7 @@ void LogStore::align_with_snapshot(const Position& snapshot_position) {
 // The cluster ID in the `identity` file is cleared first, because an empty ID matches any cluster.
 // After a crash at any step the node can start, as a member of either the old cluster or the new
 // one.
-std::optional<Position> LogStore::force_new_cluster(const ClusterId& cluster,
-                                                    const Member& self,
-                                                    const kv::BumpRevision& bump,
-                                                    const HashKey& snapshot_hash_key) {
-  const Position last = impl_->row.end;
-  if (last.index.value == 0) {
-    return std::nullopt;
-  }
-  raft::RecoveredLog& recovered = impl_->log->stored.recovered;
-  Configuration configuration{.members = {}, .hash_key = snapshot_hash_key};
-  configuration.members[identity().node] = self;
-  for (const Entry& entry : recovered.entries) {
-    if (const std::optional<Configuration> old = decode_configuration_entry(entry.payload)) {
-      configuration.hash_key = old->hash_key;
-      if (const Member* member = old->find(identity().node)) {
-        configuration.members[identity().node].member_id = member->member_id;
-      }
-    }
-  }
-  const raft::HardState hard_state{.term = std::max(impl_->row.hard_state.term, last.term).next(),
-                                   .vote = std::nullopt};
-  std::vector<Entry> entries;
-  for (const kv::Command& command :
-       {kv::Command(kv::ChangeConfiguration{std::move(configuration)}), kv::Command(bump)}) {
-    const Position previous = entries.empty() ? last : position_of(entries.back());
-    const Payload payload = kv::encode_command(command);
-    entries.push_back({.index = previous.index.next(),
-                       .term = hard_state.term,
-                       .log_hash = next_log_hash(previous.log_hash, hard_state.term, payload),
-                       .payload = payload});
-  }
+void LogStore::force_new_cluster(const ClusterId& cluster, const raft::LogWrite& write) {
   raft::Identity& identity = impl_->identity();
   identity.cluster = {};
   try {
@@ -318,17 +288,14 @@ std::optional<Position> LogStore::force_new_cluster(const ClusterId& cluster,
     identity.cluster = cluster;
     Transaction transaction(impl_->log->database);
     write_identity_row(impl_->log->statements, identity);
-    impl_->append(entries);
-    impl_->row.hard_state = hard_state;
+    impl_->append(write.entries);
+    impl_->row.hard_state = write.hard_state.value();
     write_hard_state_row(impl_->log->statements, impl_->row);
     transaction.commit();
     write_identity_file(impl_->directory, {.identity = identity, .clean_shutdown = false});
   } catch (const std::exception& error) {
     abort_on_failed_write(impl_->path(), error);
   }
-  recovered.hard_state = hard_state;
-  recovered.entries.insert(recovered.entries.end(), entries.begin(), entries.end());
-  return last;
 }
 
 void LogStore::write(const raft::LogWrite& write) {

@@ -96,21 +96,10 @@ class LogStore {
   // included; StateStore provides it.
   raft::RecoveredLog release_recovered();
 
-  // Makes this node the only voter of the new cluster `cluster`, to recover from a permanent loss
-  // of quorum. Keeps all entries, committed or not, and appends two in a new term: a configuration
-  // that contains only `self`, and `bump`, which moves the MVCC revision past any lost writes. The
-  // change is atomic and durable; a failed write aborts the process.
-  //
-  // The new cluster keeps the hash key, because joining servers may replay the old entries. It is
-  // taken from a configuration in the log or, if there is none, from `snapshot_hash_key`. The
-  // numeric member ID likewise comes from the log or else from `self`.
-  //
-  // Returns the position of the last entry before the change. Returns nullopt and changes nothing
-  // if the log has never held an entry. Call it before release_recovered().
-  std::optional<Position> force_new_cluster(const ClusterId& cluster,
-                                            const Member& self,
-                                            const kv::BumpRevision& bump,
-                                            const HashKey& snapshot_hash_key);
+  // Moves this log to the new cluster `cluster`, to recover from a permanent loss of quorum. Keeps
+  // all entries, committed or not, and applies the entries and the hard state of `write`, which
+  // must have both. The change is atomic and durable; a failed write aborts the process.
+  void force_new_cluster(const ClusterId& cluster, const raft::LogWrite& write);
 
   // Applies `write` to the log and the hard state in one transaction; durable on return. Aborts the
   // process on any failure, including a full disk. Requires: the new entries continue the log.

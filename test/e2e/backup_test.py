@@ -89,7 +89,7 @@ class Backups(unittest.TestCase):
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertEqual(json.loads(result.stdout)["keys"], 1)
         first.start(*peers)
-        wait_until("leadership of the restored node", first.is_leader)
+        wait_until("the wait for the second node", lambda: "waiting for a majority" in first.stderr())
         second.start(*peers)
         wait_until("promotion of the second node", lambda: second.status() and second.status()["voter"])
         members = second.request("GET", "/v1/members?level=local").json()["members"]

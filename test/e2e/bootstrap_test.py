@@ -1,7 +1,6 @@
 """Tests cluster bootstrap, stale join addresses and peer handshakes from non-members."""
 
 import contextlib
-import os
 import shutil
 import socket
 import threading
@@ -174,7 +173,7 @@ class WipedBootstrapNode(unittest.TestCase):
                 node.start()
             for _ in range(2):
                 self.assertEqual(bootstrap_node.process.wait(15), 4)
-                self.assertIn("the new cluster has accepted writes", bootstrap_node.stderr())
+                self.assertIn("has accepted writes", bootstrap_node.stderr())
                 bootstrap_node.start()
             self.assertEqual(bootstrap_node.process.wait(15), 4)
             bootstrap_node.start("-force-new-cluster")
@@ -199,7 +198,7 @@ class WipedBootstrapNode(unittest.TestCase):
             for node in others:
                 node.start()
             self.assertEqual(bootstrap_node.process.wait(15), 4)
-            self.assertIn("has other members, but fewer", bootstrap_node.stderr())
+            self.assertIn("or has other members", bootstrap_node.stderr())
             self.assertEqual(cluster.wait_leader().get("a").json(), {"a": "1"})
 
     @staticmethod
@@ -249,19 +248,17 @@ class StaticBootstrap(unittest.TestCase):
             cluster.wait_voters(3)
             self.assertEqual(len({node.status()["cluster"] for node in nodes}), 1)
 
-    def test_a_bootstrap_node_awaiting_a_quorum_is_ready_but_rejects_requests(self):
+    def test_any_majority_forms_the_cluster_and_the_rest_joins_later(self):
         with Cluster(3) as cluster:
-            bootstrap_node = cluster.nodes[0]
-            bootstrap_node.start("-peers", http_addresses(cluster.nodes))
-            wait_until("ready", lambda: is_ready(bootstrap_node))
-            response = bootstrap_node.request("GET", "/readyz?verbose")
-            self.assertIn(b"warning: the cluster is waiting for a quorum: it has 1 of the 3 nodes in -peers",
-                          response.body)
-            for method, path in (("DELETE", "/v1/kv/a"), ("POST", "/v1/leases?ttl=1m"),
-                                 ("GET", "/v1/leases"), ("GET", "/v1/kv?prefix=a")):
-                self.assertEqual(bootstrap_node.request(method, path).status, 503, (method, path))
+            peers = http_addresses(cluster.nodes)
+            for node in cluster.nodes[1:]:
+                node.start("-peers", peers)
+            self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
+            cluster.nodes[0].start("-peers", peers)
+            cluster.wait_voters(3)
+            self.assertEqual(cluster.nodes[0].get("a").json(), {"a": "1"})
 
-    def test_M22_a_bootstrap_node_accepts_no_writes_before_a_quorum_has_joined(self):
+    def test_M22_a_node_accepts_no_writes_before_a_majority_runs(self):
         """The node can therefore rejoin an existing cluster without losing an acknowledged write."""
         with Cluster(3) as cluster:
             peers = http_addresses(cluster.nodes)
@@ -273,26 +270,29 @@ class StaticBootstrap(unittest.TestCase):
             old = cluster.nodes[0].status()["cluster"]
             for node in cluster.nodes:
                 node.kill()
-            bootstrap_node, *others = cluster.nodes
-            shutil.rmtree(bootstrap_node.directory)
-            for _ in range(2):  # The node still rejects requests after a restart.
-                bootstrap_node.start("-peers", peers)
-                wait_until("ready", lambda: is_ready(bootstrap_node))
-                rejected = bootstrap_node.put("vanish", "1")
-                error = rejected.json()["error"]
-                self.assertEqual((rejected.status, error["retryable"]), (503, True))
-                self.assertIn("1 of the 3 nodes in -peers", error["message"])
-                self.assertEqual(bootstrap_node.get("a").status, 503)
-                bootstrap_node.terminate()
-            bootstrap_node.start("-peers", peers)
-            wait_until("ready", lambda: is_ready(bootstrap_node))
+            first, *others = cluster.nodes
+            shutil.rmtree(first.directory)
+            first.start("-peers", peers)
+            wait_until("the warning", lambda: "waiting for a majority" in first.stderr())
+            self.assertFalse(is_ready(first))
+            rejected = first.put("vanish", "1")
+            self.assertEqual((rejected.status, rejected.json()["error"]["retryable"]), (503, True))
             for node in others:
                 node.start("-peers", peers)
-            wait_until("the return to the old cluster", lambda: (bootstrap_node.status() or {}).get("cluster") == old)
             cluster.wait_voters(3)
-            self.assertEqual(bootstrap_node.get("a").json(), {"a": "1"})
-            self.assertEqual(len(cluster.alive()), 3)
+            wait_until("the return to the old cluster", lambda: (first.status() or {}).get("cluster") == old)
+            self.assertEqual(first.get("a").json(), {"a": "1"})
             self.assertEqual([node.starts for node in others], [2, 2])
+
+    def test_M22_two_groups_with_different_lists_both_wait(self):
+        with Cluster(5) as cluster:
+            # Neither group has its majority before it can see that the other might get one.
+            for node in [cluster.nodes[i] for i in (0, 2, 3, 1, 4)]:
+                node.start("-peers", http_addresses(cluster.nodes[:3] if node in cluster.nodes[:2] else cluster.nodes))
+                wait_until("the start", lambda node=node: is_ready(node, "/livez"))
+            for node in cluster.nodes:
+                wait_until("the warning", lambda node=node: "peer has another member list" in node.stderr())
+            self.assertEqual([node.put("a", "1").status for node in cluster.nodes], [503] * 5)
 
     def test_a_cluster_shrunk_below_its_peer_list_still_accepts_writes(self):
         with Cluster(3) as cluster:
@@ -301,8 +301,6 @@ class StaticBootstrap(unittest.TestCase):
                 node.start("-peers", peers)
             cluster.wait_voters(3)
             first = cluster.nodes[0]
-            wait_until("removal of the awaiting-quorum file", lambda: not os.path.exists(
-                os.path.join(first.directory, "awaiting-quorum")))
             for node in cluster.nodes[:0:-1]:
                 wait_until(f"{node.id} removed", lambda node=node: first.request(
                     "DELETE", f"/v1/members/{node.id}").status in (200, 404))
@@ -314,7 +312,7 @@ class StaticBootstrap(unittest.TestCase):
     def test_a_restart_without_peers_stops_waiting_for_a_quorum(self):
         with Cluster(3) as cluster:
             first = cluster.nodes[0].start("-peers", http_addresses(cluster.nodes))
-            wait_until("ready", lambda: is_ready(first))
+            wait_until("the warning", lambda: "waiting for a majority" in first.stderr())
             self.assertEqual(first.put("a", "1").status, 503)
             first.terminate()
             first.start()

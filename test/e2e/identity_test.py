@@ -128,7 +128,7 @@ class RolledBackDisks(unittest.TestCase):
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
             cluster.wait_voters(3)
 
-    def test_M25_a_diverged_member_rejoins_and_keeps_its_old_data_aside(self):
+    def test_M25_a_diverged_member_exits_and_keeps_its_data(self):
         """A rolled-back and a lagging member form a majority that lacks writes the leader has committed."""
         with Cluster(3) as cluster:
             cluster.start()
@@ -150,17 +150,17 @@ class RolledBackDisks(unittest.TestCase):
             wait_until("an election by the stale majority", lambda: (lagging.status() or {}).get("leader"))
             self.assertEqual(lagging.put("other", "1").status, 200)
             leader.process.send_signal(signal.SIGCONT)
-            wait_until("detection of the divergence", lambda: "moved diverged data aside" in leader.stderr())
+            self.assertEqual(leader.process.wait(15), 4)
             self.assertIn("log conflicts with committed entries", leader.stderr())
-            cluster.wait_voters(3)
-            wait_until("caught up", lambda: leader.status() and
-                       leader.get("other", "local").status == 200)
-            self.assertEqual(leader.get("k").status, 404)
-            leader.terminate()
-            leader.directory = os.path.join(leader.directory, "diverged-1")
+            leader.start()
+            self.assertEqual(leader.process.wait(15), 4)
+            self.assertEqual(leader.stderr().count("move that directory aside"), 2)
+            self.assertEqual(lagging.get("k").status, 404)
+            leader.raft_port = Ports.allocate()
             leader.start("-force-new-cluster")
             wait_until("recovery of the diverged data", lambda: (leader.status() or {}).get("leader") and
                        leader.get("k").json() == {"k": "confirmed 4"})
+            self.assertEqual(lagging.put("other", "2").status, 200)
 
 
 class DuplicateIds(unittest.TestCase):
@@ -173,6 +173,7 @@ class DuplicateIds(unittest.TestCase):
             second.start("-join", http_addresses(cluster.nodes))
             self.assertEqual(second.process.wait(15), 4)
             self.assertIn("is already running; give the new server another -id", second.stderr())
+            self.assertNotIn("raft.db", os.listdir(second.directory), "the directory must be usable with another -id")
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
             cluster.wait_voters(3)
             self.assertEqual(len(cluster.alive()), 3)
@@ -256,7 +257,7 @@ class Bootstrap(unittest.TestCase):
             bootstrap_node.start()
             wait_until("the old cluster's key", lambda: bootstrap_node.status() and
                        bootstrap_node.get("a").status == 200)
-            self.assertIn("rejoining the existing cluster", bootstrap_node.stderr())
+            self.assertIn("mode=join", bootstrap_node.stderr())
             cluster.wait_voters(3)
 
     def test_the_same_peer_list_bootstraps_one_cluster_in_any_start_order(self):
@@ -304,7 +305,57 @@ class Bootstrap(unittest.TestCase):
             node.start("-force-new-cluster")
             cluster.wait_leader()
             self.assertEqual(node.status()["cluster"], forced)
-            self.assertIn("ignoring -force-new-cluster", node.stderr())
+            self.assertIn("ignoring the force flag", node.stderr())
+
+    def test_a_second_force_needs_the_confirmation_that_the_log_names(self):
+        with Cluster(2) as cluster:
+            first, second = cluster.nodes
+            first.start()
+            cluster.wait_leader()
+            first.terminate()
+            first.start("-force-new-cluster")
+            second.start("-join", http_addresses([first]))
+            cluster.wait_voters(2)
+            forced = first.status()["cluster"]
+            for node in cluster.nodes:
+                node.kill()
+            first.start("-force-new-cluster")
+            wait_until("the advice", lambda: f"-confirm-force={forced}" in first.stderr())
+            clusters = set()
+            for _ in range(2):
+                first.terminate()
+                first.start("-force-new-cluster", f"-confirm-force={forced}")
+                clusters.add(cluster.wait_leader().status()["cluster"])
+            self.assertEqual(len(clusters - {forced}), 1)
+
+    def test_M23_an_old_forced_copy_does_not_evict_a_healthy_majority(self):
+        with Cluster(3) as cluster:
+            cluster.start()
+            cluster.wait_caught_up()
+            first, *others = cluster.nodes
+            for node in cluster.nodes:
+                node.terminate()
+            first.start("-force-new-cluster")
+            cluster.wait_leader()
+            first.terminate()
+            for node in others:
+                node.start("-join", http_addresses([first]))
+            leader = cluster.wait_leader()
+            first.start()
+            wait_until("the warning", lambda: "peer address belongs to another cluster" in leader.stderr())
+            self.assertEqual(leader.put("a", "1").status, 200)
+            self.assertEqual(len(cluster.alive()), 3)
+
+    def test_a_force_evicts_the_other_members(self):
+        with Cluster(3) as cluster:
+            cluster.start()
+            cluster.wait_caught_up()
+            first, *others = cluster.nodes
+            first.terminate()
+            first.start("-force-new-cluster")
+            for node in others:
+                self.assertEqual(node.process.wait(15), 0)
+                self.assertIn("has replaced that cluster with -force-new-cluster", node.stderr())
 
 
 if __name__ == "__main__":

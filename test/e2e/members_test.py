@@ -59,7 +59,7 @@ class Members(unittest.TestCase):
             self.assertEqual(chaos(leader, "isolate").returncode, 0)
             cluster.nodes.append(joiner)
             joiner.start("-join", f"127.0.0.1:{leader.http_port}", "-join-timeout", "500ms")
-            wait_until("the join timeout", lambda: "catching up" in joiner.stderr())
+            wait_until("the join", lambda: "joined cluster" in joiner.stderr())
             with self.assertRaises(subprocess.TimeoutExpired):
                 joiner.process.wait(2)
             self.assertEqual(member(cluster, joiner)["role"], "learner")
@@ -182,15 +182,12 @@ class LostQuorum(unittest.TestCase):
             self.assertEqual(survivor.put("user", "kj2").status, 200)
             self.assertNotEqual(survivor.status()["cluster"], old)
             self.assertIn("writes not replicated to this node are lost", survivor.stderr())
-            lost.start()
-            also_lost.start()
-            wait_until("an election in the old cluster", lambda: any(
-                node.is_leader() for node in (lost, also_lost)))
-            self.assertEqual(lost.get("user").json(), {"user": "kj"})
+            for node in (lost.start(), also_lost.start()):
+                self.assertEqual(node.process.wait(15), 0)
+                self.assertIn("node0 has replaced that cluster", node.stderr())
             members = survivor.request("GET", "/v1/members").json()["members"]
             self.assertEqual([m["id"] for m in members], [survivor.id])
             for node in (lost, also_lost):
-                node.kill()
                 subprocess.run(["rm", "-rf", node.directory], check=True)
                 node.start("-join", f"127.0.0.1:{survivor.http_port}")
             cluster.wait_voters(3)

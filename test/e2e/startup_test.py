@@ -2,13 +2,11 @@
 
 import glob
 import hashlib
-import http.server
 import json
 import os
 import shutil
 import socket
 import subprocess
-import threading
 import unittest
 
 from harness import Cluster, Ports, run_graftd
@@ -31,27 +29,6 @@ def file_hashes(directory):
             with open(path, "rb") as file:
                 hashes[path] = hashlib.sha256(file.read()).hexdigest()
     return hashes
-
-
-class JoinRejectingHandler(http.server.BaseHTTPRequestHandler):
-    """Simulates a cluster that rejects every join request."""
-
-    def do_GET(self):
-        self.respond(200, b'{"cluster":"01M85CAW2ZJ1NRQTP067FSK424","members":[]}')
-
-    def do_POST(self):
-        self.rfile.read(int(self.headers.get("Content-Length") or 0))
-        self.respond(409, b'{"error":{"code":"conflict","message":"the name is taken"}}')
-
-    def respond(self, status, body):
-        self.send_response(status)
-        self.send_header("X-Graftd-Served-By", "node0")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
 
 
 NOBODY_UID = 65534
@@ -108,21 +85,6 @@ class StartupErrors(unittest.TestCase):
         port = Ports.allocate()
         run = run_graftd(*self.command("-join", f"127.0.0.1:{port}", "-join-timeout", "500ms"))
         self.assertIn(str(port), error_line(self, run, 3))
-
-    def test_a_rejected_join_exits_immediately_with_the_reason(self):
-        with http.server.ThreadingHTTPServer(("127.0.0.1", 0), JoinRejectingHandler) as server:
-            thread = threading.Thread(target=server.serve_forever, args=(0.02,))
-            thread.start()
-            try:
-                run = run_graftd(*self.command("-join", f"127.0.0.1:{server.server_port}"),
-                                 timeout=10)
-            finally:
-                server.shutdown()
-                thread.join()
-        self.assertEqual(run.returncode, 4, run.stderr)
-        self.assertIn(b"the name is taken", run.stderr)
-        remaining = os.listdir(os.path.join(self.cluster.directory, "other"))
-        self.assertNotIn("raft.db", remaining, "the directory must remain usable with another -id")
 
     def test_a_node_exits_when_its_directory_is_deleted(self):
         self.cluster.start()

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Mutation tests. For each mutant, patches a copy of one source file, links it ahead of the real object
 # file into the scenario runner and the simulator, and expects one of them to fail. Mutants in store/
-# are tested only by the simulator, with --storage real.
+# are tested only by the simulator, with --storage real, and those in core/formation with --formation.
 #
 # Usage: run.sh SOURCE_DIR WORK_DIR CXX SCENARIO_OBJECTS SIM_OBJECTS LIBRARIES [NAME...]
 #        run.sh SOURCE_DIR WORK_DIR   only check that every mutant still applies (takes a second)
@@ -195,6 +195,9 @@ test_mutant() {
   local pch_flags=(-include "$work_dir/core.hpp") run_scenarios=yes
   if [ "${file%%/*}" = store ]; then
     sim_arguments=(--storage real --seconds "$seconds_store") pch_flags=() run_scenarios=
+  fi
+  if [ "${file%/*}" = core/formation ]; then
+    sim_arguments=(--formation) run_scenarios=
   fi
   [ "$seeds_rate" -eq 0 ] || run_scenarios=
   if ! apply_mutant "$mutant" "$source_dir/$file" "$dir/mutated.cpp" 2>"$dir/log" ||

@@ -1,4 +1,5 @@
 #include "cmd/sim/simulation.hpp"
+#include "test/sim/formation/simulation.hpp"
 #include "test/sim/store/real_storage.hpp"
 #include "test/sim/workers.hpp"
 
@@ -26,6 +27,7 @@
 //   --twice             runs each seed twice and compares the trace hashes, to check determinism
 //   --forged-messages   injects forged messages from non-members instead of the other faults
 //   --etcd-membership   changes the membership often, with the requests of etcd's API
+//   --formation         simulates starts, restores and forces instead (formation/simulation.hpp)
 //
 // A complete range of at least 200 seeds also fails if a coverage counter stays at 0, because the
 // random plans then fail to exercise that situation.
@@ -53,6 +55,7 @@ struct Arguments {
   bool forged_messages = false;
   bool etcd_membership = false;
   bool auth_changes = false;
+  bool formation = false;
   bool stream = false;
   bool stream_only = false;
   std::string event_faults = "some";
@@ -88,6 +91,9 @@ std::string format_mode_flags(const Arguments& arguments) {
   if (arguments.etcd_membership) {
     flags += " --etcd-membership";
   }
+  if (arguments.formation) {
+    flags += " --formation";
+  }
   if (arguments.auth_changes) {
     flags += " --auth-changes";
   }
@@ -120,8 +126,38 @@ void print_failure(const Arguments& arguments, const Plan& plan, const RunResult
               format_mode_flags(arguments).c_str());
 }
 
+SeedResult run_formation_seed(const Arguments& arguments, std::uint64_t seed) {
+  const life_cycle::FormationResult result =
+      life_cycle::simulate_formation(seed, arguments.trace ? print_line : nullptr);
+  if (!result.violation.empty()) {
+    std::printf("FAILED seed %" PRIu64 ": %s\n", seed, result.violation.c_str());
+  }
+  return {.seed = seed,
+          .failed = !result.violation.empty(),
+          .simulated_us = result.simulated.count(),
+          .rule_counts = result.rule_counts};
+}
+
+// Prints how often each rule was decided. Returns false if one never was.
+bool print_rule_counts(const std::vector<SeedResult>& results) {
+  bool is_complete = true;
+  for (std::size_t rule = 0; rule < formation::rule_count; ++rule) {
+    std::uint64_t count = 0;
+    for (const SeedResult& result : results) {
+      count += result.rule_counts[rule];
+    }
+    const std::string name(info_of(static_cast<formation::Rule>(rule)).name);
+    std::printf("%12" PRIu64 "  %s%s\n", count, name.c_str(), count == 0 ? " NOT COVERED" : "");
+    is_complete = is_complete && count > 0;
+  }
+  return is_complete;
+}
+
 // Runs one seed. If it fails, prints its trace and replay command unless --count-failures is set.
 SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
+  if (arguments.formation) {
+    return run_formation_seed(arguments, seed);
+  }
   const auto generate_plan = arguments.forged_messages   ? random_forgery_plan
                              : arguments.etcd_membership ? random_etcd_membership_plan
                                                          : random_plan;
@@ -177,6 +213,9 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
 }
 
 std::size_t coverage_counter_count(const Arguments& arguments) {
+  if (arguments.formation) {
+    return 0;
+  }
   return arguments.storage == "real" ? counter_count : counter_count_without_storage;
 }
 
@@ -280,9 +319,11 @@ int run_range(const Arguments& arguments, std::uint64_t first, std::uint64_t las
   const auto begin = std::chrono::steady_clock::now();
   const std::vector<SeedResult> results = run_in_batches(arguments, first, last);
   const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - begin;
+  const bool covers_rules = !arguments.formation || print_rule_counts(results);
   bool passed = print_summary(arguments, results, elapsed.count());
   constexpr std::size_t seeds_for_full_coverage = 200;
   if (passed && results.size() >= seeds_for_full_coverage && results.size() == last - first + 1) {
+    passed = covers_rules;
     for (const Counter counter : missed_counters(arguments, results)) {
       std::printf("NOT COVERED: %s\n", std::string(name_of(counter)).c_str());
       passed = false;
@@ -329,6 +370,7 @@ int run_program(int argc, char** argv) {
                arguments.etcd_membership,
                "change the membership often, with the requests of etcd's API");
   app.add_flag("--auth-changes", arguments.auth_changes, "add clients that change users and roles");
+  app.add_flag("--formation", arguments.formation, "simulate starts, restores and forces instead");
   // The stream modes disable forged messages (see run_seed()), which would leave no fault to
   // inject.
   app.add_flag("--forged-messages",

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "cmd/sim/coverage.hpp"
+#include "core/formation/rules.hpp"
 #include "test/sim/timeline/leader_faults.hpp"
 
 #include <cstdint>
@@ -24,6 +25,7 @@ struct SeedResult {
   std::uint64_t stream_unknowns = 0;  // Checks that vizor's checker could not decide.
   bool stream_had_faults = false;  // Events were lost, duplicated, delayed or given a wrong time.
   TimelineStats timeline;          // Set only by graftd_timeline_sim.
+  std::array<std::uint64_t, formation::rule_count> rule_counts{};  // Set only by --formation.
 };
 
 // Whether run_seeds() abandons the remaining seeds after a seed fails.

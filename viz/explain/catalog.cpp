@@ -208,7 +208,7 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
      Signal::peer_failed},
     {"connected but not responding", Signal::peer_unresponsive},
     {"cannot connect to peer|lost connection to peer|"
-     "peer connection rejected|cannot join cluster",
+     "peer connection rejected",
      Signal::peer_failed},
 
     // The seal of Vault and OpenBao.

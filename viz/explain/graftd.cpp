@@ -129,14 +129,11 @@ void parse_member_change(RecordKind kind,
 
 // Adds the start of a node that has no data yet. Such a node logs two start lines, and this is the
 // first; "started graftd" follows.
-void add_first_start(bool bootstraps, ParsedLine& parsed) {
+void add_first_start(ParsedLine& parsed) {
   parsed.is_process_start = true;
   LogRecord& record = parsed.add(RecordKind::started);
   record.arg1 = 2;
   record.subtype = to_subtype(PriorData::none);
-  if (bootstraps) {
-    parsed.add(RecordKind::voters).text = encode_keys({parsed.self});
-  }
 }
 
 }  // namespace
@@ -156,10 +153,8 @@ void parse_graftd_line(logformat::Line& line, MemberNames& names, ParsedLine& pa
     if (mode == "bootstrap") {
       parsed.add(RecordKind::voters).text = encode_keys({parsed.self});
     }
-  } else if (message == "bootstrapping cluster from -peers") {
-    add_first_start(true, parsed);
   } else if (message == "looking for a cluster to join") {
-    add_first_start(false, parsed);
+    add_first_start(parsed);
   } else if (message == "no leader; writes are unavailable on this node") {
     add_leader_lost(0, 0, fields["duration"], parsed);
   } else if (message == "shutting down") {

@@ -37,7 +37,7 @@ TEST_CASE("without flags, etcd's defaults apply") {
   CHECK(options.id.text == "default");
   CHECK(options.data_directory == "default.etcd");
   CHECK(options.http_listen.at(0).address == HostPort{"127.0.0.1", 2379});
-  CHECK(options.initial_cluster->peer_urls.at(options.id) == Words{"http://localhost:2380"});
+  CHECK(options.initial_cluster.at(options.id) == Words{"http://localhost:2380"});
   CHECK(options.replica.election_timeout == 1s);
   CHECK(options.replica.history_retention == 0s);
   CHECK(options.quota_bytes <= options.memory_limit.usable_bytes / 3);

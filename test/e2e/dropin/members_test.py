@@ -53,7 +53,7 @@ class Forming(MembersTestCase):
             self.assert_rejected(third, "re-configuration failed due to not enough started members",
                                  "member", "remove", id_of(second, third))
             late.start("--initial-cluster-token=other")
-            wait_until("a warning", lambda: "peer has another --initial-cluster or token" in late.log())
+            wait_until("a warning", lambda: "was created from another --initial-cluster or token" in late.log())
             late.kill()
             late.start().wait_ready()
             self.assertEqual(late.json("get", "k")["header"]["member_id"], unstarted["ID"])

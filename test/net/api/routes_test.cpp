@@ -308,8 +308,6 @@ TEST_CASE("a malformed join request is rejected") {
                            R"({"addr":"http://a:1/x","id":"n"})",
                            R"({"addr":"a:1","id":"n","haddr":"x"})",
                            R"({"addr":"a:1","id":"n","storage_id":"xyz"})",
-                           R"({"addr":"a:1","id":"n","storage_id":""})",
-                           R"({"addr":"a:1","id":"n","storage_id":"00000000000000001"})",
                            R"({"addr":"a:1","id":7})",
                            R"({"addr":"a:1","id":"n","id":"m"})",
                            R"({"addr":"a:1","id":"n","voter":"yes"})"}) {
@@ -322,25 +320,6 @@ TEST_CASE("a malformed join request is rejected") {
               "POST", "/join", R"({"addr":"a:1","id":")" + std::string(size, 'n') + "\"}")) ==
           status);
   }
-}
-
-TEST_CASE("a request from make_join_request parses back to the same join") {
-  const kv::JoinRequest join{.id = {"node1"},
-                             .raft_address = "[::1]:12000",
-                             .http_address = "node1:11000",
-                             .storage_id = {0x1b4e28ba2fa10000}};
-  const http::Request request = make_join_request(join, std::chrono::milliseconds(1500));
-  CHECK(request.method == "POST");
-  CHECK(request.target == "/join?timeout=1500ms");
-  const auto parsed = parse_as<kv::JoinRequest>(request);
-  CHECK(parsed.id == join.id);
-  CHECK(parsed.raft_address == join.raft_address);
-  CHECK(parsed.http_address == join.http_address);
-  CHECK(parsed.storage_id == join.storage_id);
-  CHECK(to_text(join.storage_id) == "1b4e28ba2fa10000");
-  const auto bare = parse_as<kv::JoinRequest>(
-      make_join_request({.id = {"n"}, .raft_address = "a:1"}, std::chrono::seconds(1)));
-  CHECK(bare.storage_id.value == 0);
 }
 
 TEST_CASE("the addresses in a join request are normalized to host:port") {

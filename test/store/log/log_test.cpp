@@ -1,5 +1,6 @@
 #include "store/log/log.hpp"
 
+#include "core/formation/formation.hpp"
 #include "core/kv/command.hpp"
 #include "store/data_directory.hpp"
 #include "store/log/files.hpp"
@@ -363,6 +364,15 @@ void make_old_member(const std::string& path) {
 
 const Member sole_voter{.role = MemberRole::voter, .raft_address = "h:1", .http_address = "h:2"};
 
+void force(LogStore& log) {
+  raft::RecoveredLog recovered = log.release_recovered();
+  log.force_new_cluster(
+      {"new"},
+      formation::append_first_entries(recovered,
+                                      {.members = {{node0, sole_voter}}, .hash_key = {3, 4}},
+                                      kv::BumpRevision{.amount = 7}));
+}
+
 }  // namespace
 
 TEST_CASE("a forced new cluster keeps all entries and has one voter, a new ID and a later term") {
@@ -373,12 +383,8 @@ TEST_CASE("a forced new cluster keeps all entries and has one voter, a new ID an
     store::DataDirectory directory(path);
     CHECK(LogStore::stored_node_id(directory) == node0);
     LogStore log = LogStore::open(directory, node0);
-    const std::optional<Position> last =
-        log.force_new_cluster({"new"}, sole_voter, {.amount = 7}, {3, 4});
-    REQUIRE(last.has_value());
-    CHECK(last->index == Index{3});
+    force(log);
     CHECK(log.identity().cluster == ClusterId{"new"});
-    CHECK(log.release_recovered().entries.size() == 5);
   }
   store::DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
@@ -395,13 +401,7 @@ TEST_CASE("a forced new cluster keeps all entries and has one voter, a new ID an
         kv::Command(kv::BumpRevision{.amount = 7}));
 }
 
-TEST_CASE("forcing a new cluster fails on an empty log and changes nothing") {
-  const ScratchDirectory scratch;
-  const std::string path = scratch / "data";
-  store::DataDirectory directory(path);
-  LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
-  CHECK_FALSE(log.force_new_cluster({"new"}, sole_voter, {.amount = 7}, {3, 4}).has_value());
-  CHECK(log.identity().cluster == new_identity("node0").cluster);
+TEST_CASE("an empty directory has no stored node ID") {
   const ScratchDirectory empty;
   store::DataDirectory empty_directory(empty / "nobody");
   CHECK_THROWS_AS(LogStore::stored_node_id(empty_directory), store::StoreError);
@@ -423,7 +423,8 @@ TEST_CASE("a crash while forcing a new cluster leaves a usable directory") {
   store::DataDirectory directory(path);
   LogStore log = LogStore::open(directory, node0);
   CHECK(log.identity().cluster == ClusterId{"old"});
-  CHECK(log.force_new_cluster({"new"}, sole_voter, {.amount = 7}, {3, 4}).has_value());
+  force(log);
+  CHECK(log.identity().cluster == ClusterId{"new"});
 }
 
 }  // namespace graftd::test

@@ -121,7 +121,6 @@ TEST_CASE("-log-format json yields the same observations as the text format") {
 
 TEST_CASE("a graftd log shows which node bootstrapped the cluster, and no unknown durations") {
   const std::string log =
-      "2026-12-21T12:28:16.679Z node0 info: bootstrapping cluster from -peers quorum=2/3\n"
       "2026-12-21T12:28:16.701Z node0 info: started graftd version=0.1.0 mode=bootstrap\n"
       "2026-12-21T12:28:16.710Z node0 info: elected leader term=2 votes=1/1 voted_by=node0 "
       "reason=election\n"

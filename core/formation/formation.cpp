@@ -1,0 +1,275 @@
+#include "core/formation/formation.hpp"
+
+#include "core/ensure.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace graftd::formation {
+
+namespace {
+
+constexpr Duration survey_timeout = std::chrono::seconds(2);
+// The survey before a member starts must not delay it much if another member's machine is down.
+constexpr Duration start_survey_timeout = std::chrono::milliseconds(300);
+// Anyone can add an address by sending a handshake. A real member dials again.
+constexpr std::size_t dialers_max = 16;
+constexpr std::size_t forced_from_max = 16;
+
+// Returns the peer addresses of the members, or of all but `excluded`.
+std::vector<Endpoint> endpoints_of(const Configuration& configuration, const NodeId& excluded) {
+  std::vector<Endpoint> endpoints;
+  for (const auto& [name, member] : configuration.members) {
+    if (name == excluded) {
+      continue;
+    }
+    endpoints.push_back({member.raft_address});
+    for (const std::string& url : member.peer_urls) {
+      endpoints.push_back({address_of_url(url)});
+    }
+  }
+  return endpoints;
+}
+
+}  // namespace
+
+Formation::Formation(Settings settings, Record record)
+    : settings_(std::move(settings)), record_(std::move(record)) {
+  ensure(record_.stage != Record::Stage::restoring, "a node does not start on a partial restore");
+  record_.has_forced = record_.has_forced && settings_.force;
+  for (const auto* members : {&settings_.members, &record_.backup_members}) {
+    std::ranges::transform(*members, std::back_inserter(known_names_), &UnstartedMember::name);
+  }
+  adopt_backup_members();
+}
+
+Survey Formation::begin_survey(Instant now, const View& view) {
+  surveyed_at_ = now;
+  if (!searching_since_) {
+    searching_since_ = hopeful_at_ = now;
+  }
+  // While it catches up, a node passes through configurations from before it was added.
+  const bool is_listed = lists_store(view.configuration, view);
+  was_listed_ = was_listed_ || is_listed;
+  if (is_listed || (known_members_.members.empty() && !is_restored())) {
+    known_members_ = view.configuration;
+  }
+  const bool has_doubt = !view.has_leader || is_forming(view) || view.disputed_entry ||
+                         suspected_rule_ || surveys_due_ > 0;
+  surveys_due_ = std::max(surveys_due_ - 1, 0);
+  if (!has_doubt) {
+    dialers_.clear();
+    return {};
+  }
+  // A clone finds the original at the address that the cluster has for this node.
+  const bool is_starting = view.has_data && !view.is_running && !is_restored();
+  std::vector<Endpoint> endpoints =
+      endpoints_of(known_members_, is_starting ? NodeId{} : settings_.name);
+  std::ranges::copy(configured_endpoints(), std::back_inserter(endpoints));
+  std::ranges::copy(dialers_, std::back_inserter(endpoints));
+  std::set<Endpoint> distinct(endpoints.begin(), endpoints.end());
+  distinct.erase({""});
+  return {
+      .endpoints = {distinct.begin(), distinct.end()},
+      .query = {.entry_index = view.disputed_entry.value_or(Position{}).index},
+      .timeout = is_starting && last_rule_ == Rule::listen ? start_survey_timeout : survey_timeout};
+}
+
+Decision Formation::decide(Instant now, const View& view, const std::vector<Report>& all_reports) {
+  if (record_.stage == Record::Stage::discarding) {
+    ensure(view.cluster.text.empty(), "a discarded store was deleted");
+    record_.stage = Record::Stage::ordinary;
+  }
+  // A dialer proves nothing by its handshake, but its cluster may really list this node.
+  Reports reports = all_reports;
+  std::erase_if(reports, [&](const Report& other) {
+    return is_dialer(other.endpoint) && !other.configuration.contains(settings_.name) &&
+           last_rule_ != Rule::join;
+  });
+  const bool wants_force = settings_.force && !view.is_running;
+  Decision decision{Rule::run};
+  if (wants_force && !view.has_data) {
+    decision = {Rule::nothing_to_force};
+  } else if (view.is_running || (view.has_data && (!is_restored() || wants_force))) {
+    decision = confirm(now, decide_as_member(view, reports));
+  } else if (last_rule_ != Rule::create) {
+    decision = confirm(now, decide_as_newcomer(now, view, reports));
+  }
+  apply(now, view, decision);
+  last_rule_ = decision.rule;
+  return decision;
+}
+
+Decision Formation::confirm(Instant now, Decision decision) {
+  // The node's own log and record cannot be stale.
+  const bool is_certain = decision.evidence.node.text.empty() && decision.action() == Action::exit;
+  if (!info_of(decision.rule).needs_confirmation || is_certain) {
+    // Each rejection follows a join.
+    if (decision.rule != Rule::join) {
+      suspected_rule_.reset();
+    }
+    return decision;
+  }
+  if (std::exchange(suspected_rule_, decision.rule) != decision.rule) {
+    suspected_since_ = now;
+  }
+  if (now - suspected_since_ < confirmation_period) {
+    decision.rule = Rule::suspect;
+  }
+  return decision;
+}
+
+void Formation::apply(Instant now, const View& view, const Decision& decision) {
+  const Report& evidence = decision.evidence;
+  const Action action = decision.action();
+  if (!view.has_data && settings_.may_create && evidence.is_established &&
+      evidence.configuration.contains(settings_.name) && record_.lineage.backup_id == 0) {
+    // The members stop dialing this node if it is removed, while its supervisor keeps restarting
+    // it.
+    record_.has_seen_cluster = true;
+  }
+  if (action == Action::discard || decision.rule == Rule::rejected) {
+    ensure(!view.is_running, "no replica runs on a store that is discarded");
+    record_.stage = Record::Stage::discarding;
+    record_.created_here = false;
+    record_.has_seen_cluster = evidence.is_established && settings_.may_create;
+    record_.lineage = {.backup_id = record_.lineage.backup_id};
+    known_members_ = {};
+    was_listed_ = false;
+    hopeful_at_ = now;
+  } else if (action == Action::prepare) {
+    record_.has_seen_cluster = evidence.is_established;
+  } else if (action == Action::create) {
+    record_.created_here = !is_restored();
+    record_.has_seen_cluster = false;
+    record_.lineage.admits_any_copy =
+        is_restored() && settings_.members.size() == 1 && record_.backup_members.empty();
+  } else if (action == Action::force) {
+    record_ = {.has_forced = settings_.force, .lineage = forced_lineage(view)};
+    has_just_forced_ = true;
+  } else if (action == Action::run) {
+    record_.stage = Record::Stage::ordinary;
+    surveys_due_ = 1;  // A node that is alone leads at once, and would never check its endpoints.
+  } else if (decision.rule == Rule::diverged) {
+    // After a restart, the leader would overwrite the entries, which are no longer known to be
+    // committed.
+    record_.stage = Record::Stage::diverged;
+  }
+  if (decision.rule == Rule::joined) {
+    record_.lineage = evidence.lineage;
+    record_.has_seen_cluster = evidence.is_established;
+    known_members_ = evidence.configuration;
+  }
+}
+
+// A force on a restored store is the way to restore to other members, whose copies may then join.
+Lineage Formation::forced_lineage(const View& view) const {
+  Lineage lineage = record_.lineage;
+  if (std::erase(lineage.forced_from, view.cluster) == 0) {  // Otherwise it was interrupted.
+    lineage.admitted = is_restored() ? known_names_ : std::vector<std::string>();
+    lineage.admits_any_copy = is_restored() && record_.backup_members.empty();
+  }
+  lineage.forced_from.push_back(view.cluster);
+  if (lineage.forced_from.size() > forced_from_max) {
+    lineage.forced_from.erase(lineage.forced_from.begin());
+  }
+  return lineage;
+}
+
+void Formation::on_dialed(const std::string& address) {
+  const Endpoint dialer{address_of_url(address)};
+  surveys_due_ = std::max(surveys_due_, 1);
+  if (std::ranges::count(dialers_, dialer) == 0) {
+    dialers_.push_back(dialer);
+  }
+  if (dialers_.size() > dialers_max) {
+    dialers_.pop_front();
+  }
+}
+
+Report Formation::report(const View& view) const {
+  Report own{
+      .node = settings_.name, .peer_address = settings_.peer_address, .lineage = record_.lineage};
+  if (!view.is_running) {
+    own.list_id = listed_member_id("");
+    for (const UnstartedMember& member : settings_.members) {
+      if (!member.is_learner) {
+        own.voters.push_back(member.name);
+      }
+    }
+    own.listed_as = settings_.listed_as;
+    own.can_create = can_create();
+    own.candidate = candidate_;
+    return own;
+  }
+  own.cluster = view.cluster;
+  own.storage_id = view.storage_id;
+  own.configuration = view.configuration;
+  own.configuration_index = view.configuration_index;
+  own.is_committed = view.is_committed;
+  own.is_current = view.is_current;
+  own.is_leader = view.is_leader;
+  own.is_established = !is_forming(view);
+  own.has_just_forced = has_just_forced_;
+  own.last_index = view.last_index;
+  return own;
+}
+
+bool Formation::admits(const View& view, const Query& query) const {
+  const Member* namesake = view.configuration.find(query.join->id);
+  const bool is_copy = record_.lineage.admits(query.join->id, query.backup_id);
+  const bool is_retry = namesake != nullptr && (namesake->is_pending_voter() ||
+                                                namesake->storage_id == query.join->storage_id);
+  return settings_.joins_freely || query.join->member_id != 0 || is_copy || is_retry;
+}
+
+Query Formation::join_query(const Decision& decision, kv::JoinRequest self) const {
+  self.member_id = decision.member_id;
+  self.add_only = true;
+  return {.join = std::move(self),
+          .cluster = decision.evidence.cluster,
+          .backup_id = record_.lineage.backup_id};
+}
+
+// A node that joins late passes through the forming configurations, and at first has none.
+bool Formation::is_forming(const View& view) const {
+  return (view.configuration.is_forming || view.configuration.members.empty()) &&
+         !record_.has_seen_cluster;
+}
+
+// The log may also list an earlier node with the same name.
+bool Formation::lists_store(const Configuration& configuration, const View& view) const {
+  const Member* member = configuration.find(settings_.name);
+  return member != nullptr && view.storage_id != StorageId{} &&
+         member->storage_id == view.storage_id;
+}
+
+// Returns true if only a handshake has told this node about `endpoint`.
+bool Formation::is_dialer(const Endpoint& endpoint) const {
+  return std::ranges::count(configured_endpoints(), endpoint) == 0 &&
+         std::ranges::count(endpoints_of(known_members_, {}), endpoint) == 0;
+}
+
+raft::LogWrite append_first_entries(raft::RecoveredLog& log,
+                                    const Configuration& members,
+                                    const std::optional<kv::BumpRevision>& bump) {
+  Position last = log.entries.empty() ? log.base : position_of(log.entries.back());
+  const Term term = std::max(log.hard_state.term, last.term).next();
+  raft::LogWrite write;
+  write.hard_state = log.hard_state = {term, std::nullopt};
+  const auto append = [&](const Payload& payload) {
+    write.entries.push_back({.index = last.index.next(),
+                             .term = term,
+                             .log_hash = next_log_hash(last.log_hash, term, payload),
+                             .payload = payload});
+    log.entries.push_back(write.entries.back());
+    last = position_of(write.entries.back());
+  };
+  append(encode_configuration_entry(members));
+  if (bump) {
+    append(kv::encode_command(*bump));
+  }
+  return write;
+}
+
+}  // namespace graftd::formation

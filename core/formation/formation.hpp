@@ -1,0 +1,193 @@
+#pragma once
+
+// Decides how a node forms, joins and checks its cluster. docs/internals/formation.md lists the
+// rules, and the simulator runs them (test/sim/formation).
+//
+// A node with an empty data directory cannot know whether it is the first node of a new cluster or
+// a member that lost its disk. A node with data cannot know whether its cluster has since removed
+// it or was replaced. So a node *surveys* the peer ports that it knows, and decide() maps the
+// reports and the node's own state to one Rule, whose Action the caller executes:
+//
+//   do { survey; decision = decide(); save record() if it has changed; execute; } until run or exit
+//
+// The same loop continues, once a second, while the replica runs.
+//
+// A new cluster starts from a *member list*. Each waiting node names a candidate among those with
+// the same list. A candidate that a majority names creates the cluster, with itself as the only
+// voter and a place (UnstartedMember) for each other listed member. Two candidates can both succeed
+// if a node changes its choice, so safety rests on these rules instead:
+//
+// * A cluster serves no client while it is *forming*: until a majority of the listed voters are
+//   voters in it. From then on it is *established*.
+// * A node leaves a forming cluster only for an established one, or as its only member. Two
+//   clusters therefore never both collect a majority of one list.
+// * A node does not take part in creating a cluster while it knows of an established one, or of a
+//   peer that could create one from another list.
+// * A store is deleted only while no replica runs on it, and only if it can hold no acknowledged
+//   write. In every other conflict the node exits, and the operator decides.
+//
+// Data from elsewhere enters as a store in Record::Stage::restored. Such a node is a newcomer that
+// is preferred as the candidate. The others give up their copies and receive the candidate's.
+//
+// The class performs no I/O and reads no clock. Not thread-safe.
+
+#include "core/formation/record.hpp"
+#include "core/formation/report.hpp"
+#include "core/formation/rules.hpp"
+#include "core/kv/command.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace graftd::formation {
+
+// How long a node listens for members that dial it before it takes part in creating a cluster. This
+// exceeds the longest interval at which members redial: peers::Limits::redial_max plus its jitter.
+constexpr Duration listen_period = std::chrono::milliseconds(700);
+// See RuleInfo::needs_confirmation.
+constexpr Duration confirmation_period = std::chrono::milliseconds(1500);
+
+// What the operator has configured.
+struct Settings {
+  NodeId name;
+  std::string peer_address;  // The advertised "host:port".
+  // The member list, sorted by name. It includes this node. A member without peer URLs
+  // has its client address as its name.
+  std::vector<UnstartedMember> members{};
+  std::string listed_as{};       // The name of this node in `members`.
+  std::string token{};           // Lists with different tokens are different.
+  std::vector<Endpoint> join{};  // Further places to look for the cluster.
+  bool may_create = true;        // If false, the node creates a cluster only from restored data.
+  // If true, a node needs no reserved place to join, and can replace a member that lost its data.
+  bool joins_freely = false;
+  Duration join_timeout{};  // How long a node that can create no cluster looks for one.
+  bool force = false;       // Force a new cluster, unless that was done since this was last false.
+  ClusterId confirmed_cluster{};  // Force a new cluster in any case if the store is of this one.
+};
+
+// The questions of one round.
+struct Survey {
+  std::vector<Endpoint> endpoints;
+  Query query{};
+  Duration timeout{};
+};
+
+struct Decision {
+  Rule rule;
+  Report evidence{};  // The report that the rule rests on, if there is one.
+  // With Rule::join, the reserved place to claim. With Rule::lost_data, the member that has it.
+  std::uint64_t member_id = 0;
+
+  Action action() const { return info_of(rule).action; }
+};
+
+// One object serves a process from its start to its exit, across restarts of the replica.
+class Formation {
+ public:
+  // `record` is the stored one. Requires: its stage is not `restoring`, and the store has been
+  // deleted if the stage is `discarding`.
+  Formation(Settings settings, Record record);
+
+  // Returns whom to ask, and what, before the next decide(). There are no endpoints while a running
+  // node has no reason for doubt. After Action::wait or Action::restart, call this again; after any
+  // other action but `join`, pass the same reports again.
+  Survey begin_survey(Instant now, const View& view);
+
+  // Returns what to do. Make record() durable before doing it.
+  Decision decide(Instant now, const View& view, const std::vector<Report>& reports);
+
+  const Record& record() const { return record_; }
+
+  // Reports that a node of another cluster has dialed this node by name, from the peer address
+  // `address`. The handshake may be forged.
+  void on_dialed(const std::string& address);
+
+  // Reports that a member has rejected this node's handshake.
+  void on_link_rejected() { surveys_due_ = surveys_after_rejection; }
+
+  // Returns the response to a query. The caller fills in Report::entry_term.
+  Report report(const View& view) const;
+  // Returns true if a running member may submit `query.join`, which must be set.
+  bool admits(const View& view, const Query& query) const;
+
+  // Returns the query for Action::join. `self` describes this node and its prepared store.
+  Query join_query(const Decision& decision, kv::JoinRequest self) const;
+  // Returns the configuration for Action::create. `self` is this node as a voter.
+  Configuration first_configuration(Member self, const HashKey& hash_key) const;
+
+ private:
+  using Reports = std::vector<Report>;
+
+  // A rejected handshake is reported only once, and a single survey may time out.
+  static constexpr int surveys_after_rejection = 3;
+
+  // member_list.cpp
+  void adopt_backup_members();
+  const UnstartedMember* own_entry() const;
+  std::uint64_t listed_member_id(const std::string& name) const;
+  std::vector<Endpoint> configured_endpoints() const;
+  std::uint64_t find_place(const Configuration& configuration) const;
+
+  // newcomer.cpp
+  Decision decide_as_newcomer(Instant now, const View& view, const Reports& reports);
+  const Report* choose_cluster(const View& view, const Reports& reports) const;
+  Decision enter(const View& view, const Report& cluster) const;
+  Decision find_admission(const Report& cluster) const;
+  bool may_claim(const Report& cluster, std::uint64_t place) const;
+  void update_rivals(const Reports& reports);
+  Decision elect(Instant now, const View& view, Reports reports);
+  bool can_create() const;
+
+  // member.cpp
+  Decision decide_as_member(const View& view, const Reports& reports) const;
+  std::optional<Decision> check_replaced(const View& view, const Reports& reports) const;
+  std::optional<Decision> check_membership(const View& view, const Reports& reports) const;
+  std::optional<Decision> check_other_clusters(const View& view, const Reports& reports) const;
+  Decision find_warning(const View& view, const Reports& reports) const;
+
+  // formation.cpp
+  Decision confirm(Instant now, Decision decision);
+  void apply(Instant now, const View& view, const Decision& decision);
+
+  Lineage forced_lineage(const View& view) const;
+
+  bool is_restored() const { return record_.stage == Record::Stage::restored; }
+
+  bool is_forming(const View& view) const;
+  bool lists_store(const Configuration& configuration, const View& view) const;
+  bool is_dialer(const Endpoint& endpoint) const;
+
+  Settings settings_;
+  Record record_;
+  std::vector<std::string> known_names_;   // Those in the configured list and in the backup.
+  bool defers_to_backup_members_ = false;  // They can create the cluster without this node.
+  Configuration known_members_;            // The latest nonempty configuration of its cluster.
+  bool was_listed_ = false;                // Its own log has listed this store.
+  std::deque<Endpoint> dialers_;
+  // The endpoints whose latest report forbids creating a cluster. A node does not respond while it
+  // creates one, so its silence changes nothing.
+  std::set<Endpoint> rivals_;
+  std::string candidate_;
+  Instant candidate_seen_at_;
+  std::optional<Instant> searching_since_;
+  Instant surveyed_at_;
+  Instant hopeful_at_;  // When waiting last had a prospect of success.
+  int surveys_due_ = 0;
+  bool has_just_forced_ = false;
+  Rule last_rule_ = Rule::listen;
+  std::optional<Rule> suspected_rule_;
+  Instant suspected_since_;
+};
+
+// Appends the first entries of a created or forced cluster to `log`, in a new term: `members` and,
+// if it is set, `bump`. Returns the write that makes the same change to the store.
+raft::LogWrite append_first_entries(raft::RecoveredLog& log,
+                                    const Configuration& members,
+                                    const std::optional<kv::BumpRevision>& bump = std::nullopt);
+
+}  // namespace graftd::formation

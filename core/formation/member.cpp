@@ -1,0 +1,149 @@
+// The rules for a member: a node whose replica runs, or whose store has a log of its cluster.
+#include "core/formation/formation.hpp"
+
+#include <algorithm>
+
+namespace graftd::formation {
+
+namespace {
+
+bool lacks_entry(const Report& leader, const Position& entry) {
+  return leader.entry_term != Term{} ? leader.entry_term != entry.term
+                                     : leader.last_index < entry.index;
+}
+
+}  // namespace
+
+Decision Formation::decide_as_member(const View& view, const Reports& reports) const {
+  const std::vector<ClusterId>& forced_from = record_.lineage.forced_from;
+  const bool was_interrupted = !forced_from.empty() && forced_from.back() == view.cluster;
+  if (!view.is_running && (was_interrupted || settings_.confirmed_cluster == view.cluster)) {
+    return {Rule::force};
+  }
+  if (const std::optional<Decision> replaced = check_replaced(view, reports)) {
+    return *replaced;
+  }
+  if (!view.is_running && settings_.force && !record_.has_forced) {
+    return {Rule::force};
+  }
+  if (const std::optional<Decision> conflict = check_membership(view, reports)) {
+    return *conflict;
+  }
+  if (const std::optional<Decision> conflict = check_other_clusters(view, reports)) {
+    const bool must_stop = view.is_running && conflict->action() == Action::discard;
+    return must_stop ? Decision{Rule::stop_to_leave, conflict->evidence} : *conflict;
+  }
+  if (view.is_running) {
+    return find_warning(view, reports);
+  }
+  return {settings_.force && !has_just_forced_ ? Rule::ignore_force : Rule::run};
+}
+
+// As in etcd, a force removes the other members, which would otherwise keep accepting writes. But a
+// forced store that is started again later may be an old copy, from a force that the operator has
+// taken back. It must not stop a cluster that works.
+std::optional<Decision> Formation::check_replaced(const View& view, const Reports& reports) const {
+  const bool has_leader = view.has_leader || std::ranges::any_of(reports, [&](const Report& other) {
+                            return other.cluster == view.cluster && other.is_current;
+                          });
+  for (const Report& other : reports) {
+    if (std::ranges::count(other.lineage.forced_from, view.cluster) == 0) {
+      continue;
+    }
+    // A copy that was forced at another address has not taken the member's place.
+    const Member* member = known_members_.find(other.node);
+    const bool was_member =
+        member != nullptr && member->storage_id == other.storage_id && !is_dialer(other.endpoint);
+    if (was_member && other.has_just_forced) {
+      return Decision{Rule::evicted, other};
+    }
+    if (lists_store(other.configuration, view) ||
+        (!has_leader && (was_member || other.configuration.contains(settings_.name)))) {
+      return Decision{Rule::replaced, other};
+    }
+  }
+  return std::nullopt;
+}
+
+// A node that was partitioned, down or deposed when it was removed never learns that through Raft.
+std::optional<Decision> Formation::check_membership(const View& view,
+                                                    const Reports& reports) const {
+  if (record_.stage == Record::Stage::diverged) {
+    return Decision{Rule::diverged};
+  }
+  if (was_listed_ && view.is_committed && !view.configuration.contains(settings_.name)) {
+    return Decision{Rule::removed};
+  }
+  const Report* newest = nullptr;
+  for (const Report& other : reports) {
+    if (other.cluster != view.cluster) {
+      continue;
+    }
+    if (!view.is_running && other.storage_id == view.storage_id) {
+      return Decision{Rule::clone, other};
+    }
+    if (view.disputed_entry && other.is_leader && lacks_entry(other, *view.disputed_entry)) {
+      return Decision{Rule::diverged, other};
+    }
+    if (other.is_current && other.is_committed &&
+        (newest == nullptr || other.configuration_index > newest->configuration_index)) {
+      newest = &other;
+    }
+  }
+  if (!view.has_leader && newest != nullptr && !lists_store(newest->configuration, view)) {
+    return Decision{Rule::removed, *newest};
+  }
+  return std::nullopt;
+}
+
+// Cluster IDs sort by creation time.
+std::optional<Decision> Formation::check_other_clusters(const View& view,
+                                                        const Reports& reports) const {
+  const std::size_t own_size = view.configuration.members.size();
+  const bool is_alone = own_size == 1 && lists_store(view.configuration, view);
+  for (const Report& other : reports) {
+    const std::size_t size = other.configuration.members.size();
+    const std::uint64_t backup_id = record_.lineage.backup_id;
+    if (size == 0 || other.cluster == view.cluster ||
+        (backup_id != 0 && backup_id != other.lineage.backup_id)) {
+      continue;
+    }
+    const bool is_older = other.cluster < view.cluster;
+    if (is_forming(view)) {
+      const bool is_ahead = size > 1 || is_older || other.lineage.backup_id != backup_id;
+      const bool has_place = other.is_current && other.is_committed &&
+                             may_claim(other, find_place(other.configuration));
+      if (other.is_established || (is_alone && is_ahead && has_place)) {
+        return Decision{Rule::leave_forming, other};
+      }
+    } else if (record_.created_here && other.is_established && other.is_current &&
+               other.configuration.contains(settings_.name)) {
+      if (is_alone) {
+        // Only the stopped store shows for certain whether there was a write.
+        const bool may_leave = view.is_running || !view.may_have_writes;
+        return Decision{may_leave ? Rule::leave_duplicate : Rule::duplicate, other};
+      }
+      if (is_older && own_size < size) {
+        return Decision{Rule::duplicate, other};
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+Decision Formation::find_warning(const View& view, const Reports& reports) const {
+  const auto foreign = std::ranges::find_if(reports, [&](const Report& other) {
+    return !other.cluster.text.empty() && other.cluster != view.cluster &&
+           !is_dialer(other.endpoint);
+  });
+  if (is_forming(view)) {
+    return {!view.has_leader || foreign != reports.end() ? Rule::stalled : Rule::stay};
+  }
+  if (settings_.force && !view.has_leader) {
+    return {Rule::force_needs_confirmation};
+  }
+  return foreign != reports.end() ? Decision{Rule::foreign_endpoint, *foreign}
+                                  : Decision{Rule::stay};
+}
+
+}  // namespace graftd::formation

@@ -1,0 +1,113 @@
+// The parts of Formation that interpret the member list.
+#include "core/digest.hpp"
+#include "core/formation/formation.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace graftd::formation {
+
+namespace {
+
+// Returns true if `members` has one with the name and a peer address of `member`.
+bool includes(const std::vector<UnstartedMember>& members, const UnstartedMember& member) {
+  return std::ranges::any_of(members, [&](const UnstartedMember& other) {
+    return other.name == member.name &&
+           std::ranges::find_first_of(
+               other.peer_urls, member.peer_urls, {}, address_of_url, address_of_url) !=
+               other.peer_urls.end();
+  });
+}
+
+}  // namespace
+
+// etcd ignores its member list once it has data, so the list of a migrated member may be stale. The
+// members of the backup are the same in every restored copy.
+void Formation::adopt_backup_members() {
+  std::vector<UnstartedMember> backup = record_.backup_members;
+  const UnstartedMember* own = own_entry();
+  // A single member must not create a cluster alone if its list has further ones.
+  if (backup.size() < 2 || own == nullptr) {
+    return;
+  }
+  if (!includes(backup, *own)) {
+    std::erase_if(backup, [](const UnstartedMember& member) { return member.is_learner; });
+    const auto listed = std::ranges::count_if(
+        settings_.members, [&](const UnstartedMember& member) { return includes(backup, member); });
+    defers_to_backup_members_ = 2 * listed > std::ssize(backup);
+    return;
+  }
+  // The migration may turn peer TLS on or off.
+  const std::string scheme = own->peer_urls.front().substr(0, own->peer_urls.front().find(':'));
+  for (UnstartedMember& member : backup) {
+    for (std::string& url : member.peer_urls) {
+      url = scheme + url.substr(url.find(':'));
+    }
+  }
+  settings_.join = configured_endpoints();
+  settings_.members = std::move(backup);
+}
+
+const UnstartedMember* Formation::own_entry() const {
+  const auto own =
+      std::ranges::find(settings_.members, settings_.listed_as, &UnstartedMember::name);
+  return own != settings_.members.end() ? &*own : nullptr;
+}
+
+// The ID depends on the token and the whole list, so that only a node with both can claim it.
+std::uint64_t Formation::listed_member_id(const std::string& name) const {
+  Digest digest = digest_of(settings_.token);
+  for (const UnstartedMember& member : settings_.members) {
+    digest = digest_of(member.name, digest);
+    for (const std::string& url : std::set(member.peer_urls.begin(), member.peer_urls.end())) {
+      digest = digest_of(url, digest);
+    }
+  }
+  return std::max<std::uint64_t>(digest_of(name, digest).value, 1);
+}
+
+std::vector<Endpoint> Formation::configured_endpoints() const {
+  std::vector<Endpoint> endpoints = settings_.join;
+  for (const UnstartedMember& member : settings_.members) {
+    if (member.name == settings_.listed_as) {
+      continue;
+    }
+    if (member.peer_urls.empty()) {
+      endpoints.push_back({.address = member.name, .is_client_address = true});
+    }
+    for (const std::string& url : member.peer_urls) {
+      endpoints.push_back({address_of_url(url)});
+    }
+  }
+  return endpoints;
+}
+
+// Returns the ID of the started or unstarted member that is meant to be this node, or 0.
+std::uint64_t Formation::find_place(const Configuration& configuration) const {
+  if (const UnstartedMember* own = own_entry()) {
+    if (const std::uint64_t id = listed_member_id(own->name);
+        configuration.unstarted.contains(id)) {
+      return id;
+    }
+    for (const std::string& url : own->peer_urls) {
+      if (const std::uint64_t id = configuration.owner_of_peer_url(url); id != 0) {
+        return id;
+      }
+    }
+  }
+  return configuration.owner_of_peer_url(settings_.peer_address);
+}
+
+Configuration Formation::first_configuration(Member self, const HashKey& hash_key) const {
+  Configuration first{.members = {}, .hash_key = hash_key};
+  for (const UnstartedMember& member : settings_.members) {
+    first.unstarted[listed_member_id(member.name)] = member;
+  }
+  self.member_id = listed_member_id(settings_.listed_as);
+  self.peer_urls = first.unstarted.extract(self.member_id).mapped().peer_urls;
+  first.members[settings_.name] = std::move(self);
+  first.is_forming = first.awaits_voters();
+  return first;
+}
+
+}  // namespace graftd::formation

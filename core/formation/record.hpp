@@ -1,0 +1,60 @@
+#pragma once
+
+#include "core/configuration.hpp"
+#include "core/types.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace graftd::formation {
+
+// Where the data of a cluster came from. A joining node copies this from a member.
+struct Lineage {
+  std::uint64_t backup_id = 0;  // The backup that the cluster was restored from, or 0.
+  // A node that was restored from that backup may join without a reserved place if it is named in
+  // `admitted`, or if `admits_any_copy` is set because nothing names the cluster's members.
+  std::vector<std::string> admitted{};
+  bool admits_any_copy = false;
+  std::vector<ClusterId> forced_from{};  // The clusters that a force has replaced, oldest first.
+  bool operator==(const Lineage&) const = default;
+
+  // Returns true if the node `name`, which was restored from `its_backup_id`, may join.
+  bool admits(const NodeId& name, std::uint64_t its_backup_id) const;
+};
+
+// All that a node remembers about its life cycle besides its log and snapshot (its "store"). An
+// empty data directory has the default value.
+struct Record {
+  // The values are part of the file format.
+  enum class Stage : std::uint8_t {
+    ordinary,
+    restoring,   // `graftd restore` is writing the store, which must not be opened.
+    restored,    // The store is a backup on which no replica has run yet.
+    discarding,  // The store is being deleted. Finish that instead of opening it.
+    diverged,    // The store has committed entries that its cluster has lost.
+  };
+
+  Stage stage = Stage::ordinary;
+  bool created_here = false;  // This node created its cluster without data, possibly in error.
+  // The node belongs to an established cluster, whatever its store contains.
+  bool has_seen_cluster = false;
+  bool has_forced = false;  // Settings::force was applied, and has been set at every start since.
+  Lineage lineage{};
+  // The members that the restored backup names, sorted by name; empty if it names none.
+  std::vector<UnstartedMember> backup_members{};
+  bool operator==(const Record&) const = default;
+};
+
+// Returns the content of the record's file, which ends with a checksum.
+std::string encode_record(const Record& record);
+// Returns nullopt if `bytes` is damaged.
+std::optional<Record> decode_record(std::string_view bytes);
+
+void write_lineage(ByteWriter& out, const Lineage& lineage);
+// Malformed input fails the reader.
+Lineage read_lineage(ByteReader& in);
+
+}  // namespace graftd::formation

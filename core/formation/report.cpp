@@ -1,0 +1,154 @@
+#include "core/formation/report.hpp"
+
+#include "core/bytes.hpp"
+#include "core/kv/command.hpp"
+#include "core/kv/quota.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace graftd::formation {
+
+namespace {
+
+// A follower keeps naming its last leader, so only a recent contact counts.
+constexpr std::int64_t leader_contact_ms_max = 1000;
+
+bool is_valid_join(const kv::JoinRequest& join) {
+  return join.storage_id.value != 0 && !address_of_url(join.raft_address).empty() &&
+         (join.peer_urls.empty() || are_valid_peer_urls(join.peer_urls)) &&
+         std::max(join.quota_bytes, join.strict_quota_bytes) <= kv::quota_bytes_max;
+}
+
+}  // namespace
+
+View view_of(const raft::Identity& identity, const replica::RecoveredState& stored) {
+  const kv::SnapshotMetadata& snapshot = stored.snapshot.metadata;
+  View view{.cluster = identity.cluster,
+            .storage_id = identity.storage_id,
+            .configuration = snapshot.configuration,
+            .has_data = !stored.entries.empty() || snapshot.position.index != Index{},
+            .may_have_writes = stored.base.index != Index{}};
+  for (const Entry& entry : stored.entries) {
+    if (std::optional<Configuration> configuration = decode_configuration_entry(entry.payload)) {
+      view.configuration = *std::move(configuration);
+    } else if (!view.may_have_writes) {
+      view.may_have_writes = kv::decode_command(entry.payload) != kv::Command(kv::Noop{});
+    }
+  }
+  return view;
+}
+
+View view_of(const raft::Identity& identity, const replica::Replica& replica, Instant now) {
+  const kv::StatusResponse status = replica.status(now);
+  const bool has_leader = status.leader && status.leader_contact_ms >= 0 &&
+                          status.leader_contact_ms <= leader_contact_ms_max;
+  return {
+      .cluster = identity.cluster,
+      .storage_id = identity.storage_id,
+      .configuration = replica.configuration(),
+      .has_data = status.last_index != Index{},
+      .is_running = true,
+      .configuration_index = replica.configuration_index(),
+      .is_committed = replica.configuration_is_committed(),
+      .has_leader = has_leader,
+      .is_current = has_leader && status.caught_up,
+      .is_leader = status.role == RaftRole::leader,
+      .last_index = status.last_index,
+      .disputed_entry = status.diverged ? replica.position_at(status.commit_index) : std::nullopt};
+}
+
+std::string encode_query(const Query& query) {
+  std::string body;
+  ByteWriter out(body);
+  out.varint(query.entry_index.value);
+  out.text(query.cluster.text);
+  out.fixed64(query.backup_id);
+  out.boolean(query.join.has_value());
+  if (query.join) {
+    kv::write_request(out, *query.join);
+  }
+  return body;
+}
+
+std::optional<Query> decode_query(std::string_view body) {
+  ByteReader in(body);
+  Query query{
+      .entry_index = {in.varint()}, .cluster = {std::string(in.text())}, .backup_id = in.fixed64()};
+  if (in.boolean()) {
+    const kv::Request request = kv::read_request(in);
+    const auto* join = std::get_if<kv::JoinRequest>(&request);
+    if (join == nullptr || !is_valid_join(*join)) {
+      return std::nullopt;
+    }
+    query.join = *join;
+  }
+  return in.ok() ? std::optional(std::move(query)) : std::nullopt;
+}
+
+std::string encode_report(Report report) {
+  report.configuration.hash_key = {};
+  std::string body;
+  ByteWriter out(body);
+  out.text(report.node.text);
+  out.text(report.peer_address);
+  write_lineage(out, report.lineage);
+  out.fixed64(report.list_id);
+  write_urls(out, report.voters);
+  out.text(report.listed_as);
+  out.boolean(report.can_create);
+  out.text(report.candidate);
+  out.text(report.cluster.text);
+  out.fixed64(report.storage_id.value);
+  write_configuration(out, report.configuration);
+  out.varint(report.configuration_index.value);
+  out.boolean(report.is_committed);
+  out.boolean(report.is_current);
+  out.boolean(report.is_leader);
+  out.boolean(report.is_established);
+  out.boolean(report.has_just_forced);
+  out.varint(report.last_index.value);
+  out.varint(report.entry_term.value);
+  out.boolean(report.has_joined);
+  out.text(report.join_rejection);
+  return body;
+}
+
+std::optional<Report> decode_report(std::string_view body) {
+  ByteReader in(body);
+  Report report{.node = {std::string(in.text())},
+                .peer_address = std::string(in.text()),
+                .lineage = read_lineage(in),
+                .list_id = in.fixed64(),
+                .voters = read_urls(in),
+                .listed_as = std::string(in.text()),
+                .can_create = in.boolean(),
+                .candidate = std::string(in.text()),
+                .cluster = {std::string(in.text())},
+                .storage_id = {in.fixed64()},
+                .configuration = read_configuration(in),
+                .configuration_index = {in.varint()},
+                .is_committed = in.boolean(),
+                .is_current = in.boolean(),
+                .is_leader = in.boolean(),
+                .is_established = in.boolean(),
+                .has_just_forced = in.boolean(),
+                .last_index = {in.varint()},
+                .entry_term = {in.varint()},
+                .has_joined = in.boolean(),
+                .join_rejection = std::string(in.text())};
+  // A joining node would take this for a force that it has yet to complete.
+  std::erase(report.lineage.forced_from, report.cluster);
+  return in.ok() ? std::optional(std::move(report)) : std::nullopt;
+}
+
+void set_join_result(Report& report, const kv::Response& response) {
+  report.has_joined = std::holds_alternative<kv::AppliedResponse>(response);
+  const auto* error = std::get_if<kv::Error>(&response);
+  if (error != nullptr && error->code == kv::ErrorCode::conflict) {
+    report.join_rejection = error->message;
+  }
+}
+
+}  // namespace graftd::formation

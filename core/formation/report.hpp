@@ -1,0 +1,101 @@
+#pragma once
+
+#include "core/configuration.hpp"
+#include "core/formation/record.hpp"
+#include "core/kv/request.hpp"
+#include "core/replica/replica.hpp"
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// The inputs of Formation: what a node knows about itself, and what it asks and tells others.
+
+namespace graftd::formation {
+
+// A node's own store or, while it runs, its replica. Without a store, it has the default value.
+struct View {
+  ClusterId cluster{};
+  StorageId storage_id{};
+  Configuration configuration{};  // The latest one; empty until the log contains one.
+  bool has_data = false;          // There is a log entry or a snapshot.
+  bool may_have_writes = true;    // False only if no client can have written to this log.
+
+  // The other fields are set only while the replica runs.
+  bool is_running = false;
+  Index configuration_index{};
+  bool is_committed = false;  // The configuration is known to be committed.
+  bool has_leader = false;    // The node leads, or has heard from a leader within a second.
+  bool is_current = false;    // It has also caught up.
+  bool is_leader = false;
+  Index last_index{};
+  // The last committed entry, if a leader seems to lack it. A forged message can cause that.
+  std::optional<Position> disputed_entry{};
+};
+
+// Returns the view of an open store.
+View view_of(const raft::Identity& identity, const replica::RecoveredState& stored);
+// Returns the view of a running replica.
+View view_of(const raft::Identity& identity, const replica::Replica& replica, Instant now);
+
+// Where to ask a node for its Report.
+struct Endpoint {
+  std::string address;  // "host:port".
+  // If true, the node at this client address is first asked for its peer address.
+  bool is_client_address = false;
+  auto operator<=>(const Endpoint&) const = default;
+};
+
+// Asks a node, on its peer port, for its Report.
+struct Query {
+  Index entry_index{};  // See Report::entry_term.
+  // If set, a member of `cluster` first submits this request, which must name the sender.
+  std::optional<kv::JoinRequest> join{};
+  ClusterId cluster{};
+  std::uint64_t backup_id = 0;  // The backup that the sender of `join` was restored from, or 0.
+};
+
+// What a node tells others. A node either runs in a cluster or waits for one.
+struct Report {
+  NodeId node;
+  std::string peer_address{};
+  Lineage lineage{};
+
+  // These are set while the node waits.
+  std::uint64_t list_id = 0;          // A hash of its member list and token.
+  std::vector<std::string> voters{};  // The names of the voters in that list.
+  std::string listed_as{};            // Its own name in that list.
+  bool can_create = false;
+  std::string candidate{};  // The listed member that should create the cluster; may be empty.
+
+  // These are set while the node runs. See View.
+  ClusterId cluster{};
+  StorageId storage_id{};
+  Configuration configuration{};  // The hash key is never sent.
+  Index configuration_index{};
+  bool is_committed = false;
+  bool is_current = false;
+  bool is_leader = false;
+  bool is_established = false;
+  bool has_just_forced = false;  // The running process has forced the cluster.
+  Index last_index{};
+  Term entry_term{};             // The term at Query::entry_index; 0 if there is no entry.
+  bool has_joined = false;       // Query::join is committed.
+  std::string join_rejection{};  // Why the cluster rejected it; empty if a retry may help.
+
+  Endpoint endpoint{};  // Where the report came from. Not encoded.
+};
+
+// The bodies of a query and its response. The decoders return nullopt for malformed input.
+std::string encode_query(const Query& query);
+std::optional<Query> decode_query(std::string_view body);
+std::string encode_report(Report report);
+std::optional<Report> decode_report(std::string_view body);
+
+// Records the replica's `response` to Query::join in `report`.
+void set_join_result(Report& report, const kv::Response& response);
+
+}  // namespace graftd::formation

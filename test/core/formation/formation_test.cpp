@@ -1,0 +1,103 @@
+#include "core/formation/formation.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+// The simulator (test/sim/formation) tests the rules. These are the cases that it does not reach.
+
+namespace graftd::formation {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Returns one member for each letter of `names`.
+std::vector<UnstartedMember> listed(const std::string& names) {
+  std::vector<UnstartedMember> members;
+  for (const char letter : names) {
+    const std::string name(1, letter);
+    members.push_back({name, {"http://" + name + ":2380"}});
+  }
+  return members;
+}
+
+Settings settings_of(const std::string& name, const std::string& names) {
+  return {.name = {name},
+          .peer_address = name + ":2380",
+          .members = listed(names),
+          .listed_as = name,
+          .join_timeout = 8s};
+}
+
+Record restored_with(const std::string& names) {
+  return {.stage = Record::Stage::restored,
+          .lineage = {.backup_id = 7},
+          .backup_members = listed(names)};
+}
+
+const View restored_view{.cluster = {"restored"}, .storage_id = {1}, .has_data = true};
+
+Rule decide_after_listening(Formation& formation, const std::vector<Report>& reports) {
+  formation.begin_survey(Instant(1s), {});
+  formation.begin_survey(Instant(2s), {});
+  return formation.decide(Instant(2s), {}, reports).rule;
+}
+
+}  // namespace
+
+TEST_CASE("a record with any changed or missing byte is rejected") {
+  Record record = restored_with("abc");
+  record.lineage.forced_from = {{"old"}};
+  record.lineage.admitted = {"d"};
+  const std::string bytes = encode_record(record);
+  CHECK(decode_record(bytes) == record);
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    std::string damaged = bytes;
+    damaged[i] = static_cast<char>(damaged[i] ^ 1);
+    CHECK_FALSE(decode_record(damaged).has_value());
+    CHECK_FALSE(decode_record(bytes.substr(0, i)).has_value());
+  }
+}
+
+TEST_CASE("a report neither reveals the hash key nor makes a joining node force its cluster") {
+  const Report report{.node = {"a"},
+                      .lineage = {.forced_from = {{"old"}, {"new"}}},
+                      .cluster = {"new"},
+                      .configuration = {.members = {}, .hash_key = {1, 2}}};
+  const Report decoded = decode_report(encode_report(report)).value();
+  CHECK(decoded.configuration.hash_key == HashKey{});
+  CHECK(decoded.lineage.forced_from == std::vector<ClusterId>{{"old"}});
+}
+
+TEST_CASE("a node that responds at several addresses counts once toward the majority") {
+  const auto supporter = [](const std::string& name) {
+    Report report = Formation(settings_of(name, "abcde"), {}).report({});
+    report.candidate = "a";
+    return report;
+  };
+  Formation formation(settings_of("a", "abcde"), {});
+  CHECK(decide_after_listening(formation, {supporter("b"), supporter("b")}) == Rule::await_majority);
+  CHECK(decide_after_listening(formation, {supporter("b"), supporter("c")}) == Rule::create);
+}
+
+TEST_CASE("a new member cannot create a cluster if its list has a majority of the backup's members") {
+  CHECK_FALSE(Formation(settings_of("d", "abdef"), restored_with("abc")).report({}).can_create);
+  CHECK(Formation(settings_of("d", "adefg"), restored_with("abc")).report({}).can_create);
+}
+
+TEST_CASE("a cluster forced from a backup admits the copies that the backup or its list names") {
+  Settings settings = settings_of("a", "ad");
+  settings.force = true;
+  Formation formation(settings, restored_with("abc"));
+  REQUIRE(formation.decide({}, restored_view, {}).rule == Rule::force);
+  const auto admits = [&](const std::string& name, std::uint64_t backup_id) {
+    return formation.admits({}, {.join = kv::JoinRequest{.id = {name}}, .backup_id = backup_id});
+  };
+  CHECK(admits("b", 7));
+  CHECK(admits("d", 7));
+  CHECK_FALSE(admits("d", 0));
+  CHECK_FALSE(admits("e", 7));
+}
+
+}  // namespace graftd::formation

@@ -1,0 +1,62 @@
+#pragma once
+
+#include "core/formation/formation.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace graftd::sim::life_cycle {
+
+struct Machine;
+class World;
+
+// Knows what really happened in a World, and checks each step against it. The methods that begin
+// with on_ throw InvariantViolation.
+class History {
+ public:
+  struct Cluster {
+    ClusterId forced_from{};
+    std::uint64_t backup_id = 0;
+    // Why this cluster may accept writes beside an older one; empty if it may not.
+    std::string excuse{};
+    std::set<ClusterId> writable_at_creation{};
+    std::vector<std::string> keys{};  // Those of the acknowledged writes.
+    Index first_write{};
+  };
+
+  explicit History(const World& world) : world_(world) {}
+
+  void on_decision(const Machine& machine, const formation::Decision& decision);
+  // Call this when `machine` has the store of the new cluster, before the first entry is appended.
+  void on_created(const Machine& machine);
+  void on_forced(const Machine& machine, const ClusterId& old_cluster);
+  // Call this before formation deletes the store of `machine`.
+  void on_discard(const Machine& machine);
+  void on_write_acknowledged(const ClusterId& cluster, const std::string& key, Index index);
+  // Returns false if `machine` is a clone that could not have noticed its original. net/peers,
+  // which is not simulated, stops one of the two then.
+  bool may_run(const Machine& machine) const;
+
+  // Reports that the operator has emptied a directory.
+  void on_wipe();
+  // Reports that the operator has put back an old copy of a directory, which may undo writes.
+  void on_rollback();
+
+  // By ID, and thus in the order of creation, except for restored ones.
+  std::map<ClusterId, Cluster> clusters;
+  std::set<const Machine*> may_force;  // Each force uses up the machine's entry.
+  std::set<const Machine*> must_stay;  // These are in a healthy cluster, and must not exit.
+  std::set<const Machine*> strangers;  // These must not be admitted to a cluster.
+  bool lists_disagree = false;
+
+ private:
+  bool could_reach_data(const Machine& machine) const;
+
+  const World& world_;
+  bool has_wiped_ = false;
+  std::vector<ClusterId> creation_order_;
+};
+
+}  // namespace graftd::sim::life_cycle

@@ -1,0 +1,356 @@
+#include "test/sim/formation/simulation.hpp"
+
+#include "cmd/sim/violation.hpp"
+#include "test/sim/formation/operator.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+
+namespace graftd::sim::life_cycle {
+
+namespace {
+
+using formation::Rule;
+using std::chrono::seconds;
+
+// The episodes. Each begins with all members serving in one cluster, except for form().
+class Episodes {
+ public:
+  explicit Episodes(World& world)
+      : world_(world),
+        rng_(world.rng),
+        operator_(world,
+                  static_cast<Style>(rng_.below(4) % 3),
+                  rng_.pick(std::array{3U, 3U, 4U, 5U, 5U})),
+        members_(operator_.members) {}
+
+  void run() {
+    constexpr std::array episodes = {&Episodes::empty_directories,
+                                     &Episodes::empty_the_first_nodes,
+                                     &Episodes::remove_a_member,
+                                     &Episodes::restore,
+                                     &Episodes::restore,
+                                     &Episodes::force,
+                                     &Episodes::lose_quorum_after_force,
+                                     &Episodes::start_copy_from_before_force,
+                                     &Episodes::start_abandoned_force,
+                                     &Episodes::restore_cold_copies,
+                                     &Episodes::diverge,
+                                     &Episodes::start_clone};
+    form();
+    for (std::uint64_t count = rng_.between(1, 2); count > 0; --count) {
+      operator_.settle();
+      const std::uint64_t episode = rng_.below(episodes.size());
+      world_.trace(fmt::format("episode {}", episode));
+      (this->*episodes[episode])();
+    }
+    operator_.settle();
+  }
+
+ private:
+  std::vector<Machine*> shuffled() {
+    std::vector<Machine*> machines = members_;
+    for (std::size_t i = machines.size(); i > 1; --i) {
+      std::swap(machines[i - 1], machines[rng_.below(i)]);
+    }
+    return machines;
+  }
+
+  void stop_all() {
+    for (Machine* machine : members_) {
+      world_.stop(*machine);
+    }
+  }
+
+  void await_exit(const Machine& machine, const char* expectation) {
+    operator_.run_until(expectation, [&] { return machine.has_exited; });
+  }
+
+  // Gives each machine a list of the first few hosts, as kubeadm does, or of the last few.
+  void make_lists_stale() {
+    const std::vector<std::string>& hosts = operator_.hosts;
+    const auto short_size = static_cast<std::ptrdiff_t>(rng_.between(2, hosts.size() - 1));
+    const bool grows = rng_.chance(500'000);
+    for (std::ptrdiff_t i = 0; i < std::ssize(hosts); ++i) {
+      const auto end = grows                ? hosts.begin() + i + 1
+                       : i + 1 < short_size ? hosts.begin() + short_size
+                                            : hosts.end();
+      Machine& machine = *members_[static_cast<std::size_t>(i)];
+      machine.settings = operator_.make_settings(machine.host, {hosts.begin(), end});
+    }
+  }
+
+  void form() {
+    world_.trace(fmt::format("style {}", static_cast<int>(operator_.style)));
+    if (operator_.style != Style::join && rng_.chance(300'000)) {
+      world_.history.lists_disagree = true;
+      make_lists_stale();
+      return operator_.run_with_faults(members_);
+    }
+    if (operator_.style != Style::join && rng_.chance(400'000)) {
+      return lose_creators();
+    }
+    std::vector<Machine*> majority = operator_.style == Style::join ? members_ : shuffled();
+    majority.resize(rng_.between(members_.size() / 2 + 1, members_.size()));
+    operator_.run_with_faults(majority);
+    operator_.run_until("a connected majority comes to serve", [&] {
+      const bool is_stalled = std::ranges::count(majority, Rule::stalled, &Machine::last_rule) >= 4;
+      return is_stalled || std::ranges::any_of(world_.history.clusters, [](const auto& cluster) {
+               return !cluster.second.keys.empty();
+             });
+    });
+  }
+
+  // Cuts off each of the first creators soon after it was elected, so that the others elect
+  // another.
+  void lose_creators() {
+    for (Machine* machine : shuffled()) {
+      world_.start(*machine);
+    }
+    for (std::uint64_t count = rng_.between(1, 2); count > 0; --count) {
+      const Duration deadline = world_.scheduler.now() + seconds(10);
+      auto creator = members_.end();
+      while (creator == members_.end() && world_.scheduler.now() < deadline) {
+        world_.scheduler.run_until(world_.scheduler.now() + Duration(100));
+        creator = std::ranges::find_if(members_, [](const Machine* machine) {
+          return machine->last_rule == Rule::create && machine->partition == 0;
+        });
+      }
+      if (creator == members_.end()) {
+        break;
+      }
+      operator_.run_for(rng_.skewed_duration({}, std::chrono::milliseconds(1500)));
+      world_.set_partition(**creator, 1);
+      if (Machine& companion = *rng_.pick(members_); rng_.chance(300'000)) {
+        world_.set_partition(companion, 1);
+      }
+      if (rng_.chance(200'000)) {
+        operator_.wipe(**creator);
+      }
+    }
+    operator_.run_for(rng_.skewed_duration({}, seconds(8)));
+    operator_.run_with_faults(members_);
+  }
+
+  void empty_directories() {
+    std::vector<Machine*> emptied = shuffled();
+    emptied.resize(rng_.between(1, members_.size() - 1));
+    for (Machine* machine : emptied) {
+      operator_.wipe(*machine);
+      machine->settings.force = rng_.chance(100'000);
+    }
+    operator_.run_with_faults(members_);
+  }
+
+  // The first node lists only itself, and starts empty while the others are down.
+  void empty_the_first_nodes() {
+    Machine& first = *members_[0];
+    stop_all();
+    operator_.wipe(first);
+    first.settings = operator_.make_settings(first.host, {first.host});
+    world_.start(first);
+    if (members_.size() == 5 && operator_.style != Style::initial_cluster && rng_.chance(500'000)) {
+      operator_.wipe(*members_[1]);
+      world_.start(*members_[1]);
+    }
+    const Duration end = world_.scheduler.now() + seconds(3);
+    rng_.chance(500'000) ? operator_.run_for(seconds(3)) : world_.scheduler.run_until(end);
+    for (Machine* machine : members_) {
+      world_.start(*machine);
+    }
+    world_.scheduler.run_until(world_.scheduler.now() + rng_.duration({}, seconds(6)));
+  }
+
+  void remove_a_member() {
+    Machine& removed = *rng_.pick(members_);
+    world_.set_partition(removed, static_cast<int>(rng_.below(2)));
+    operator_.run_until("a member can be removed", [&] {
+      operator_.remove_member(removed);
+      return std::ranges::count_if(members_, [&](const Machine* machine) {
+               return !machine->members().contains(removed.settings.name);
+             }) >= std::ssize(members_) - 1;
+    });
+    world_.set_partition(removed, 0);
+    await_exit(removed, "a removed member exits");
+  }
+
+  void restore() {
+    const bool names_members = operator_.style == Style::initial_cluster && rng_.chance(600'000);
+    const std::vector<UnstartedMember> backup_members =
+        names_members ? operator_.make_settings("m0", operator_.hosts).members
+                      : std::vector<UnstartedMember>();
+    const std::uint64_t backup_id = ++last_backup_id_;
+    const Machine* forgotten = rng_.chance(150'000) ? members_.back() : nullptr;
+    for (Machine* machine : members_) {
+      machine->settings = operator_.make_settings(machine->host, operator_.hosts);
+      if (operator_.style == Style::join && machine != members_[0] && machine != forgotten) {
+        operator_.wipe(*machine);
+      } else if (machine != forgotten) {
+        world_.install(*machine,
+                       world_.make_restored_directory(*machine, backup_id, backup_members));
+      }
+    }
+    if (names_members) {
+      make_lists_stale();
+    }
+    operator_.run_with_faults(members_);
+    if (names_members && forgotten == nullptr) {
+      operator_.settle();
+      const std::string host = fmt::format("stranger{}", backup_id);
+      Machine& stranger = world_.add_machine(host, operator_.make_settings(host, {"m0", host}));
+      world_.install(stranger, world_.make_restored_directory(stranger, backup_id, backup_members));
+      world_.history.strangers.insert(&stranger);
+      world_.start(stranger);
+      await_exit(stranger, "a restored cluster refuses a stranger");
+    }
+  }
+
+  void force() {
+    operator_.force(*rng_.pick(members_));
+    operator_.run_with_faults(members_);
+  }
+
+  void lose_quorum_after_force() {
+    Machine& forced = *rng_.pick(members_);
+    operator_.force(forced);
+    operator_.run_for(seconds(1));
+    operator_.settle();
+    for (Machine* machine : members_) {
+      machine == &forced ? world_.stop(forced) : operator_.wipe(*machine);
+      machine->settings.may_create = false;
+    }
+  }
+
+  // The force flag is still set, and the copy has no record that it was applied.
+  void start_copy_from_before_force() {
+    Machine& forced = *rng_.pick(members_);
+    const Directory copy = world_.copy_directory(forced);
+    operator_.force(forced);
+    operator_.run_for(seconds(1));
+    operator_.settle();
+    world_.install(forced, copy);
+    forced.settings.confirmed_cluster = {};
+    expect_others_to_stay(forced);
+    await_exit(forced, "a copy from before a force exits");
+  }
+
+  // The operator forces a cluster, takes that back, and later starts the forced copy by mistake.
+  void start_abandoned_force() {
+    Machine& machine = *rng_.pick(members_);
+    world_.stop(machine);
+    const Directory original = world_.copy_directory(machine);
+    const formation::Settings settings = machine.settings;
+    world_.set_partition(machine, 1);
+    operator_.force(machine);
+    operator_.run_until("a force succeeds", [&] { return machine.is_running(); });
+    const Directory forced = world_.copy_directory(machine);
+    world_.install(machine, original);
+    machine.settings = settings;
+    operator_.settle();
+    world_.stop(machine);
+    operator_.run_for(seconds(3));
+    const Directory latest = world_.copy_directory(machine);
+    world_.install(machine, forced);
+    const std::uint64_t& warnings =
+        world_.rule_counts[static_cast<std::size_t>(Rule::foreign_endpoint)];
+    const std::uint64_t earlier_warnings = warnings;
+    expect_others_to_stay(machine);
+    require(
+        warnings > earlier_warnings, "a second cluster is reported", [&] { return machine.host; });
+    world_.install(machine, latest);
+  }
+
+  // Starts `intruder`, and restarts one other member if the cluster can spare it.
+  void expect_others_to_stay(Machine& intruder) {
+    world_.history.must_stay = {members_.begin(), members_.end()};
+    world_.history.must_stay.erase(&intruder);
+    world_.start(intruder);
+    operator_.run_for(seconds(6));
+    if (Machine& other = *rng_.pick(members_); members_.size() == 5 && &other != &intruder) {
+      world_.stop(other);
+      world_.start(other);
+      operator_.run_for(seconds(6));
+    }
+    world_.history.must_stay.clear();
+  }
+
+  void restore_cold_copies() {
+    std::vector<std::pair<Machine*, Directory>> copies;
+    for (Machine* machine : shuffled()) {
+      world_.stop(*machine);
+      copies.emplace_back(machine, world_.copy_directory(*machine));
+      operator_.settle();
+    }
+    stop_all();
+    for (const auto& [machine, copy] : copies) {
+      world_.install(*machine, copy);
+    }
+    world_.history.on_rollback();
+  }
+
+  // A majority is rolled back to copies that were taken while it ran.
+  void diverge() {
+    Machine& leader = *operator_.leader();
+    std::vector<std::pair<Machine*, Directory>> copies;
+    for (Machine* machine : members_) {
+      if (machine != &leader) {
+        copies.emplace_back(machine, world_.copy_directory(*machine));
+      }
+    }
+    operator_.run_for(seconds(2));
+    world_.set_partition(leader, 1);
+    for (const auto& [machine, copy] : copies) {
+      world_.install(*machine, copy);
+      world_.start(*machine);
+    }
+    world_.history.on_rollback();
+    operator_.run_for(seconds(4));
+    world_.set_partition(leader, 0);
+    for (int start = 0; start < 2; ++start) {
+      world_.start(leader);
+      await_exit(leader, "a member whose committed entries were lost exits");
+    }
+  }
+
+  // Another machine starts under the name of a member, with a copy of its directory or without.
+  void start_clone() {
+    const Machine& original = *rng_.pick(members_);
+    Machine& clone =
+        world_.add_machine(fmt::format("clone{}", world_.machines.size()), original.settings);
+    clone.settings.force = false;
+    if (operator_.style == Style::initial_cluster || rng_.chance(500'000)) {
+      world_.install(clone, world_.copy_directory(original));
+    } else {
+      clone.settings.join = {{original.settings.peer_address}};
+      world_.history.strangers.insert(&clone);
+    }
+    world_.start(clone);
+    await_exit(clone, "a second process of a member exits");
+  }
+
+  World& world_;
+  Rng& rng_;
+  Operator operator_;
+  const std::vector<Machine*>& members_;
+  std::uint64_t last_backup_id_ = 0;
+};
+
+}  // namespace
+
+FormationResult simulate_formation(std::uint64_t seed,
+                                   const std::function<void(const std::string&)>& on_trace_line) {
+  World world(seed, on_trace_line);
+  FormationResult result;
+  try {
+    Episodes(world).run();
+  } catch (const InvariantViolation& violation) {
+    result.violation = violation.what();
+  }
+  result.rule_counts = world.rule_counts;
+  result.simulated = world.scheduler.now();
+  return result;
+}
+
+}  // namespace graftd::sim::life_cycle
