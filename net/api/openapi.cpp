@@ -82,8 +82,11 @@ constexpr std::array route_docs = {
              "/v1/leases/*",
              "/v1/leases/{lease}/keepalive",
              "Renew a lease; 404 if it has expired or was revoked"},
-    RouteDoc{
-        "POST", "/join", "/join", "Join the cluster; sent by a starting node", json_media_type},
+    RouteDoc{"POST",
+             "/join",
+             "/join",
+             "Add a running node, and wait until it has caught up",
+             json_media_type},
     RouteDoc{"GET", "/v1/status", "/v1/status", "Show the status of this node"},
     RouteDoc{"GET", "/v1/members", "/v1/members", "List members with their replication progress"},
     RouteDoc{

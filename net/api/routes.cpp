@@ -183,7 +183,7 @@ constexpr std::array routes = {
           parse_lease_keep_alive,
           {},
           false},
-    Route{"POST", "/join", auth::RequiredPermission::join, RouteKind::join, parse_join},
+    Route{"POST", "/join", auth::RequiredPermission::admin, RouteKind::join, parse_join},
     Route{"GET",
           "/v1/status",
           auth::RequiredPermission::observe,

@@ -25,7 +25,6 @@ constexpr std::size_t token_bytes_max = 128;
 bool satisfies(const Permissions& permissions, RequiredPermission required) {
   switch (required) {
     case RequiredPermission::admin:
-    case RequiredPermission::join:
       break;
     case RequiredPermission::chaos:
       return permissions.admin || permissions.chaos;
@@ -158,7 +157,6 @@ AuthSource AuthContext::required_source() const {
     case RequiredPermission::chaos:
       return AuthSource::own_log;
     case RequiredPermission::keys:
-    case RequiredPermission::join:
     case RequiredPermission::admin:
       break;
   }
@@ -289,10 +287,10 @@ void AuthContext::record_token_use(WallInstant now) {
   }
 }
 
-// Nodes discover each other and join a cluster before they have any auth state.
+// `graftd node check` inspects the members before its node has any auth state.
 bool AuthContext::is_member_request() const {
   return has_certificate() && credentials_.certificate->is_member && !has_token() &&
-         (required_ == RequiredPermission::join || required_ == RequiredPermission::observe);
+         required_ == RequiredPermission::observe;
 }
 
 // ---- Route authorization ----
@@ -319,8 +317,8 @@ AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
   const Permissions* permissions = active.permissions_of(user_);
   if (permissions == nullptr && !has_token() && credentials_.certificate->is_member) {
     return kv::Error{kv::ErrorCode::forbidden,
-                     fmt::format("the certificate belongs to member {}, which may only observe and "
-                                 "join; pass a client's certificate directory to -certs",
+                     fmt::format("the certificate belongs to member {}, which may only observe; "
+                                 "pass a client's certificate directory to -certs",
                                  user_)};
   }
   if (permissions == nullptr) {
@@ -336,8 +334,7 @@ AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
        authorizer_.service().rules().any_user_may_use_key_routes)) {
     return std::nullopt;
   }
-  const std::string permission_name(
-      name_of(required_ == RequiredPermission::join ? RequiredPermission::admin : required_));
+  const std::string permission_name(name_of(required_));
   return forbidden_error(
       user_,
       required_ == RequiredPermission::keys
@@ -386,15 +383,6 @@ void AuthContext::submit(kv::Request&& request,
 }
 
 void AuthContext::authorize(PendingRequest&& pending) {
-  const auto* join = std::get_if<kv::JoinRequest>(&pending.request);
-  if (join != nullptr && is_member_request() && join->id.text != user_) {
-    return authorizer_.post_error(
-        audit_denial(
-            {kv::ErrorCode::forbidden,
-             fmt::format(
-                 "the certificate belongs to {}, so it cannot join as {}", user_, join->id.text)}),
-        std::move(pending.done));
-  }
   // Read the revision first: another thread may install a newer auth state at any time, and the
   // guard must not claim a newer revision than the one that allowed the request.
   pending.auth_revision = authorizer_.current_state().revision;

@@ -215,7 +215,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   void record_token_use(WallInstant now);
   // Writes a record about this client to the audit log. `denial` is as for audit_denial().
   void audit(AuditKind kind, std::string action, const std::string& denial = {});
-  // Returns true for a member certificate, without a token, on a join or observe route.
+  // Returns true for a member certificate, without a token, on an observe route.
   bool is_member_request() const;
   // Returns the permissions that limit which keys the user may access. Null means full access:
   // authentication is disabled or the user is an administrator. An unknown user gets empty

@@ -11,7 +11,6 @@ namespace graftd::auth {
 // first, so a table entry that omits the permission requires admin.
 enum class RequiredPermission : std::uint8_t {
   admin,          // The admin permission.
-  join,           // The member certificate of the joining node, or admin.
   chaos,          // The chaos (fault injection) permission, or admin.
   observe,        // The observe permission, admin, or a member certificate.
   keys,           // Any key grant, or admin. Each request's keys are checked separately.
@@ -21,12 +20,12 @@ enum class RequiredPermission : std::uint8_t {
 
 // Returns the name of `required` as it appears in error messages and the OpenAPI document.
 constexpr std::string_view name_of(RequiredPermission required) {
-  constexpr std::array<std::string_view, 7> names = {
-      "admin", "join", "chaos", "observe", "keys", "user", "nothing"};
+  constexpr std::array<std::string_view, 6> names = {
+      "admin", "chaos", "observe", "keys", "user", "nothing"};
   return names.at(static_cast<std::size_t>(required));
 }
 
-// Returns true if `required` is `admin`, `join` (adding a node to the cluster) or `chaos` (fault
+// Returns true if `required` is `admin` or `chaos` (fault
 // injection). Requests that need one of these are written to the audit log even when allowed.
 constexpr bool is_administrative(RequiredPermission required) {
   return required <= RequiredPermission::chaos;

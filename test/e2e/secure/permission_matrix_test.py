@@ -31,7 +31,7 @@ FORBIDDEN = (403, [7, "etcdserver: permission denied"])
 HANDSHAKE_FAILED = (None, None)
 
 ROLES = {"idle": set(), "reader": {"read"}, "writer": {"read", "write"}, "observe": {"observe"},
-         "chaos": {"chaos"}, "admin": {"read", "write", "observe", "chaos", "join", "admin"}}
+         "chaos": {"chaos"}, "admin": {"read", "write", "observe", "chaos", "admin"}}
 
 # The query string and body for routes that need valid input. Other PUT and POST routes get "{}".
 REQUESTS = {"POST /key": ("", '{"app/k":"1"}'), "GET /v1/kv": ("?prefix=app/", ""),
@@ -107,7 +107,7 @@ class PermissionMatrix(unittest.TestCase):
             "another CA": Caller(other.certs("admin"), "", set(), HANDSHAKE_FAILED),
             "an expired certificate": Caller(cluster.certs("ended"), "", set(), HANDSHAKE_FAILED),
             "a certificate of no user": Caller(cluster.certs("nouser"), "", {"nothing"}, FORBIDDEN),
-            "a member": Caller(cluster.certs("node0"), "", {"nothing", "observe", "join"}, FORBIDDEN),
+            "a member": Caller(cluster.certs("node0"), "", {"nothing", "observe"}, FORBIDDEN),
             "an expired token": Caller(anybody, expired, {"nothing"}, INVALID_TOKEN)}
         for role, permissions in ROLES.items():
             token, permissions = self.run_client("token", "new", role, "-role", role), permissions | {"nothing", "user"}

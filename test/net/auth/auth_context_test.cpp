@@ -342,13 +342,9 @@ TEST_CASE_FIXTURE(AuthFixture,
   }
 }
 
-TEST_CASE_FIXTURE(AuthFixture,
-                  "a member certificate can join only under its own name and cannot access keys") {
+TEST_CASE_FIXTURE(AuthFixture, "a member certificate can neither add a member nor access keys") {
   CHECK(has_error(
-      submit(with_certificate("n1", true), kv::JoinRequest{{"n2"}}, RequiredPermission::join),
-      kv::ErrorCode::forbidden));
-  CHECK(has_error(
-      submit(with_certificate("till"), kv::JoinRequest{{"till"}}, RequiredPermission::join),
+      submit(with_certificate("n1", true), kv::JoinRequest{{"n1"}}, RequiredPermission::admin),
       kv::ErrorCode::forbidden));
   CHECK(has_error(submit(with_certificate("n1", true), kv::GetRequest{"a"}),
                   kv::ErrorCode::forbidden));
