@@ -54,18 +54,11 @@ std::shared_ptr<net::Charge> reserve_response(net::ClientAccount& account, std::
 }
 
 bool is_range_read(const kv::Request& request) {
-  return std::holds_alternative<kv::RangeRequest>(request) || replica::is_read_only_txn(request);
+  return replica::traits_of(request).queuing == replica::Queuing::by_range;
 }
 
 bool is_scheduled(const kv::Request& request) {
-  if (const auto* members = std::get_if<kv::MembersRequest>(&request)) {
-    return members->consistency != kv::ReadConsistency::local;
-  }
-  return replica::is_write(request) || std::holds_alternative<kv::GetRequest>(request) ||
-         std::holds_alternative<kv::RangeRequest>(request) ||
-         std::holds_alternative<kv::TxnRequest>(request) ||
-         std::holds_alternative<kv::KeepAliveRequest>(request) ||
-         std::holds_alternative<kv::LeasesRequest>(request);
+  return replica::traits_of(request).queuing != replica::Queuing::unqueued;
 }
 
 void deliver_response(http::Mailbox* responses,
@@ -163,7 +156,7 @@ RequestScheduler::Lane* RequestScheduler::lane_for(const Call& call, Size size) 
   if (call.origin.purpose == auth::RequestPurpose::next_page) {
     return &lanes_[next_page_lane];
   }
-  if (std::holds_alternative<kv::KeepAliveRequest>(request)) {
+  if (replica::traits_of(request).queuing == replica::Queuing::renewal) {
     return &lanes_[keep_alive_lane];
   }
   if (size.is_scan) {

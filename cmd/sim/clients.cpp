@@ -54,7 +54,7 @@ void Clients::start_operation(std::size_t client) {
   }
   kv::Request request = random_request(client);
   maybe_add_session(client, request);
-  const bool in_session = replica::find_session_key(request).has_value();
+  const bool in_session = replica::traits_of(request).session != nullptr;
   const std::size_t operation = record_invoke(request);
   submit(node,
          {.client = client,

@@ -30,7 +30,7 @@ PendingRequest PendingRequests::remove(PendingId pending_id) {
 
 std::variant<kv::Put, kv::Delete> PendingRequests::extract_write(PendingId pending_id) {
   kv::Request& request = requests_.at(pending_id).request;
-  const bool keep = find_session_key(request).has_value();
+  const bool keep = traits_of(request).session != nullptr;
   if (auto* put = std::get_if<kv::PutRequest>(&request)) {
     return keep ? kv::Put{put->pairs} : kv::Put{std::move(put->pairs)};
   }

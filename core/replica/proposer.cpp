@@ -57,11 +57,10 @@ void Proposer::append_write(StepContext& ctx, PendingId pending_id) {
   if (const auto* set = std::get_if<kv::SetAuthRequest>(&pending_.at(pending_id).request)) {
     return propose(ctx, pending_id, kv::SetAuth{set->record});
   }
-  std::optional<kv::SessionKey> session = find_session_key(pending_.at(pending_id).request);
+  const kv::SessionKey* session = traits_of(pending_.at(pending_id).request).session;
   if (const auto* txn = std::get_if<kv::TxnRequest>(&pending_.at(pending_id).request)) {
-    if (session) {
-      propose(
-          ctx, pending_id, kv::SessionWrite{*std::move(session), session_stamp(ctx.now), txn->txn});
+    if (session != nullptr) {
+      propose(ctx, pending_id, kv::SessionWrite{*session, session_stamp(ctx.now), txn->txn});
     } else {
       kv::append_txn_command(encoded_, txn->txn, pending_.at(pending_id).guard);
       append_encoded(ctx, pending_id);
@@ -69,12 +68,11 @@ void Proposer::append_write(StepContext& ctx, PendingId pending_id) {
     return;
   }
   std::variant<kv::Put, kv::Delete> write = pending_.extract_write(pending_id);
-  if (!session) {
+  if (session == nullptr) {
     std::visit([&](auto& command) { propose(ctx, pending_id, std::move(command)); }, write);
     return;
   }
-  kv::SessionWrite session_write{
-      .key = *std::move(session), .stamp = session_stamp(ctx.now), .write = {}};
+  kv::SessionWrite session_write{.key = *session, .stamp = session_stamp(ctx.now), .write = {}};
   std::visit([&](auto& command) { session_write.write = std::move(command); }, write);
   propose(ctx, pending_id, std::move(session_write));
 }

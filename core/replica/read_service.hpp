@@ -43,7 +43,8 @@ class ReadService {
   void serve(StepContext& ctx, PendingId pending_id);
 
   // Queues a pending read until serve_confirmed() may respond to it. Reads are confirmed in groups;
-  // see Raft::request_read(). Requires: this member is the leader, or is_key_read() is true.
+  // see Raft::request_read(). Requires: this member is the leader, or the route is
+  // Route::read_index.
   void start_linearizable(StepContext& ctx, PendingId pending_id);
 
   // Serves the reads that Raft has confirmed and whose read index has been applied. If this member

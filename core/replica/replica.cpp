@@ -40,18 +40,10 @@ constexpr std::size_t entries_per_apply_event_max = 256;
 // The number of peers whose wrong clocks are logged.
 constexpr std::size_t clock_warnings_max = 64;
 
-// Returns true if the response would show this member's applied state without asking a leader.
-bool needs_recovery(const kv::Request& request) {
-  return is_local_read(request) || std::holds_alternative<kv::WatchRequest>(request);
-}
-
-// The disk reserve is for the requests that can free space, and for the logins and the
-// administration that these need.
 bool has_disk_space_for(const kv::Request& request, DiskSpace space) {
-  if (space == DiskSpace::none) {
-    return is_read_only(request) || std::holds_alternative<kv::TransferRequest>(request);
-  }
-  return space == DiskSpace::enough || !adds_data(request);
+  const DiskUse use = traits_of(request).disk_use;
+  return space == DiskSpace::enough || use == DiskUse::no_disk ||
+         (use == DiskUse::reserve && space != DiskSpace::none);
 }
 
 }  // namespace
@@ -114,7 +106,7 @@ class Replica::Impl {
   void dispatch_queued(StepContext& ctx);
   // Passes a pending request to the component that executes its kind on the leader.
   void execute_as_leader(StepContext& ctx, PendingId pending_id);
-  void start_watch(StepContext& ctx, PendingId pending_id);
+  void start_watch(StepContext& ctx, PendingId pending_id, const kv::WatchRequest& request);
   void respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results);
 
   // The work that follows every input.
@@ -535,11 +527,12 @@ bool Replica::Impl::awaits_voters() const {
 
 // A read of the users does not wait for added voters, because removing such a voter needs it.
 bool Replica::Impl::must_hold(const kv::Request& request) const {
-  if (needs_recovery(request)) {
+  const RequestTraits traits = traits_of(request);
+  if (traits.route == Route::local) {
     return !has_recovered_;
   }
-  return (is_write(request) || is_key_read(request)) &&
-         !std::holds_alternative<kv::GetAuthRequest>(request) && awaits_voters();
+  const bool reads_keys = traits.route == Route::read_index && traits.subject == Subject::keys;
+  return (traits.access == Access::writes || reads_keys) && awaits_voters();
 }
 
 // Serves, executes or forwards a queued request. A request for the leader stays queued while no
@@ -550,8 +543,8 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
     has_held_requests_ = true;
     return;
   }
-  if (std::holds_alternative<kv::WatchRequest>(request)) {
-    return start_watch(ctx, pending_id);
+  if (const auto* watch = std::get_if<kv::WatchRequest>(&request)) {
+    return start_watch(ctx, pending_id, *watch);
   }
   if (is_local_read(request)) {
     return reads_.serve(ctx, pending_id);
@@ -564,7 +557,7 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   } else if (pending_.at(pending_id).origin) {
     responder_.respond(
         ctx, pending_id, kv::Error{kv::ErrorCode::not_leader, "this server is not the leader"});
-  } else if (view.leader && is_key_read(request)) {
+  } else if (view.leader && traits_of(request).route == Route::read_index) {
     reads_.start_linearizable(ctx, pending_id);
   } else if (view.leader) {
     forwarder_.forward(ctx, pending_id, *view.leader);
@@ -599,7 +592,7 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                  [&](const kv::RangeRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::KeepAliveRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::LeasesRequest&) { reads_.start_linearizable(ctx, pending_id); },
-                 [&](const kv::WatchRequest&) { start_watch(ctx, pending_id); },
+                 [&](const kv::WatchRequest& watch) { start_watch(ctx, pending_id, watch); },
                  [&](const kv::PutRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::SetAuthRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::DeleteRequest&) { proposer_.propose_write(ctx, pending_id); },
@@ -635,12 +628,13 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
              pending.request);
 }
 
-void Replica::Impl::start_watch(StepContext& ctx, PendingId pending_id) {
+void Replica::Impl::start_watch(StepContext& ctx,
+                                PendingId pending_id,
+                                const kv::WatchRequest& request) {
   const PendingRequest& pending = pending_.at(pending_id);
   if (pending.guard && state_.store().is_stale(*pending.guard)) {
     return responder_.respond(ctx, pending_id, stale_auth_error());
   }
-  const auto& request = std::get<kv::WatchRequest>(pending.request);
   if (auto response = watches_.watch(pending_id, request, ctx.now.mono, leader_.is_lost())) {
     responder_.respond(ctx, pending_id, *std::move(response));
   } else {
@@ -791,7 +785,7 @@ void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& p
       pending_.retry(pending_id);
     }
     for (const PendingId pending_id : pending_.proposed_up_to(raft_.log().last_index())) {
-      if (std::holds_alternative<kv::KeepAliveRequest>(pending_.at(pending_id).request)) {
+      if (is_read_only(pending_.at(pending_id).request)) {
         pending_.retry(pending_id);
       }
     }
@@ -807,12 +801,12 @@ void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& p
 
 void Replica::Impl::expire_requests(StepContext& ctx) {
   for (const PendingId pending_id : pending_.expired(ctx.now.mono)) {
-    const kv::Request& request = pending_.at(pending_id).request;
+    const RequestTraits traits = traits_of(pending_.at(pending_id).request);
     // A client waits for the users before its own request is submitted.
-    const bool reads_users = std::holds_alternative<kv::GetAuthRequest>(request);
+    const bool reads_users = traits.subject == Subject::users && traits.access == Access::reads;
     if (std::holds_alternative<phase::Watching>(pending_.at(pending_id).phase)) {
       responder_.respond(ctx, pending_id, watches_.expire(pending_id, ctx.now.mono));
-    } else if (!has_recovered_ && (needs_recovery(request) || reads_users)) {
+    } else if (!has_recovered_ && (traits.route == Route::local || reads_users)) {
       responder_.respond(ctx, pending_id, recovering_error(leader_.view().has_leader()));
     } else {
       responder_.respond_timed_out(ctx, pending_id, leader_.view().has_leader());

@@ -2,43 +2,87 @@
 
 #include "core/kv/request.hpp"
 
-#include <optional>
+#include <cstdint>
+#include <string_view>
+
+// The one table that classifies requests. Code that treats a class of requests alike asks for a
+// trait and names no request type. The table has no default row, so a new type does not compile
+// until it has a row in request_traits.cpp.
 
 namespace graftd::replica {
 
-// Returns true for a put, a delete, a transaction that can write, or a change of the users.
-bool is_write(const kv::Request& request);
+// The state that a request reads or changes.
+enum class Subject : std::uint8_t { keys, leases, users, cluster };
 
-// Returns true for a put, and for a transaction with a put or a lease grant in any branch.
-bool adds_data(const kv::Request& request);
+// What a request does to its Subject.
+enum class Access : std::uint8_t {
+  reads,        // No outcome is ever unknown to the client. This includes a keep-alive.
+  writes,       // A client's write, which passes the WriteThrottle.
+  administers,  // An operator's change, which is not throttled.
+};
 
-// Returns true for a transaction that only reads, and therefore does not enter the log.
-bool is_read_only_txn(const kv::Request& request);
+// Which member serves a request, and when.
+enum class Route : std::uint8_t {
+  immediate,   // The receiving member, even while it is recovering.
+  local,       // The receiving member, once it has recovered.
+  read_index,  // The receiving member, once the leader has confirmed the read (thesis §6.4).
+  leader,      // The leader, to which other members forward the request.
+};
 
-// Returns how a range read or a transaction treats a large result; Paging::none for other requests.
-kv::Paging paging_of(const kv::Request& request);
+// The part of the leader's disk that a request needs; see Options::disk_reserve.
+enum class DiskUse : std::uint8_t {
+  no_disk,
+  reserve,     // The request can free space, or is needed for a request that can.
+  free_space,  // The request adds data, and must leave the reserve alone.
+};
 
-// Returns true if the client reads a large result page by page; see kv::Paging::pinned.
-inline bool is_paged(const kv::Request& request) {
-  return paging_of(request) == kv::Paging::pinned;
+// How a client's request waits for its turn before it reaches the replica.
+enum class Queuing : std::uint8_t {
+  unqueued,
+  by_size,
+  by_range,  // Like `by_size`, but a large result makes the request a scan.
+  renewal,   // Apart from all other requests, so that overload does not cost a holder its lease.
+};
+
+// Whether a member may execute a request again if the outcome of an attempt is unknown.
+enum class Retry : std::uint8_t { repeatable, at_most_once };
+
+// One row of the table.
+struct RequestTraits {
+  std::string_view name;  // The kind of the request in events.
+  Subject subject;
+  Access access;
+  Route route;
+  DiskUse disk_use;
+  Queuing queuing;
+  Retry retry;
+  kv::Paging paging = kv::Paging::none;
+  // The session key of a write in a session, or null. Points into the request.
+  const kv::SessionKey* session = nullptr;
+};
+
+// Returns the traits of `request`. For a transaction, this may inspect every operation.
+RequestTraits traits_of(const kv::Request& request);
+
+inline bool is_write(const kv::Request& request) {
+  return traits_of(request).access == Access::writes;
 }
 
-// Returns true for reads, watches, keep-alives and queries about the cluster.
-bool is_read_only(const kv::Request& request);
+inline bool is_read_only(const kv::Request& request) {
+  return traits_of(request).access == Access::reads;
+}
 
-// Returns true for a read of keys or leases that any member serves from its own state.
-bool is_local_read(const kv::Request& request);
+inline bool is_local_read(const kv::Request& request) {
+  return traits_of(request).route == Route::local;
+}
 
-// Returns true for a get, a range read, a read-only transaction or a read of the users, none of
-// which is ever forwarded.
-bool is_key_read(const kv::Request& request);
+inline bool is_retryable(const kv::Request& request) {
+  return traits_of(request).retry == Retry::repeatable;
+}
 
-// Returns the session key of a write, or nullopt if the request is not a write in a session.
-std::optional<kv::SessionKey> find_session_key(const kv::Request& request);
-
-// Returns true if executing the request twice does no harm: it changes nothing, is an idempotent
-// membership change, or belongs to a session.
-bool is_retryable(const kv::Request& request);
+inline bool is_paged(const kv::Request& request) {
+  return traits_of(request).paging == kv::Paging::pinned;
+}
 
 // Returns true if the request removes a member, by name or by numeric ID.
 bool is_removal(const kv::Request& request);

@@ -102,7 +102,8 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
     ctx.out.messages.push_back(std::move(message));
     return;
   }
-  if (paging_of(request.request) == kv::Paging::none && revision_of_rest(response) != Revision{}) {
+  if (traits_of(request.request).paging == kv::Paging::none &&
+      revision_of_rest(response) != Revision{}) {
     response = result_too_large(request.request);
   }
   tracer_.trace_response(ctx, request, response);

@@ -4,6 +4,7 @@
 #include "core/ensure.hpp"
 #include "core/entry.hpp"
 #include "core/overloaded.hpp"
+#include "core/replica/request_traits.hpp"
 #include "net/password_hash.hpp"
 
 #include <fmt/core.h>
@@ -94,16 +95,9 @@ std::string describe_admin_action(const kv::Request& request) {
       request);
 }
 
-bool has_session(const kv::Request& request) {
-  return std::visit(
-      [](const auto& alternative) {
-        if constexpr (requires { alternative.session; }) {
-          return alternative.session.has_value();
-        } else {
-          return false;
-        }
-      },
-      request);
+bool involves_leader(const kv::Request& request) {
+  const replica::Route route = replica::traits_of(request).route;
+  return route == replica::Route::read_index || route == replica::Route::leader;
 }
 
 // The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
@@ -425,7 +419,8 @@ void AuthContext::authorize(PendingRequest&& pending) {
 
 kv::AuthGuard AuthContext::make_guard(const PendingRequest& pending, const KeyAccess& access) {
   kv::AuthGuard guard{.auth_revision = pending.auth_revision};
-  if ((access.grants_lease || has_session(pending.request)) && key_restrictions() != nullptr) {
+  const bool has_session = replica::traits_of(pending.request).session != nullptr;
+  if ((access.grants_lease || has_session) && key_restrictions() != nullptr) {
     guard.owner = {digest_of(user_).value | 1U};
   }
   // In etcd, any user may read the TTL of a lease.

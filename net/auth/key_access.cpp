@@ -230,31 +230,6 @@ KeyAccess key_access_of(const kv::Request& request) {
   return std::move(collector.access);
 }
 
-bool involves_leader(const kv::Request& request) {
-  static constexpr kv::ReadConsistency local = kv::ReadConsistency::local;
-  return std::visit(
-      Overloaded{[](const kv::StatusRequest&) { return false; },
-                 [](const kv::WatchRequest&) { return false; },
-                 [](const kv::GetRequest& read) { return read.consistency != local; },
-                 [](const kv::RangeRequest& read) { return read.consistency != local; },
-                 [](const kv::LeasesRequest& read) { return read.consistency != local; },
-                 [](const kv::MembersRequest& read) { return read.consistency != local; },
-                 [](const kv::PutRequest&) { return true; },
-                 [](const kv::DeleteRequest&) { return true; },
-                 [](const kv::TxnRequest& txn) { return txn.consistency != local; },
-                 [](const kv::KeepAliveRequest&) { return true; },
-                 [](const kv::CompactRequest&) { return true; },
-                 [](const kv::AlarmRequest&) { return true; },
-                 [](const kv::GetAuthRequest&) { return true; },
-                 [](const kv::SetAuthRequest&) { return true; },
-                 [](const kv::JoinRequest&) { return true; },
-                 [](const kv::RemoveRequest&) { return true; },
-                 [](const kv::PromoteRequest&) { return true; },
-                 [](const kv::MemberChangeRequest&) { return true; },
-                 [](const kv::TransferRequest&) { return true; }},
-      request);
-}
-
 bool can_write(const Permissions& permissions, const kv::KeyRange& range) {
   return is_granted(permissions, range, &KeyGrant::write);
 }

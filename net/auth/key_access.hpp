@@ -34,10 +34,6 @@ struct KeyAccess {
 // comparisons and both branches, whichever will be executed.
 KeyAccess key_access_of(const kv::Request& request);
 
-// Returns true if the leader must execute or confirm `request`. Returns false for status requests,
-// watches and local reads, which any member serves on its own.
-bool involves_leader(const kv::Request& request);
-
 // Returns true if `permissions` allow writing every key in `range`; several grants may cover it
 // together. Requires: the grants are sorted by start key, as effective_permissions() returns them.
 bool can_write(const Permissions& permissions, const kv::KeyRange& range);

@@ -21,19 +21,15 @@ bool is_consensus_failure(const kv::Response& response) {
 }  // namespace
 
 RequestKind classify_request(const kv::Request& request) {
-  const auto kind_of_read = [](kv::ReadConsistency consistency) {
-    return consistency == kv::ReadConsistency::local ? RequestKind::local_read : RequestKind::read;
-  };
-  if (const auto* get = std::get_if<kv::GetRequest>(&request)) {
-    return kind_of_read(get->consistency);
+  const replica::RequestTraits traits = replica::traits_of(request);
+  if (traits.access == replica::Access::writes) {
+    return RequestKind::write;
   }
-  if (const auto* range = std::get_if<kv::RangeRequest>(&request)) {
-    return kind_of_read(range->consistency);
+  // A watch is not queued, and its duration says nothing about latency.
+  if (traits.subject != replica::Subject::keys || traits.queuing == replica::Queuing::unqueued) {
+    return RequestKind::other;
   }
-  if (replica::is_read_only_txn(request)) {
-    return kind_of_read(std::get<kv::TxnRequest>(request).consistency);
-  }
-  return replica::is_write(request) ? RequestKind::write : RequestKind::other;
+  return traits.route == replica::Route::local ? RequestKind::local_read : RequestKind::read;
 }
 
 void RequestStats::record(RequestKind kind, const kv::Response& response, Duration elapsed) {

@@ -14,32 +14,6 @@ namespace {
 constexpr std::size_t traced_keys_max = 16;
 constexpr std::size_t traced_value_bytes_max = 128;
 
-std::string_view request_kind_name(const kv::Request& request) {
-  return std::visit(
-      Overloaded{
-          [](const kv::GetRequest&) -> std::string_view { return "get"; },
-          [](const kv::PutRequest&) -> std::string_view { return "put"; },
-          [](const kv::DeleteRequest&) -> std::string_view { return "del"; },
-          [](const kv::JoinRequest&) -> std::string_view { return "join"; },
-          [](const kv::RemoveRequest&) -> std::string_view { return "remove"; },
-          [](const kv::MemberChangeRequest&) -> std::string_view { return "member-change"; },
-          [](const kv::PromoteRequest&) -> std::string_view { return "promote"; },
-          [](const kv::TransferRequest&) -> std::string_view { return "transfer"; },
-          [](const kv::MembersRequest&) -> std::string_view { return "members"; },
-          [](const kv::StatusRequest&) -> std::string_view { return "status"; },
-          [](const kv::RangeRequest&) -> std::string_view { return "list"; },
-          [](const kv::TxnRequest&) -> std::string_view { return "txn"; },
-          [](const kv::WatchRequest&) -> std::string_view { return "watch"; },
-          [](const kv::KeepAliveRequest&) -> std::string_view { return "keepalive"; },
-          [](const kv::LeasesRequest&) -> std::string_view { return "leases"; },
-          [](const kv::CompactRequest&) -> std::string_view { return "compact"; },
-          [](const kv::AlarmRequest&) -> std::string_view { return "alarm"; },
-          [](const kv::GetAuthRequest&) -> std::string_view { return "get-auth"; },
-          [](const kv::SetAuthRequest&) -> std::string_view { return "set-auth"; },
-      },
-      request);
-}
-
 std::span<const kv::WatchEvent> traced_events(const std::vector<kv::WatchEvent>& events) {
   return {events.data(), std::min(events.size(), traced_keys_max)};
 }
@@ -109,7 +83,7 @@ void RequestTracer::trace_request(event::Context& ctx, const PendingRequest& req
   if (!recorder_.is_full_trace()) {
     return;
   }
-  event::ClientRequest traced{.op = request.op_id, .kind = request_kind_name(request.request)};
+  event::ClientRequest traced{.op = request.op_id, .kind = traits_of(request.request).name};
   if (const auto* get = std::get_if<kv::GetRequest>(&request.request)) {
     traced.key = get->key;
     traced.consistency = get->consistency == kv::ReadConsistency::local ? "local" : "linearizable";
@@ -147,7 +121,7 @@ void RequestTracer::trace_response(event::Context& ctx,
                  [&](const kv::GetResponse& get_response) {
                    traced.status = "ok";
                    // The response to a GetAuthRequest is secret.
-                   if (std::holds_alternative<kv::GetRequest>(request.request)) {
+                   if (traits_of(request.request).subject == Subject::keys) {
                      traced.index = {get_response.mod_revision.value};
                      traced.value = get_response.value.view().substr(0, traced_value_bytes_max);
                    }
