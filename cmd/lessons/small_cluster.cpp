@@ -219,7 +219,7 @@ void SmallCluster::remove_and_rejoin(std::size_t node_index) {
   }
   if (contact) {
     cluster_.requests.submit(*cluster_.nodes[*contact],
-                             kv::RemoveRequest{node(node_index).id()},
+                             kv::removal_of(node(node_index).id()),
                              request_timeout,
                              [](const std::optional<kv::Response>&) {});
   }

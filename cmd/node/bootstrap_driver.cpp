@@ -23,10 +23,16 @@ bool is_linearizable(const kv::Request& request) {
   return read != nullptr && read->consistency == kv::ReadConsistency::linearizable;
 }
 
+// A change by name stays possible while the cluster waits for its quorum.
+bool changes_member_by_id(const kv::Request& request) {
+  const auto* change = std::get_if<kv::MemberChangeRequest>(&request);
+  return change != nullptr && change->name.text.empty();
+}
+
 // A status request counts as a read, because its response reports whether reads are rejected.
 BootstrapMachine::Access bootstrap_access(const kv::Request& request) {
   using Access = BootstrapMachine::Access;
-  if (replica::is_write(request) || std::holds_alternative<kv::MemberChangeRequest>(request)) {
+  if (replica::is_write(request) || changes_member_by_id(request)) {
     return Access::write;
   }
   const bool is_read =
@@ -114,7 +120,7 @@ std::optional<replica::ClientResponse> BootstrapDriver::intercept(const kv::Requ
   // joined, as etcd does. That includes the read of a readiness probe.
   const bool replica_waits = options_.initial_cluster &&
                              machine_.state() == BootstrapMachine::State::awaiting_quorum &&
-                             !std::holds_alternative<kv::MemberChangeRequest>(request);
+                             !changes_member_by_id(request);
   if (!error || replica_waits) {
     return std::nullopt;
   }

@@ -156,7 +156,7 @@ void Administrator::submit_in_order(std::size_t node_index,
 kv::Request Administrator::make_removal(std::size_t node_index) const {
   Node& node = *cluster_.nodes[node_index];
   if (!cluster_.plan.uses_etcd_membership) {
-    return kv::RemoveRequest{node.id()};
+    return kv::removal_of(node.id());
   }
   // An older configuration may list an earlier member with this name.
   const auto index_of = [](const auto& other) { return other->disk().configuration().index; };

@@ -86,7 +86,7 @@ struct Plan {
   bool expects_progress = true;       // Fail the run if too few client writes succeed.
   bool starts_with_one_node = false;  // Bootstrap one node and join the other voters to it.
   replica::Options options;
-  // Add, update, promote and remove members with kv::MemberChangeRequest, as etcd's API does.
+  // Add, update, promote and remove members by their numeric IDs, as etcd's API does.
   bool uses_etcd_membership = false;
   // The quota of the first voter, or 0 for none. The other initial voters have up to twice as much,
   // and a node that joins has twice as much.

@@ -12,11 +12,9 @@ enum class RequestKind : std::uint8_t {
   put = 2,
   del = 3,
   join = 4,
-  remove = 5,
   transfer = 6,
   members = 7,
   in_session = 8,
-  promote = 9,
   txn = 11,
   keep_alive = 12,
   leases = 13,
@@ -72,12 +70,10 @@ Request read_request_in_session(ByteReader& in) {
     case RequestKind::txn:
       return TxnRequest{read_txn(in), std::move(key)};
     case RequestKind::join:
-    case RequestKind::remove:
     case RequestKind::transfer:
     case RequestKind::members:
     case RequestKind::in_session:
     case RequestKind::member_change:
-    case RequestKind::promote:
     case RequestKind::keep_alive:
     case RequestKind::leases:
     case RequestKind::compact:
@@ -128,6 +124,8 @@ void write_member_change(ByteWriter& out, const MemberChangeRequest& change) {
   out.byte(static_cast<std::uint8_t>(change.action));
   out.fixed64(change.member_id);
   write_urls(out, change.peer_urls);
+  out.text(change.name.text);
+  out.boolean(change.waits_until_voter);
 }
 
 MemberChangeRequest read_member_change(ByteReader& in) {
@@ -135,7 +133,11 @@ MemberChangeRequest read_member_change(ByteReader& in) {
   if (action > MemberChangeRequest::Action::remove) {
     in.fail();
   }
-  return {.action = action, .member_id = in.fixed64(), .peer_urls = read_urls(in)};
+  return {.action = action,
+          .member_id = in.fixed64(),
+          .peer_urls = read_urls(in),
+          .name = {std::string(in.text())},
+          .waits_until_voter = in.boolean()};
 }
 
 TransferRequest read_transfer(ByteReader& in) {
@@ -194,14 +196,6 @@ void write_request(ByteWriter& out, const Request& request) {
           },
           [&](const JoinRequest& join) { write_join(out, join); },
           [&](const MemberChangeRequest& change) { write_member_change(out, change); },
-          [&](const RemoveRequest& remove) {
-            write_kind(out, RequestKind::remove);
-            out.text(remove.id.text);
-          },
-          [&](const PromoteRequest& promote) {
-            write_kind(out, RequestKind::promote);
-            out.text(promote.id.text);
-          },
           [&](const TransferRequest& transfer) {
             write_kind(out, RequestKind::transfer);
             out.boolean(transfer.to.has_value());
@@ -249,16 +243,12 @@ Request read_request(ByteReader& in) {
       return read_join(in);
     case RequestKind::member_change:
       return read_member_change(in);
-    case RequestKind::remove:
-      return RemoveRequest{NodeId{std::string(in.text())}};
     case RequestKind::transfer:
       return read_transfer(in);
     case RequestKind::members:
       return MembersRequest{};
     case RequestKind::in_session:
       return read_request_in_session(in);
-    case RequestKind::promote:
-      return PromoteRequest{NodeId{std::string(in.text())}};
     case RequestKind::txn:
       return TxnRequest{read_txn(in)};
     case RequestKind::keep_alive:

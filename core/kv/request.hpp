@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -187,7 +188,7 @@ struct JoinRequest {
   std::string raft_address;
   std::string http_address;
   StorageId storage_id;           // The ID of the server's data directory; 0 if unknown.
-  bool stay_learner = false;      // Keep a new member a learner until a PromoteRequest.
+  bool stay_learner = false;      // Keep a new member a learner until it is promoted.
   bool add_only = false;          // Respond once the member is added; it may be started later.
   std::uint64_t quota_bytes = 0;  // As in Member; 0 if unknown.
   std::uint64_t strict_quota_bytes = 0;  // As in Member. Ignored if quota_bytes is 0.
@@ -199,8 +200,8 @@ struct JoinRequest {
   std::vector<std::string> client_urls{};
 };
 
-// Changes the membership by etcd's rules, which identify a member by its numeric ID and never wait
-// for it (core/replica/member_change.hpp). The response is an AppliedResponse or an Error.
+// Reserves a place for a new member, or updates, promotes or removes a member. The rules are in
+// core/replica/member_change.hpp. The response is an AppliedResponse or an Error.
 struct MemberChangeRequest {
   // The values are part of the peer protocol.
   enum class Action : std::uint8_t { add_voter, add_learner, update, promote, remove };
@@ -209,22 +210,31 @@ struct MemberChangeRequest {
   // For an addition, the caller chooses a random nonzero ID, which makes the request idempotent.
   std::uint64_t member_id = 0;
   std::vector<std::string> peer_urls{};  // For an addition or an update.
+  NodeId name{};  // If not empty, identifies a started member instead of `member_id`.
+  // If true, a promotion waits until the learner has caught up, and also succeeds if the member
+  // already is a voter. If false, both cases are errors, as in etcd.
+  bool waits_until_voter = false;
+
+  // Returns true if the request is about the started member `id` of `configuration`.
+  bool targets(const NodeId& id, const Configuration& configuration) const {
+    return name.text.empty() ? member_id == configuration.member_id(id) : name == id;
+  }
 };
+
+// Returns a request that removes the member `name`.
+inline MemberChangeRequest removal_of(NodeId name) {
+  return {.action = MemberChangeRequest::Action::remove, .name = std::move(name)};
+}
+
+// Returns a request that makes the member `name` a voter as soon as it has caught up.
+inline MemberChangeRequest promotion_of(NodeId name) {
+  return {.action = MemberChangeRequest::Action::promote,
+          .name = std::move(name),
+          .waits_until_voter = true};
+}
 
 // Returns the action as a verb phrase for logs, for example "add learner".
 std::string_view name_of(MemberChangeRequest::Action action);
-
-// Promotes a learner to a voter. The leader waits until the learner is reachable and has nearly
-// caught up. The response is an AppliedResponse, also if the member already is a voter.
-struct PromoteRequest {
-  NodeId id;
-};
-
-// Removes a member from the cluster. The response is an AppliedResponse, or an Error if there is no
-// such member or the remaining voters would lack a live quorum.
-struct RemoveRequest {
-  NodeId id;
-};
 
 // Transfers leadership to another voter (thesis §3.10). The response is an AppliedResponse once
 // another member leads, or an Error if none can take over.
@@ -250,8 +260,6 @@ using Request = std::variant<GetRequest,
                              PutRequest,
                              DeleteRequest,
                              JoinRequest,
-                             RemoveRequest,
-                             PromoteRequest,
                              MemberChangeRequest,
                              TransferRequest,
                              MembersRequest,

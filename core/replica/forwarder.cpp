@@ -11,11 +11,9 @@ namespace graftd::replica {
 namespace {
 
 bool removes_member(const kv::Request& request, const NodeId& name, const Configuration& members) {
-  if (const auto* removal = std::get_if<kv::RemoveRequest>(&request)) {
-    return removal->id == name;
-  }
-  return is_removal(request) &&
-         std::get<kv::MemberChangeRequest>(request).member_id == members.member_id(name);
+  const auto* change = std::get_if<kv::MemberChangeRequest>(&request);
+  return change != nullptr && change->action == kv::MemberChangeRequest::Action::remove &&
+         change->targets(name, members);
 }
 
 // Returns true if the response has the remaining time of leases, which goes out of date.

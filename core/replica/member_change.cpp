@@ -64,7 +64,10 @@ struct MemberEditor {
   }
 
   Rejection check_started_quorum() const {
-    if (next.voters().empty() || (options.strict_reconfig_check && !count().has_started_quorum())) {
+    if (next.voters().empty()) {
+      return conflict(std::string(member_errors::not_enough_started) + ": no voter would be left");
+    }
+    if (options.strict_reconfig_check && !count().has_started_quorum()) {
       return conflict(member_errors::not_enough_started);
     }
     return std::nullopt;
@@ -109,14 +112,20 @@ struct MemberEditor {
     return std::nullopt;
   }
 
+  // A lagging voter would delay commits, and an absent one would weaken the quorum. See failure
+  // case M7 (docs/internals/reliability.md).
   Rejection promote() {
-    if (!is_learner()) {
+    if (!is_learner() && !change.waits_until_voter) {
       return conflict(member_errors::not_learner);
+    }
+    if (name != nullptr && next.is_voter(*name)) {
+      return std::nullopt;
     }
     if (name == nullptr || !health.is_caught_up(*name)) {
       return conflict(member_errors::not_in_sync);
     }
     next.members.at(*name).role = MemberRole::voter;
+    next.members.at(*name).auto_promote = false;
     return check_started_quorum();
   }
 
@@ -136,8 +145,9 @@ struct MemberEditor {
     if ((adds || change.action == Action::update) && !are_valid_peer_urls(change.peer_urls)) {
       return kv::Error{kv::ErrorCode::bad_request, std::string(member_errors::invalid_urls)};
     }
-    if (change.member_id == 0 || (!adds && !exists())) {
-      return kv::Error{kv::ErrorCode::not_found, std::string(member_errors::not_found)};
+    if (adds ? change.member_id == 0 : !exists()) {
+      const std::string details = change.name.text.empty() ? "" : ": " + change.name.text;
+      return kv::Error{kv::ErrorCode::not_found, std::string(member_errors::not_found) + details};
     }
     if (adds) {
       return add(change.action == Action::add_learner);
@@ -161,7 +171,10 @@ std::variant<Configuration, kv::Error> apply_member_change(const Configuration& 
                                                            const kv::MemberChangeRequest& change,
                                                            const MemberHealth& health,
                                                            const Options& options) {
-  MemberEditor editor{current, current.find_name(change.member_id), change, health, options};
+  const auto target = std::ranges::find_if(
+      current.members, [&](const auto& member) { return change.targets(member.first, current); });
+  const NodeId* name = target != current.members.end() ? &target->first : nullptr;
+  MemberEditor editor{current, name, change, health, options};
   if (std::optional<kv::Error> error = editor.apply()) {
     return *std::move(error);
   }

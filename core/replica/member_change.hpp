@@ -8,11 +8,13 @@
 #include <string_view>
 #include <variant>
 
-// etcd's rules for MemberAdd, MemberUpdate, MemberPromote and MemberRemove.
+// The rules for a kv::MemberChangeRequest from either API. They are those of etcd's MemberAdd,
+// MemberUpdate, MemberPromote and MemberRemove.
 
 namespace graftd::replica {
 
-// The messages with which a kv::MemberChangeRequest is rejected. etcd's clients compare them.
+// The messages with which a kv::MemberChangeRequest is rejected. A colon and details may follow.
+// The etcd API drops the details, because its clients compare the messages.
 namespace member_errors {
 constexpr std::string_view invalid_urls = "given member URLs are invalid";
 constexpr std::string_view urls_exist = "Peer URLs already exists";
@@ -33,8 +35,8 @@ struct MemberHealth {
 };
 
 // Returns the configuration that results from `change`, or the error that etcd would report first.
-// The result equals `current` if an addition or update has already been made. It differs in at most
-// one voter; the caller must check that a quorum of the new voters is reachable.
+// The result equals `current` if the change has already been made. It differs in at most one voter;
+// the caller must check that a quorum of the new voters is reachable.
 std::variant<Configuration, kv::Error> apply_member_change(const Configuration& current,
                                                            const kv::MemberChangeRequest& change,
                                                            const MemberHealth& health,

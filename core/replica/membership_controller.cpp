@@ -118,12 +118,8 @@ void MembershipController::advance_changes(StepContext& ctx) {
       const std::uint64_t claimed = claimed_member_id(raft_.configuration(), *join);
       claimed != 0 ? advance_claim(ctx, pending_id, *join, claimed)
                    : advance_join(ctx, pending_id, *join);
-    } else if (const auto* change = std::get_if<kv::MemberChangeRequest>(&request)) {
-      advance_member_change(ctx, pending_id, *change);
-    } else if (const auto* remove = std::get_if<kv::RemoveRequest>(&request)) {
-      advance_removal(ctx, pending_id, *remove);
-    } else if (const auto* promotion = std::get_if<kv::PromoteRequest>(&request)) {
-      advance_promotion(ctx, pending_id, *promotion);
+    } else {
+      advance_member_change(ctx, pending_id, std::get<kv::MemberChangeRequest>(request));
     }
   }
 }
@@ -172,6 +168,11 @@ void MembershipController::advance_member_change(StepContext& ctx,
       .is_caught_up = [&](const NodeId& id) { return raft_.is_caught_up(id, now); }};
   const Configuration& current = raft_.configuration();
   const auto result = apply_member_change(current, change, health, options_);
+  if (const auto* error = std::get_if<kv::Error>(&result);
+      change.waits_until_voter && error != nullptr &&
+      error->message == member_errors::not_in_sync) {
+    return;
+  }
   const auto* changed = std::get_if<Configuration>(&result);
   if (changed == nullptr || *changed == current) {
     // A deposed leader must not answer from its old configuration.
@@ -184,12 +185,15 @@ void MembershipController::advance_member_change(StepContext& ctx,
     return;
   }
   const bool changes_voters = changed->voters() != current.voters();
-  if (changes_voters && raft_.quorum_obstacle(*changed, now)) {
+  if (const auto reason = changes_voters ? raft_.quorum_obstacle(*changed, now) : std::nullopt) {
     return responder_.respond(
         ctx,
         pending_id,
-        kv::Error{kv::ErrorCode::unavailable, std::string(member_errors::unhealthy)});
+        kv::Error{kv::ErrorCode::conflict,
+                  std::string(member_errors::unhealthy) +
+                      ": the change would leave the cluster without a quorum: " + *reason});
   }
+  // If the voters do not answer the probe, quorum_obstacle() eventually fails the request.
   if (!changes_voters || probe_quorum(ctx, pending_id, *changed)) {
     const std::string_view kind = changed->members.size() < current.members.size() ? "remove"
                                   : changes_voters                                 ? "promote"
@@ -295,79 +299,6 @@ bool MembershipController::probe_quorum(StepContext& ctx,
     pending_.set_phase(pending_id, phase::Reconfiguring{round});
   }
   return raft_.has_quorum_acked(round, next);
-}
-
-void MembershipController::propose_if_safe(StepContext& ctx,
-                                           PendingId pending_id,
-                                           const Configuration& next,
-                                           std::string_view kind,
-                                           const std::string& error_prefix) {
-  if (const auto reason = raft_.quorum_obstacle(next, ctx.now.mono)) {
-    responder_.respond(
-        ctx, pending_id, kv::Error{kv::ErrorCode::conflict, error_prefix + ": " + *reason});
-    return;
-  }
-  if (!probe_quorum(ctx, pending_id, next)) {
-    return;  // If the voters stay silent, quorum_obstacle() eventually fails the request.
-  }
-  const Position position = raft_.propose_configuration(ctx, next, kind);
-  pending_.set_phase(pending_id, phase::Proposed{position.index, position.term});
-}
-
-void MembershipController::advance_removal(StepContext& ctx,
-                                           PendingId pending_id,
-                                           const kv::RemoveRequest& remove) {
-  if (!raft_.configuration().contains(remove.id)) {
-    if (raft_.configuration_index() <= raft_.commit_index()) {
-      responder_.respond(
-          ctx,
-          pending_id,
-          kv::Error{kv::ErrorCode::not_found, "there is no member " + remove.id.text});
-    }
-    return;
-  }
-  if (raft_.membership_obstacle()) {
-    return;
-  }
-  Configuration next = raft_.configuration();
-  next.members.erase(remove.id);
-  propose_if_safe(ctx,
-                  pending_id,
-                  next,
-                  "remove",
-                  "removing " + remove.id.text + " would leave the cluster without a quorum");
-}
-
-// Waits until the learner has caught up. A lagging voter would delay commits, and an absent one
-// would weaken the quorum. See failure case M7 (docs/internals/reliability.md).
-void MembershipController::advance_promotion(StepContext& ctx,
-                                             PendingId pending_id,
-                                             const kv::PromoteRequest& promotion) {
-  const Member* existing = raft_.configuration().find(promotion.id);
-  const bool committed = raft_.configuration_index() <= raft_.commit_index();
-  if (existing == nullptr || existing->role == MemberRole::voter) {
-    if (committed && existing == nullptr) {
-      responder_.respond(
-          ctx,
-          pending_id,
-          kv::Error{kv::ErrorCode::not_found, "there is no member " + promotion.id.text});
-    } else if (committed) {
-      responder_.respond(ctx, pending_id, kv::AppliedResponse{raft_.configuration_index()});
-    }
-    return;
-  }
-  if (raft_.membership_obstacle() || !raft_.is_caught_up(promotion.id, ctx.now.mono)) {
-    return;
-  }
-  Configuration next = raft_.configuration();
-  next.members[promotion.id].role = MemberRole::voter;
-  next.members[promotion.id].auto_promote = false;
-  propose_if_safe(
-      ctx,
-      pending_id,
-      next,
-      "promote",
-      "with " + promotion.id.text + " as a voter the cluster would be without a quorum");
 }
 
 // A transfer succeeds when another member leads, and fails if it ends with this member as leader.

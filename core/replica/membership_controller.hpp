@@ -6,12 +6,11 @@
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/responder.hpp"
 
-#include <string>
-#include <string_view>
+#include <cstdint>
 
 namespace graftd::replica {
 
-// Executes join, remove, promote and leadership transfer requests on the leader.
+// Executes joins, member changes and leadership transfers on the leader.
 //
 // Raft allows one configuration change at a time (thesis §4.1), and a change may have to wait for a
 // server to respond or catch up. Each waiting request is therefore checked again in every step,
@@ -51,10 +50,6 @@ class MembershipController {
  private:
   void advance_changes(StepContext& ctx);
   void advance_join(StepContext& ctx, PendingId pending_id, const kv::JoinRequest& join);
-  void advance_removal(StepContext& ctx, PendingId pending_id, const kv::RemoveRequest& remove);
-  void advance_promotion(StepContext& ctx,
-                         PendingId pending_id,
-                         const kv::PromoteRequest& promotion);
   void advance_member_change(StepContext& ctx,
                              PendingId pending_id,
                              const kv::MemberChangeRequest& change);
@@ -67,13 +62,6 @@ class MembershipController {
   void reject_duplicate(StepContext& ctx, PendingId pending_id, const kv::JoinRequest& join);
   // Returns true once a majority of `next` has responded to a probe sent for this request.
   bool probe_quorum(StepContext& ctx, PendingId pending_id, const Configuration& next);
-  // Proposes `next` once its quorum has responded. Fails the request with a message that begins
-  // with `error_prefix` if that quorum is unreachable.
-  void propose_if_safe(StepContext& ctx,
-                       PendingId pending_id,
-                       const Configuration& next,
-                       std::string_view kind,
-                       const std::string& error_prefix);
 
   const raft::Identity& identity_;
   const Options& options_;

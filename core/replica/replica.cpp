@@ -613,8 +613,6 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                    membership_.start_change(pending_id);
                  },
                  [&](const kv::MemberChangeRequest&) { membership_.start_change(pending_id); },
-                 [&](const kv::RemoveRequest&) { membership_.start_change(pending_id); },
-                 [&](const kv::PromoteRequest&) { membership_.start_change(pending_id); },
                  [&](const kv::TransferRequest& transfer) {
                    membership_.start_transfer(ctx, pending_id, transfer);
                  },

@@ -107,14 +107,6 @@ struct TraitsTable {
     return {"join", cluster, administers, leader, reserve, unqueued, repeatable};
   }
 
-  RequestTraits operator()(const kv::RemoveRequest&) const {
-    return {"remove", cluster, administers, leader, reserve, unqueued, repeatable};
-  }
-
-  RequestTraits operator()(const kv::PromoteRequest&) const {
-    return {"promote", cluster, administers, leader, reserve, unqueued, repeatable};
-  }
-
   RequestTraits operator()(const kv::MemberChangeRequest&) const {
     return {"member-change", cluster, administers, leader, reserve, unqueued, repeatable};
   }
@@ -131,11 +123,5 @@ struct TraitsTable {
 }  // namespace
 
 RequestTraits traits_of(const kv::Request& request) { return std::visit(TraitsTable{}, request); }
-
-bool is_removal(const kv::Request& request) {
-  const auto* change = std::get_if<kv::MemberChangeRequest>(&request);
-  return std::holds_alternative<kv::RemoveRequest>(request) ||
-         (change != nullptr && change->action == kv::MemberChangeRequest::Action::remove);
-}
 
 }  // namespace graftd::replica

@@ -84,7 +84,4 @@ inline bool is_paged(const kv::Request& request) {
   return traits_of(request).paging == kv::Paging::pinned;
 }
 
-// Returns true if the request removes a member, by name or by numeric ID.
-bool is_removal(const kv::Request& request);
-
 }  // namespace graftd::replica

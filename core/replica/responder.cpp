@@ -41,6 +41,11 @@ Revision revision_to_pin(const kv::Request& request, const kv::Response& respons
   return is_paged(request) && !is_further_page ? revision_of_rest(response) : Revision{};
 }
 
+bool is_removal(const kv::Request& request) {
+  const auto* change = std::get_if<kv::MemberChangeRequest>(&request);
+  return change != nullptr && change->action == kv::MemberChangeRequest::Action::remove;
+}
+
 kv::Response result_too_large(const kv::Request& request) {
   if (is_write(request)) {
     return kv::UnknownOutcome{"the transaction was applied, but its results are too large"};

@@ -62,7 +62,7 @@ ParseResult parse_member_promote(const RouteRequest& input) {
   if (!path.ends_with(suffix) || !is_valid_node_id(id, input.limits)) {
     return http::bad_request("use POST /v1/members/<id>/promote, as in /v1/members/node2/promote");
   }
-  return kv::PromoteRequest{{std::string(id)}};
+  return kv::promotion_of({std::string(id)});
 }
 
 ParseResult parse_member_remove(const RouteRequest& input) {
@@ -76,7 +76,7 @@ ParseResult parse_member_remove(const RouteRequest& input) {
         "and must not begin with '-'",
         input.limits.node_id_bytes_max));
   }
-  return kv::RemoveRequest{{input.path_param}};
+  return kv::removal_of({input.path_param});
 }
 
 ParseResult parse_transfer(const RouteRequest& input) {

@@ -67,17 +67,14 @@ std::string describe_admin_action(const kv::Request& request) {
           [](const kv::JoinRequest& join) {
             return fmt::format("add member {} at {}", join.id.text, join.raft_address);
           },
-          [](const kv::RemoveRequest& remove) { return "remove " + remove.id.text; },
           [](const kv::MemberChangeRequest& change) {
-            std::string action =
-                fmt::format("{} {:x}", kv::name_of(change.action), change.member_id);
+            const std::string member =
+                change.name.text.empty() ? fmt::format("{:x}", change.member_id) : change.name.text;
+            std::string action = fmt::format("{} {}", kv::name_of(change.action), member);
             for (const std::string& url : change.peer_urls) {
               action += " " + url;
             }
             return action;
-          },
-          [](const kv::PromoteRequest& promote) {
-            return fmt::format("promote {} to voter", promote.id.text);
           },
           [](const kv::TransferRequest& transfer) {
             return fmt::format("make {} the leader",

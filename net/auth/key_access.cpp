@@ -63,10 +63,6 @@ struct EmptyKeyExcluder {
 
   bool operator()(kv::JoinRequest&) const { return true; }
 
-  bool operator()(kv::RemoveRequest&) const { return true; }
-
-  bool operator()(kv::PromoteRequest&) const { return true; }
-
   bool operator()(kv::MemberChangeRequest&) const { return true; }
 
   bool operator()(kv::TransferRequest&) const { return true; }
@@ -155,8 +151,6 @@ struct AccessCollector {
             },
             // Cluster operations name no keys, so the route's permission is sufficient.
             [](const kv::JoinRequest&) {},
-            [](const kv::RemoveRequest&) {},
-            [](const kv::PromoteRequest&) {},
             [](const kv::MemberChangeRequest&) {},
             [](const kv::TransferRequest&) {},
             [](const kv::MembersRequest&) {},

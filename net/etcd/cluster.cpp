@@ -111,7 +111,7 @@ grpc::Status member_change_status(const kv::Response& body) {
                                 std::pair(errors::not_enough_started, Code::failed_precondition)};
   const auto* error = std::get_if<kv::Error>(&body);
   for (const auto& [message, code] : codes) {
-    if (error != nullptr && error->message == message) {
+    if (error != nullptr && error->message.substr(0, error->message.find(':')) == message) {
       return etcd_error(code, message);
     }
   }

@@ -297,12 +297,12 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
                                     .member_id = parse_number(args.at(2))},
                     request_timeout);
   } else if (command == "promote") {
-    cluster_.submit_and_confirm(id, kv::PromoteRequest{{args.at(1)}}, request_timeout);
+    cluster_.submit_and_confirm(id, kv::promotion_of({args.at(1)}), request_timeout);
   } else if (command == "remove") {
     if (args.size() > 2 && args[2] == "no_round_trip") {
-      cluster_.submit(id, kv::RemoveRequest{{args.at(1)}}, request_timeout);
+      cluster_.submit(id, kv::removal_of({args.at(1)}), request_timeout);
     } else {
-      cluster_.submit_and_confirm(id, kv::RemoveRequest{{args.at(1)}}, request_timeout);
+      cluster_.submit_and_confirm(id, kv::removal_of({args.at(1)}), request_timeout);
     }
   } else if (command == "transfer") {
     const auto to = args.size() > 1 ? std::optional(NodeId{args[1]}) : std::nullopt;

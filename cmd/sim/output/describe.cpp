@@ -328,10 +328,8 @@ std::string describe_body(const raft::ForwardRequest& request) {
           [](const kv::JoinRequest& join) { return "forward join " + join.id.text; },
           [](const kv::MemberChangeRequest& change) {
             return "forward " + std::string(kv::name_of(change.action)) + " " +
-                   std::to_string(change.member_id);
+                   (change.name.text.empty() ? std::to_string(change.member_id) : change.name.text);
           },
-          [](const kv::PromoteRequest& promote) { return "forward promote " + promote.id.text; },
-          [](const kv::RemoveRequest& remove) { return "forward remove " + remove.id.text; },
           [](const kv::KeepAliveRequest& keep_alive) {
             std::string text = "forward keep-alive";
             for (const LeaseId id : keep_alive.leases) {

@@ -1,5 +1,6 @@
 #include "core/replica/membership_controller.hpp"
 
+#include "core/replica/member_change.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -43,13 +44,30 @@ TEST_CASE_FIXTURE(MembershipFixture, "a server cannot join at the address of a r
 TEST_CASE_FIXTURE(MembershipFixture,
                   "a learner can be removed, but the last voter and an unknown member cannot") {
   change(kv::JoinRequest{{"n1"}, "h:2", "h:2", {7}, true, true});
-  change(kv::RemoveRequest{{"n1"}});
+  change(kv::removal_of({"n1"}));
   CHECK(out.responses.size() == 2);
   CHECK(std::holds_alternative<kv::AppliedResponse>(response()));
-  change(kv::RemoveRequest{{"n1"}});
+  change(kv::removal_of({"n1"}));
   CHECK(error_code(response()) == kv::ErrorCode::not_found);
-  change(kv::RemoveRequest{{"n0"}});
+  change(kv::removal_of({"n0"}));
   CHECK(error_code(response()) == kv::ErrorCode::conflict);
+}
+
+TEST_CASE_FIXTURE(MembershipFixture,
+                  "M7: the request decides whether promoting a voter or a lagging learner fails") {
+  change(kv::JoinRequest{{"n1"}, "h:2", "h:2", {7}, true, true});
+  const auto promote_at_once = [&](const std::string& name) {
+    change(kv::MemberChangeRequest{.action = kv::MemberChangeRequest::Action::promote,
+                                   .name = {name}});
+    return std::get<kv::Error>(response()).message;
+  };
+  CHECK(promote_at_once("n0") == member_errors::not_learner);
+  CHECK(promote_at_once("n1") == member_errors::not_in_sync);
+  change(kv::promotion_of({"n0"}));
+  CHECK(std::holds_alternative<kv::AppliedResponse>(response()));
+  change(kv::promotion_of({"n1"}));
+  CHECK(pending.size() == 1);
+  CHECK(!raft.configuration().is_voter({"n1"}));
 }
 
 TEST_CASE_FIXTURE(MembershipFixture, "a leadership transfer fails without another voter") {

@@ -152,8 +152,8 @@ TEST_CASE("a server that is in no configuration never campaigns") {
 TEST_CASE("the last voter cannot be removed") {
   TestServer server(bootstrap({"n0"}, voter_at("h:1")));
   server.elect();
-  const Effects out = server.step(after_start(std::chrono::seconds(3)),
-                                  client_request(1, kv::RemoveRequest{{"n0"}}));
+  const Effects out =
+      server.step(after_start(std::chrono::seconds(3)), client_request(1, kv::removal_of({"n0"})));
   REQUIRE(out.responses.size() == 1);
   CHECK(std::get<kv::Error>(out.responses[0].body).code == kv::ErrorCode::conflict);
 }

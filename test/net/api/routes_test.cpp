@@ -55,8 +55,10 @@ TEST_CASE("each route produces the matching replica request") {
   CHECK(join.raft_address == "10.0.0.2:12000");
   CHECK(join.http_address.empty());
   CHECK(join.storage_id.value == 0);
-  CHECK(parse_as<kv::RemoveRequest>(make_request("DELETE", "/v1/members/node2")).id.text ==
-        "node2");
+  const auto removal =
+      parse_as<kv::MemberChangeRequest>(make_request("DELETE", "/v1/members/node2"));
+  CHECK(removal.action == kv::MemberChangeRequest::Action::remove);
+  CHECK(removal.name.text == "node2");
   parse_as<kv::MembersRequest>(make_request("GET", "/v1/members"));
   parse_as<kv::StatusRequest>(make_request("GET", "/v1/status"));
   parse_as<kv::StatusRequest>(make_request("GET", "/v1/leader"));

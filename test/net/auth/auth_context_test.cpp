@@ -174,8 +174,8 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(AuthFixture,
                   "the audit log records an administrative action and the affected member") {
-  submit(with_certificate("ann"), kv::RemoveRequest{{"n7"}}, RequiredPermission::admin);
-  CHECK(audit_records.back().action == "remove n7");
+  submit(with_certificate("ann"), kv::removal_of({"n7"}), RequiredPermission::admin);
+  CHECK(audit_records.back().action == "remove member n7");
 }
 
 TEST_CASE_FIXTURE(AuthFixture,
