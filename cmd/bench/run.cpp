@@ -73,7 +73,7 @@ class LoadGenerator {
           });
       worker.backoff_timer = std::make_unique<boost::asio::steady_timer>(loop_);
       if (options_.sessions) {
-        worker.session = fmt::format("{}-{}", env_.session_prefix, i);
+        worker.session = env_.sessions.at(i);
       }
     }
     for (Worker& worker : workers_) {

@@ -42,7 +42,7 @@ struct Env {
   std::vector<Target> targets;                 // The servers to send to; must not be empty.
   Duration timeout = std::chrono::seconds(5);  // For each request.
   bool local = false;                          // Read the node's local state, which may be stale.
-  std::string session_prefix;                  // Connection i uses the session "PREFIX-i".
+  std::vector<std::string> sessions;  // With Options::sessions, a session ID for each connection.
   // If not null, reports every request except local reads to vizor. Not owned.
   cli::OperationReporter* reporter = nullptr;
   // If set, called once per second with the measurements so far, also during the warm-up.

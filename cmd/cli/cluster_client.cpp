@@ -2,7 +2,6 @@
 
 #include "cmd/cli/client_events.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/cli/system_info.hpp"
 #include "core/json_writer.hpp"
 #include "net/http/served_by_header.hpp"
 
@@ -171,18 +170,13 @@ ClientEnv default_client_env() {
           .sleep = [](Duration duration) { std::this_thread::sleep_for(duration); }};
 }
 
-std::string random_session_id() {
-  return fmt::format("client-{}-{}", random_number(), random_number());
-}
+ClusterClient::ClusterClient(std::vector<HostPort> endpoints, Duration timeout, ClientEnv env)
+    : endpoints_(std::move(endpoints)), timeout_(timeout), env_(std::move(env)) {}
 
-ClusterClient::ClusterClient(std::vector<HostPort> endpoints,
-                             Duration timeout,
-                             ClientEnv env,
-                             std::string session_id)
-    : endpoints_(std::move(endpoints)),
-      timeout_(timeout),
-      env_(std::move(env)),
-      session_id_(std::move(session_id)) {}
+CallResult ClusterClient::open_session() {
+  return call_until(
+      env_.now() + timeout_, make_request("POST", "/v1/sessions", "", ""), RequestKind::read, 0);
+}
 
 CallResult ClusterClient::call(const std::string& method,
                                const std::string& path,
@@ -191,8 +185,33 @@ CallResult ClusterClient::call(const std::string& method,
                                RequestKind kind,
                                const http::Headers& headers) {
   const Instant deadline = env_.now() + timeout_;
-  const std::string idempotency_key =
-      kind == RequestKind::idempotent_write ? next_idempotency_key() : std::string();
+  http::Request request = make_request(method, path, query, body);
+  request.headers = headers;
+  if (kind != RequestKind::idempotent_write) {
+    return call_until(deadline, request, kind, 0);
+  }
+  std::size_t first_endpoint = 0;
+  if (session_id_.empty()) {
+    CallResult opened = open_session();
+    auto* response = std::get_if<http::Response>(&opened);
+    if (response == nullptr) {
+      return opened;
+    }
+    first_endpoint = last_endpoint_;  // A hung endpoint must not delay the call twice.
+    // A user without write permission gets no session, but may send a transaction that only reads.
+    if (response->status != 201) {
+      return call_until(deadline, request, RequestKind::write, first_endpoint);
+    }
+    session_id_ = std::move(response->body);
+  }
+  request.headers.emplace_back("idempotency-key", fmt::format("{}:{}", session_id_, ++sequence_));
+  return call_until(deadline, request, kind, first_endpoint);
+}
+
+CallResult ClusterClient::call_until(Instant deadline,
+                                     const http::Request& original,
+                                     RequestKind kind,
+                                     std::size_t first_endpoint) {
   // The error of an attempt that may have been applied.
   std::optional<std::string> unknown_outcome;
   EndpointErrors errors(endpoints_);
@@ -200,19 +219,19 @@ CallResult ClusterClient::call(const std::string& method,
     bool all_errors_permanent = !unknown_outcome;
     std::int64_t endpoints_left = static_cast<std::int64_t>(endpoints_.size());
     for (std::size_t i = 0; i < endpoints_.size(); ++i) {
-      const HostPort& endpoint = endpoints_[i];
+      last_endpoint_ = (first_endpoint + i) % endpoints_.size();
+      const HostPort& endpoint = endpoints_[last_endpoint_];
       const Duration attempt_timeout =
           std::max((deadline - env_.now()) / endpoints_left--, attempt_timeout_min);
-      http::Request request =
-          make_request(method, path, with_timeout(query, attempt_timeout), body);
-      request.headers.insert(request.headers.end(), headers.begin(), headers.end());
-      if (!idempotency_key.empty()) {
-        request.headers.emplace_back("idempotency-key", idempotency_key);
-      }
+      http::Request request = make_request(original.method,
+                                           original.path,
+                                           with_timeout(original.query, attempt_timeout),
+                                           original.body);
+      request.headers = original.headers;
       HttpResult result = call_endpoint(endpoint, request, attempt_timeout);
       const AttemptOutcome outcome = classify(result);
       const std::string message = describe_failure(endpoint, result);
-      errors.record(i, message, result.has_error() && env_.now() >= deadline);
+      errors.record(last_endpoint_, message, result.has_error() && env_.now() >= deadline);
       all_errors_permanent =
           all_errors_permanent && result.has_error() && result.error().is_permanent;
       if (outcome == AttemptOutcome::completed) {
@@ -236,10 +255,6 @@ CallResult ClusterClient::call(const std::string& method,
     }
     env_.sleep(retry_delay);
   }
-}
-
-std::string ClusterClient::next_idempotency_key() {
-  return fmt::format("{}:{}", session_id_, ++sequence_);
 }
 
 HttpResult ClusterClient::get_from(const HostPort& endpoint, const std::string& path) {

@@ -14,7 +14,8 @@ namespace graftd::cli {
 // Determines whether ClusterClient may resend a request after an attempt with an unknown outcome.
 //   read              Always resent. Also used for writes that are harmless to repeat.
 //   write             Never resent once it may have been applied.
-//   idempotent_write  Resent with an Idempotency-Key header, so it is applied at most once.
+//   idempotent_write  Resent with an Idempotency-Key header, so it is applied at most once. The
+//                     first one opens the client's session.
 enum class RequestKind : std::uint8_t { read, write, idempotent_write };
 
 // The result of a request that no node completed: every endpoint was unreachable, failed, or was
@@ -48,10 +49,6 @@ struct ClientEnv {
 // process_credentials(), for each request.
 ClientEnv default_client_env();
 
-// Returns a random, practically unique session ID for a ClusterClient. The cluster uses the ID to
-// deduplicate that client's retried writes.
-std::string random_session_id();
-
 // A blocking HTTP client for a graftd cluster, with retries and failover.
 //
 // call() tries the endpoints in order, round after round, until a node gives a final response or
@@ -61,12 +58,8 @@ std::string random_session_id();
 class ClusterClient {
  public:
   // Creates a client without connecting. `endpoints` must not be empty. `timeout` limits each
-  // call(), including its retries. `session_id` is needed only for RequestKind::idempotent_write
-  // and must be unique to this client; see random_session_id().
-  ClusterClient(std::vector<HostPort> endpoints,
-                Duration timeout,
-                ClientEnv env,
-                std::string session_id = "");
+  // call(), including its retries.
+  ClusterClient(std::vector<HostPort> endpoints, Duration timeout, ClientEnv env);
 
   // Sends a request to the cluster, retrying as far as `kind` allows. Returns a node's final
   // response, which may have an error status; OutcomeUnknown if a write may have been applied; or
@@ -78,6 +71,10 @@ class ClusterClient {
                   const std::string& body,
                   RequestKind kind,
                   const http::Headers& headers = {});
+
+  // Opens a new session. Returns a response with status 201 whose body is the session's ID, a
+  // node's error response, or Unavailable.
+  CallResult open_session();
 
   // Sends one GET request to `endpoint`, without retries, and waits up to the client's timeout.
   // `path` may include a query string.
@@ -96,16 +93,20 @@ class ClusterClient {
   bool has_node_responded() const { return has_node_responded_; }
 
  private:
+  CallResult call_until(Instant deadline,
+                        const http::Request& original,
+                        RequestKind kind,
+                        std::size_t first_endpoint);
   HttpResult call_endpoint(const HostPort& endpoint,
                            const http::Request& request,
                            Duration timeout);
-  std::string next_idempotency_key();
 
   std::vector<HostPort> endpoints_;
   Duration timeout_;
   ClientEnv env_;
-  std::string session_id_;
-  std::uint64_t sequence_ = 0;  // Sequence number of the last idempotent write.
+  std::string session_id_;         // Empty until a session is open.
+  std::uint64_t sequence_ = 0;     // Sequence number of the last idempotent write.
+  std::size_t last_endpoint_ = 0;  // The index of the endpoint that was tried last.
   bool has_node_responded_ = false;
 };
 

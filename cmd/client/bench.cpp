@@ -1,7 +1,6 @@
 #include "cmd/bench/cleanup.hpp"
 #include "cmd/bench/run.hpp"
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/cli/system_info.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
@@ -83,9 +82,17 @@ int run_bench(Context& context) {
   bench::Env env{.targets = bench::resolve_targets(context.cluster.endpoints()),
                  .timeout = context.options.timeout,
                  .local = context.options.local,
-                 .session_prefix = fmt::format("bench-{}", cli::random_number()),
+                 .sessions = {},
                  .reporter = &context.reporter,
                  .on_progress = {}};
+  while (options.sessions && env.sessions.size() < options.connections) {
+    const std::optional<http::Response> opened =
+        response_or_report(context, context.cluster.open_session());
+    if (!opened || opened->status != 201) {
+      return opened ? report_error(context, *opened) : exit_unavailable;
+    }
+    env.sessions.push_back(opened->body);
+  }
   if (context.options.output == OutputFormat::text) {
     context.streams.err << describe_workload(options);
   }

@@ -85,8 +85,7 @@ int run_with_options(const Options& options, const cli::Invocation& invocation) 
   cli::OperationReporter reporter = options.vizor_url.empty()
                                         ? cli::OperationReporter()
                                         : cli::OperationReporter(options.vizor_url);
-  cli::ClusterClient cluster(
-      options.endpoints, options.timeout, cli::default_client_env(), cli::random_session_id());
+  cli::ClusterClient cluster(options.endpoints, options.timeout, cli::default_client_env());
   Context context{.options = options,
                   .operands = {options.arguments.begin() + 1, options.arguments.end()},
                   .cluster = cluster,

@@ -87,8 +87,7 @@ class LockClient {
         cluster_(context.cluster.endpoints(),
                  std::clamp<Duration>(
                      ttl_ / 8, std::chrono::milliseconds(200), lock_connect_timeout * 4),
-                 cli::default_client_env(),
-                 cli::random_session_id()) {}
+                 cli::default_client_env()) {}
 
   // Returns the program's exit code, 128 plus the signal number if a signal ended the wait for the
   // lock, exit_failure if -timeout did, or nullopt if the lock was lost while the program ran.

@@ -52,6 +52,9 @@ void Clients::start_operation(std::size_t client) {
     schedule_next(client);
     return;
   }
+  if (plan_.session_ppm > 0 && session_of(client).id.empty() && rng_.chance(plan_.session_ppm)) {
+    return open_session(node, client);
+  }
   kv::Request request = random_request(client);
   maybe_add_session(client, request);
   const bool in_session = replica::traits_of(request).session != nullptr;
@@ -140,15 +143,26 @@ Clients::Session& Clients::session_of(std::size_t client) {
   return sessions_[plan_.shared_session ? 0 : client];
 }
 
+// All sessions have the same nonce, so that only the log index keeps their IDs apart.
+void Clients::open_session(Node& node, std::size_t client) {
+  requests_.submit(node,
+                   kv::OpenSessionRequest{"s"},
+                   rng_.duration(plan_.timeout_min, plan_.timeout_max),
+                   [this, client](const std::optional<kv::Response>& response) {
+                     if (const auto* applied =
+                             response ? std::get_if<kv::AppliedResponse>(&*response) : nullptr) {
+                       session_of(client) = {.id = kv::session_id("s", applied->index)};
+                     }
+                     schedule_next(client);
+                   });
+}
+
 void Clients::maybe_add_session(std::size_t client, kv::Request& request) {
-  if (replica::is_read_only(request) || !rng_.chance(plan_.session_ppm)) {
+  Session& session = session_of(client);
+  if (replica::is_read_only(request) || !rng_.chance(plan_.session_ppm) || session.id.empty()) {
     return;
   }
-  Session& session = session_of(client);
-  if (session.name.empty()) {
-    session = {.name = fmt::format("s{}", ++sessions_created_)};
-  }
-  kv::SessionKey key{.client = session.name, .sequence = ++session.sequence};
+  kv::SessionKey key{.id = session.id, .sequence = ++session.sequence};
   coverage_.add(Counter::session_writes);
   if (auto* put = std::get_if<kv::PutRequest>(&request)) {
     put->session = std::move(key);

@@ -101,9 +101,9 @@ class Clients {
     bool acknowledged = false;    // The write succeeded; further attempts test deduplication.
   };
 
-  // A client session for write deduplication. An empty name means that none is open.
+  // A client session for write deduplication. An empty ID means that none is open.
   struct Session {
-    std::string name;
+    std::string id;
     std::uint64_t sequence = 0;
   };
 
@@ -128,6 +128,7 @@ class Clients {
   void retry(PendingOperation pending);
   void on_response(PendingOperation pending, const std::optional<kv::Response>& response);
   void finish(const PendingOperation& pending, const std::optional<kv::Response>& response);
+  void open_session(Node& node, std::size_t client);
   void maybe_add_session(std::size_t client, kv::Request& request);
   Session& session_of(std::size_t client);
   kv::Request random_request(std::size_t client);
@@ -160,7 +161,6 @@ class Clients {
   std::map<std::string, Revision> mod_revisions_;
   Revision last_revision_;
   std::vector<Session> sessions_;
-  std::uint64_t sessions_created_ = 0;
   bool stopped_ = false;
 };
 

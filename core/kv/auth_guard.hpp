@@ -29,7 +29,7 @@ struct AuthGuard {
   // The request may use a lease only if all keys of that lease are in these ranges. With nullopt it
   // may use any lease.
   std::optional<std::vector<KeyRange>> lease_key_ranges{};
-  OwnerId owner{};  // Set only if the request grants a lease or uses a session.
+  OwnerId owner{};  // Set only if the request grants a lease or opens a session.
   bool operator==(const AuthGuard&) const = default;
 };
 

@@ -56,25 +56,31 @@ void encode_write(ByteWriter& out, const Txn& txn) {
   write_txn(out, txn);
 }
 
+void write_stamp(ByteWriter& out, const SessionStamp& stamp) {
+  out.signed_varint(stamp.time_us);
+  out.signed_varint(stamp.ttl_us);
+  out.varint(stamp.sessions_max);
+}
+
+SessionStamp read_stamp(ByteReader& in) {
+  return {.time_us = in.signed_varint(), .ttl_us = in.signed_varint(), .sessions_max = in.varint()};
+}
+
 void write_session_write(ByteWriter& out, const SessionWrite& command) {
   // A transaction has its own kind, so that needs_decoding() can decide from the first byte.
   write_kind(out,
              std::holds_alternative<Txn>(command.write) ? Kind::txn_in_session : Kind::in_session);
-  out.text(command.key.client);
+  out.text(command.key.id);
   out.varint(command.key.sequence);
-  out.signed_varint(command.stamp.time_us);
-  out.signed_varint(command.stamp.ttl_us);
-  out.varint(command.stamp.sessions_max);
+  write_stamp(out, command.stamp);
   std::visit([&](const auto& write) { encode_write(out, write); }, command.write);
 }
 
 std::optional<Command> read_session_write(ByteReader& in, bool is_txn) {
   SessionWrite command;
-  command.key.client = in.text();
+  command.key.id = in.text();
   command.key.sequence = in.varint();
-  command.stamp.time_us = in.signed_varint();
-  command.stamp.ttl_us = in.signed_varint();
-  command.stamp.sessions_max = in.varint();
+  command.stamp = read_stamp(in);
   const auto kind = static_cast<Kind>(in.byte());
   if (kind == Kind::put && !is_txn) {
     command.write = read_put(in);
@@ -135,6 +141,8 @@ std::optional<Command> read_command(ByteReader& in) {
       return Delete{std::string(in.text())};
     case Kind::configuration:
       return ChangeConfiguration{read_configuration(in)};
+    case Kind::open_session:
+      return OpenSession{std::string(in.text()), read_stamp(in)};
     case Kind::in_session:
     case Kind::txn_in_session:
       return read_session_write(in, kind == Kind::txn_in_session);
@@ -239,6 +247,11 @@ void append_command(std::string& payload,
                  [&](const ChangeConfiguration& change) {
                    write_kind(out, Kind::configuration);
                    write_configuration(out, change.configuration);
+                 },
+                 [&](const OpenSession& open) {
+                   write_kind(out, Kind::open_session);
+                   out.text(open.nonce);
+                   write_stamp(out, open.stamp);
                  },
                  [&](const SessionWrite& write) { write_session_write(out, write); },
                  [&](const CompactHistory& compaction) {

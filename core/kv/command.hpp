@@ -40,16 +40,16 @@ struct Delete {
   bool operator==(const Delete&) const = default;
 };
 
-// The idempotency key of a write: a name that the client chooses, and a sequence number. A client's
-// sequence numbers start at 1, and it reuses one only to retry the same write.
+// The idempotency key of a write: the ID of an open session, and a sequence number. A session's
+// sequence numbers start at 1, and the client reuses one only to retry the same write.
 struct SessionKey {
-  std::string client;
+  std::string id;  // From session_id().
   std::uint64_t sequence = 0;
   bool operator==(const SessionKey&) const = default;
 };
 
-// The time and the session limits that the leader puts into a SessionWrite when it proposes the
-// write. They are in the log so that all members expire the same sessions at the same entry.
+// The time and the session limits that the leader puts into an OpenSession or a SessionWrite.
+// They are in the log so that all members expire the same sessions at the same entry.
 struct SessionStamp {
   std::int64_t time_us = 0;  // Microseconds since the Unix epoch, by the leader's SessionClock.
   std::int64_t ttl_us = 0;   // A session expires after being idle for longer than this.
@@ -57,6 +57,21 @@ struct SessionStamp {
   std::uint64_t sessions_max = 0;
   bool operator==(const SessionStamp&) const = default;
 };
+
+// A command that opens a client session (core/kv/sessions.hpp). Its ID is the session_id() of
+// `nonce` and of the entry's index.
+struct OpenSession {
+  std::string nonce;
+  SessionStamp stamp;
+  bool operator==(const OpenSession&) const = default;
+};
+
+// Returns the ID of the session that the entry at `index` opens. The index makes the ID unique in
+// the log, so an expired session never returns. A random `nonce` keeps other clients from guessing
+// the ID, and a restored cluster, whose log starts over, from issuing it again.
+inline std::string session_id(const std::string& nonce, Index index) {
+  return nonce + "-" + std::to_string(index.value);
+}
 
 // A command that wraps a write with an idempotency key, so that the write is applied at most once
 // however often the client retries it (core/kv/sessions.hpp).
@@ -134,6 +149,7 @@ using Command = std::variant<Noop,
                              Put,
                              Delete,
                              ChangeConfiguration,
+                             OpenSession,
                              SessionWrite,
                              CompactHistory,
                              Txn,
@@ -176,8 +192,8 @@ bool is_decodable(std::string_view payload);
 // Returns true if `payload` is tagged as a SessionWrite. Does not decode or validate the command.
 bool is_session_write(std::string_view payload);
 // Returns true if applying `payload` requires decode_command(): it is a transaction, a compaction,
-// a lease checkpoint, a revision bump, an alarm or a SetAuth. The other commands can be applied
-// with for_each_write().
+// a lease checkpoint, a revision bump, an alarm, a SetAuth or an OpenSession. The other commands
+// can be applied with for_each_write().
 bool needs_decoding(std::string_view payload);
 
 // The tag byte that starts an encoded command. The values are part of the storage and wire formats.
@@ -195,6 +211,7 @@ enum class CommandKind : std::uint8_t {
   guarded = 10,  // An AuthGuard, followed by the command that it guards.
   set_alarm = 11,
   set_auth = 12,
+  open_session = 13,
 };
 
 // Calls `on_put(key, value)` or `on_delete(key)` for each write of an encoded Put or Delete, in
@@ -241,6 +258,7 @@ bool for_each_write(std::string_view payload, OnPut on_put, OnDelete on_delete) 
     case CommandKind::guarded:
     case CommandKind::set_alarm:
     case CommandKind::set_auth:
+    case CommandKind::open_session:
       break;
   }
   return false;

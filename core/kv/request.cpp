@@ -22,6 +22,7 @@ enum class RequestKind : std::uint8_t {
   alarm = 20,
   member_change = 21,
   set_auth = 22,
+  open_session = 23,
 };
 
 void write_kind(ByteWriter& out, RequestKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
@@ -39,7 +40,7 @@ PutRequest read_put_request(ByteReader& in) {
 void write_session_key(ByteWriter& out, const std::optional<SessionKey>& session) {
   if (session) {
     write_kind(out, RequestKind::in_session);
-    out.text(session->client);
+    out.text(session->id);
     out.varint(session->sequence);
   }
 }
@@ -57,7 +58,7 @@ void write_put_request(ByteWriter& out, const PutRequest& put) {
 // Reads a session key and the put, delete or transaction that follows it.
 Request read_request_in_session(ByteReader& in) {
   SessionKey key;
-  key.client = in.text();
+  key.id = in.text();
   key.sequence = in.varint();
   switch (static_cast<RequestKind>(in.byte())) {
     case RequestKind::put: {
@@ -79,6 +80,7 @@ Request read_request_in_session(ByteReader& in) {
     case RequestKind::compact:
     case RequestKind::alarm:
     case RequestKind::set_auth:
+    case RequestKind::open_session:
       break;
   }
   in.fail();
@@ -194,6 +196,10 @@ void write_request(ByteWriter& out, const Request& request) {
             write_kind(out, RequestKind::del);
             out.text(del.key);
           },
+          [&](const OpenSessionRequest& open) {
+            write_kind(out, RequestKind::open_session);
+            out.text(open.nonce);
+          },
           [&](const JoinRequest& join) { write_join(out, join); },
           [&](const MemberChangeRequest& change) { write_member_change(out, change); },
           [&](const TransferRequest& transfer) {
@@ -247,6 +253,8 @@ Request read_request(ByteReader& in) {
       return read_transfer(in);
     case RequestKind::members:
       return MembersRequest{};
+    case RequestKind::open_session:
+      return OpenSessionRequest{std::string(in.text())};
     case RequestKind::in_session:
       return read_request_in_session(in);
     case RequestKind::txn:

@@ -99,6 +99,13 @@ struct TxnRequest {
   Paging paging = Paging::none;
 };
 
+// Opens a client session, in which retried writes are applied at most once. The response is an
+// AppliedResponse, and the session's ID is the session_id() of `nonce` and of that response's
+// index.
+struct OpenSessionRequest {
+  std::string nonce;  // Random text, which the API chooses.
+};
+
 // Compacts the MVCC history, so that revisions before `revision` cannot be read or watched. The
 // response is an AppliedResponse, or an Error if `revision` is already compacted or in the future.
 struct CompactRequest {
@@ -259,6 +266,7 @@ struct StatusRequest {
 using Request = std::variant<GetRequest,
                              PutRequest,
                              DeleteRequest,
+                             OpenSessionRequest,
                              JoinRequest,
                              MemberChangeRequest,
                              TransferRequest,

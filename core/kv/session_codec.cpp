@@ -12,38 +12,22 @@ namespace graftd::kv {
 namespace {
 
 // The first byte of a record's name, which identifies the kind of record.
-enum class RecordKind : char { clock = 'c', page = 'p', session = 's' };
+enum class RecordKind : char { clock = 'c', session = 's' };
 
 std::string record_prefix(RecordKind kind) { return {static_cast<char>(kind)}; }
 
-std::string session_record_name(const std::string& client) {
-  return record_prefix(RecordKind::session) + client;
+std::string session_record_name(const std::string& id) {
+  return record_prefix(RecordKind::session) + id;
 }
 
 std::string clock_record_name() { return record_prefix(RecordKind::clock); }
-
-std::string page_record_name(ExpiredSessionFilter::PageKey page) {
-  std::string name = record_prefix(RecordKind::page);
-  ByteWriter out(name);
-  out.fixed64(page.generation);
-  out.fixed64(page.number);
-  return name;
-}
-
-std::optional<ExpiredSessionFilter::PageKey> parse_page_name(std::string_view name) {
-  ByteReader in(name);
-  ExpiredSessionFilter::PageKey page;
-  page.generation = in.fixed64();
-  page.number = in.fixed64();
-  return in.finished() ? std::optional(page) : std::nullopt;
-}
 
 }  // namespace
 
 StateRecordChanges Sessions::drain_changes() {
   StateRecordChanges changes;
-  for (const std::string& client : std::exchange(expired_since_drain_, {})) {
-    changes.emplace(session_record_name(client), std::nullopt);
+  for (const std::string& id : std::exchange(expired_since_drain_, {})) {
+    changes.emplace(session_record_name(id), std::nullopt);
   }
   for (auto entry = by_last_use_.upper_bound(drained_index_); entry != by_last_use_.end();
        ++entry) {
@@ -51,9 +35,6 @@ StateRecordChanges Sessions::drain_changes() {
     changes.insert_or_assign(session_record_name(entry->second), encode_session(session));
     session.saved = true;
     drained_index_ = entry->first;
-  }
-  for (const ExpiredSessionFilter::PageKey& page : expired_.drain_changes()) {
-    changes.emplace(page_record_name(page), expired_.encode_page(page));
   }
   if (const std::uint64_t clock = digest_of_clock(); clock != drained_clock_digest_) {
     changes.emplace(clock_record_name(), encode_clock());
@@ -63,10 +44,10 @@ StateRecordChanges Sessions::drain_changes() {
 }
 
 void Sessions::rebase_on(const Sessions& saved) {
-  for (const auto& [client, saved_session] : saved.sessions_) {
-    const auto found = sessions_.find(client);
+  for (const auto& [id, saved_session] : saved.sessions_) {
+    const auto found = sessions_.find(id);
     if (found == sessions_.end()) {
-      expired_since_drain_.push_back(client);
+      expired_since_drain_.push_back(id);
     } else {
       found->second.saved = true;
     }
@@ -74,14 +55,10 @@ void Sessions::rebase_on(const Sessions& saved) {
 }
 
 std::vector<StateRecord> Sessions::records() const {
-  const std::vector<ExpiredSessionFilter::PageKey> pages = expired_.pages();
   std::vector<StateRecord> records;
-  records.reserve(sessions_.size() + pages.size() + 1);
-  for (const auto& [client, session] : sessions_) {
-    records.push_back({session_record_name(client), encode_session(session)});
-  }
-  for (const ExpiredSessionFilter::PageKey& page : pages) {
-    records.push_back({page_record_name(page), *expired_.encode_page(page)});
+  records.reserve(sessions_.size() + 1);
+  for (const auto& [id, session] : sessions_) {
+    records.push_back({session_record_name(id), encode_session(session)});
   }
   if (digest_of_clock() != 0) {
     records.push_back({clock_record_name(), encode_clock()});
@@ -97,8 +74,6 @@ bool Sessions::load(std::string_view name, std::string_view bytes) {
   switch (static_cast<RecordKind>(name.front())) {
     case RecordKind::clock:
       return suffix.empty() && load_clock(bytes);
-    case RecordKind::page:
-      return load_page(suffix, bytes);
     case RecordKind::session:
       return load_session(std::string(suffix), bytes);
   }
@@ -110,10 +85,6 @@ std::optional<Digest> Sessions::digest_of_record(std::string_view name, std::str
     ByteReader in(bytes);
     const Session session = read_session(in);
     return in.finished() ? std::optional(digest_of_session(name.substr(1), session)) : std::nullopt;
-  }
-  if (name.starts_with(static_cast<char>(RecordKind::page))) {
-    const std::optional<ExpiredSessionFilter::PageKey> page = parse_page_name(name.substr(1));
-    return page ? ExpiredSessionFilter::digest_of_page(*page, bytes) : std::nullopt;
   }
   Sessions scratch;
   return scratch.load(name, bytes) ? std::optional(scratch.digest()) : std::nullopt;
@@ -199,47 +170,32 @@ Sessions::Session Sessions::read_session(ByteReader& in) {
   return session;
 }
 
-bool Sessions::load_session(std::string client, std::string_view bytes) {
+bool Sessions::load_session(std::string id, std::string_view bytes) {
   ByteReader in(bytes);
   Session session = read_session(in);
-  if (!in.finished() || !by_last_use_.emplace(session.last_used_index, client).second) {
+  if (!in.finished() || !by_last_use_.emplace(session.last_used_index, id).second) {
     return false;
   }
   by_owner_[session.owner].insert(session.last_used_index);
   session.saved = true;
   drained_index_ = std::max(drained_index_, session.last_used_index);
-  const std::uint64_t digest = digest_of_session(client, session).value;
-  const bool inserted = sessions_.emplace(std::move(client), std::move(session)).second;
+  const std::uint64_t digest = digest_of_session(id, session).value;
+  const bool inserted = sessions_.emplace(std::move(id), std::move(session)).second;
   digest_ += inserted ? digest : 0;
   return inserted;
 }
 
-// ---- Records of the expired-session filter and the clock ----
-
-bool Sessions::load_page(std::string_view name, std::string_view bytes) {
-  const std::optional<ExpiredSessionFilter::PageKey> page = parse_page_name(name);
-  return page && expired_.load(*page, bytes);
-}
+// ---- The clock record ----
 
 std::string Sessions::encode_clock() const {
-  const ExpiredSessionFilter::Counters& counters = expired_.counters();
   std::string bytes;
-  ByteWriter out(bytes);
-  out.signed_varint(time_us_);
-  out.varint(counters.generation);
-  out.varint(counters.name_count);
-  out.signed_varint(counters.started_us);
+  ByteWriter(bytes).signed_varint(time_us_);
   return bytes;
 }
 
 bool Sessions::load_clock(std::string_view bytes) {
   ByteReader in(bytes);
   time_us_ = in.signed_varint();
-  ExpiredSessionFilter::Counters counters;
-  counters.generation = in.varint();
-  counters.name_count = in.varint();
-  counters.started_us = in.signed_varint();
-  expired_.load(counters);
   drained_clock_digest_ = digest_of_clock();
   return in.finished();
 }

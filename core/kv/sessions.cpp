@@ -18,18 +18,19 @@ constexpr std::uint64_t multipliers[] = {
 std::uint64_t to_unsigned(std::int64_t number) { return static_cast<std::uint64_t>(number); }
 
 std::string format_session_key(const SessionKey& key) {
-  return key.client + ":" + std::to_string(key.sequence);
+  return key.id + ":" + std::to_string(key.sequence);
 }
 
 Sessions::Rejected expired_error(const SessionKey& key) {
-  return {"the session of client " + key.client +
-          " has expired or was evicted, so it is unknown whether " + format_session_key(key) +
-          " was applied earlier; read the keys to check, then use a new client name"};
+  return {
+      "session " + key.id + " has expired or was never opened, so it is unknown whether " +
+      format_session_key(key) +
+      " was applied earlier; read the keys to check, then open a session with POST /v1/sessions"};
 }
 
 Sessions::Rejected too_old_error(const SessionKey& key, std::uint64_t highest_sequence) {
   return {
-      "sequence number " + std::to_string(key.sequence) + " of client " + key.client +
+      "sequence number " + std::to_string(key.sequence) + " of session " + key.id +
       " is too old: the latest is " + std::to_string(highest_sequence) + " and only the last " +
       std::to_string(Sessions::sequence_window) +
       " are kept, so it is unknown whether it was applied earlier; this attempt was not applied"};
@@ -43,37 +44,43 @@ Sessions::Rejected sequence_reused_error(const SessionKey& key) {
 
 }  // namespace
 
+void Sessions::open(Index index, const OpenSession& command, OwnerId owner) {
+  advance_clock(command.stamp);
+  while (!sessions_.empty() && sessions_.size() >= command.stamp.sessions_max) {
+    expire(choose_eviction());
+  }
+  const auto [opened, is_new] = sessions_.try_emplace(session_id(command.nonce, index));
+  ensure(is_new, "no session ID is issued twice");
+  auto& [id, session] = *opened;
+  session.owner = owner;
+  mark_used(id, session, index);
+  digest_ += digest_of_session(id, session).value;
+}
+
 Sessions::CheckResult Sessions::register_write(Index index,
                                                const SessionWrite& command,
-                                               const HashKey& hash_key,
-                                               OwnerId owner) {
-  time_us_ = std::max(time_us_, command.stamp.time_us);
-  expire_idle(command.stamp);
-  const std::string& client = command.key.client;
-  auto found = sessions_.find(client);
+                                               const HashKey& hash_key) {
+  advance_clock(command.stamp);
+  const auto found = sessions_.find(command.key.id);
   if (found == sessions_.end()) {
-    if (expired_.may_contain(digest_of(client))) {
-      return expired_error(command.key);
-    }
-    while (!sessions_.empty() && sessions_.size() >= command.stamp.sessions_max) {
-      expire(choose_eviction(), command.stamp);
-    }
-    found = sessions_.try_emplace(client).first;
-    found->second.owner = owner;
-  } else {
-    digest_ -= digest_of_session(client, found->second).value;
-    by_last_use_.erase(found->second.last_used_index);
-    by_owner_[found->second.owner].erase(found->second.last_used_index);
+    return expired_error(command.key);
   }
-  Session& session = found->second;
-  session.last_used_index = index;
-  session.last_used_us = time_us_;
-  ensure(by_last_use_.emplace(index, client).second, "each log entry is registered only once");
-  by_owner_[session.owner].insert(index);
+  auto& [id, session] = *found;
+  digest_ -= digest_of_session(id, session).value;
+  by_last_use_.erase(session.last_used_index);
+  by_owner_[session.owner].erase(session.last_used_index);
+  mark_used(id, session, index);
   CheckResult result =
       register_in_session(session, index, command, digest_of_write(command, hash_key));
-  digest_ += digest_of_session(client, session).value;
+  digest_ += digest_of_session(id, session).value;
   return result;
+}
+
+void Sessions::mark_used(const std::string& id, Session& session, Index index) {
+  session.last_used_index = index;
+  session.last_used_us = time_us_;
+  ensure(by_last_use_.emplace(index, id).second, "each log entry is registered only once");
+  by_owner_[session.owner].insert(index);
 }
 
 Sessions::CheckResult Sessions::register_in_session(Session& session,
@@ -98,15 +105,15 @@ Sessions::CheckResult Sessions::register_in_session(Session& session,
 }
 
 void Sessions::cache_result(const SessionKey& key, const CachedResult& result) {
-  Session& session = sessions_.at(key.client);
+  Session& session = sessions_.at(key.id);
   const auto pos = session.find(key.sequence);
   ensure(pos != session.writes.end() && pos->sequence == key.sequence,
          "a result is cached only for a registered write");
-  digest_ -= digest_of_session(key.client, session).value;
+  digest_ -= digest_of_session(key.id, session).value;
   session.writes_digest -= digest_of_applied(*pos).value;
   pos->result = result;
   session.writes_digest += digest_of_applied(*pos).value;
-  digest_ += digest_of_session(key.client, session).value;
+  digest_ += digest_of_session(key.id, session).value;
 }
 
 std::vector<Sessions::AppliedWrite>::iterator Sessions::Session::find(std::uint64_t sequence) {
@@ -128,10 +135,11 @@ void Sessions::Session::trim_to_window() {
   writes.erase(writes.begin(), first_kept);
 }
 
-void Sessions::expire_idle(const SessionStamp& stamp) {
+void Sessions::advance_clock(const SessionStamp& stamp) {
+  time_us_ = std::max(time_us_, stamp.time_us);
   while (!by_last_use_.empty() &&
          time_us_ - sessions_.at(by_last_use_.begin()->second).last_used_us > stamp.ttl_us) {
-    expire(by_last_use_.begin()->first, stamp);
+    expire(by_last_use_.begin()->first);
   }
 }
 
@@ -144,7 +152,7 @@ Index Sessions::choose_eviction() const {
   return *largest->second.begin();
 }
 
-void Sessions::expire(Index last_used, const SessionStamp& stamp) {
+void Sessions::expire(Index last_used) {
   const auto session = sessions_.find(by_last_use_.at(last_used));
   const auto owned = by_owner_.find(session->second.owner);
   owned->second.erase(last_used);
@@ -152,7 +160,6 @@ void Sessions::expire(Index last_used, const SessionStamp& stamp) {
     by_owner_.erase(owned);
   }
   digest_ -= digest_of_session(session->first, session->second).value;
-  expired_.add(digest_of(session->first), time_us_, stamp.ttl_us);
   if (session->second.saved) {
     expired_since_drain_.push_back(session->first);
   }
@@ -172,20 +179,16 @@ Digest Sessions::digest_of_applied(const AppliedWrite& write) {
 }
 
 // Covers everything that encode_session() writes, in time independent of the number of writes.
-Digest Sessions::digest_of_session(std::string_view client, const Session& session) {
+Digest Sessions::digest_of_session(std::string_view id, const Session& session) {
   return digest_of(
-      client,
+      id,
       {session.owner.value + session.last_used_index.value * multipliers[0] +
        to_unsigned(session.last_used_us) * multipliers[1] +
        session.highest_sequence * multipliers[2] + session.writes_digest * multipliers[3]});
 }
 
 std::uint64_t Sessions::digest_of_clock() const {
-  const ExpiredSessionFilter::Counters& counters = expired_.counters();
-  const std::uint64_t sum =
-      to_unsigned(time_us_) * multipliers[0] + counters.generation * multipliers[1] +
-      counters.name_count * multipliers[2] + to_unsigned(counters.started_us) * multipliers[3];
-  return sum == 0 ? 0 : digest_of("clock", {sum}).value;
+  return time_us_ == 0 ? 0 : digest_of("clock", {to_unsigned(time_us_)}).value;
 }
 
 }  // namespace graftd::kv

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "core/kv/command.hpp"
-#include "core/kv/expired_session_filter.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>
@@ -69,15 +68,13 @@ class SessionClock {
 // It is replicated state: the same entries produce the same table on every member. It reads no
 // clock, because the time and the limits are in each entry's SessionStamp. Not thread-safe.
 //
-// A session begins with the first write under an unknown client name. It keeps the writes in a
-// window of the sequence_window highest sequence numbers, so a client may have that many writes in
-// flight, in any order. A lower number is rejected, because it is unknown whether it was used.
+// A client opens a session with a log entry of its own. The session keeps the writes in a window of
+// the sequence_window highest sequence numbers, so a client may have that many writes in flight, in
+// any order. A lower number is rejected, because it is unknown whether it was used.
 //
 // A session expires when it is idle for longer than its TTL, or is evicted when the table is full:
-// the owner with the most sessions loses its least recently used one. Its client name is rejected
-// from then on, so that a late retry cannot begin a new session and be applied twice. The names are
-// kept in a Bloom filter (ExpiredSessionFilter), so a new name is occasionally rejected too, and
-// that client must choose another.
+// the owner with the most sessions loses its least recently used one. A write never opens a session
+// and no ID is issued twice, so a late retry is rejected although nothing is kept of its session.
 //
 // A retried transaction gets the original response. The results of its reads are not stored here;
 // StateMachine::replay_txn() reads them again from the history.
@@ -98,7 +95,7 @@ class Sessions {
     std::optional<CachedResult> result{};  // As passed to cache_result().
   };
 
-  // The result of register_write() for a write that must not be applied: its session has expired,
+  // The result of register_write() for a write that must not be applied: its session is not open,
   // or its sequence number is too old or was used for a different write. The message is for the
   // client.
   struct Rejected {
@@ -108,14 +105,16 @@ class Sessions {
   // The decision of register_write(): apply the write, answer it as a retry, or reject it.
   using CheckResult = std::variant<NewWrite, Duplicate, Rejected>;
 
+  // Opens the session of the entry at `index` for `owner`, after it has expired idle sessions and
+  // made room. Call it exactly once for each OpenSession, in log order.
+  void open(Index index, const OpenSession& command, OwnerId owner = {});
+
   // Checks whether the write in the log entry at `index` is new, a retry or invalid, and records a
   // new write in its client's session. Also expires idle sessions. Call it exactly once for each
-  // SessionWrite, in log order, and always with the same `hash_key`. A session that the write
-  // begins belongs to `owner`.
+  // SessionWrite, in log order, and always with the same `hash_key`.
   CheckResult register_write(Index index,
                              const SessionWrite& command,
-                             const HashKey& hash_key = {},
-                             OwnerId owner = {});
+                             const HashKey& hash_key = {});
   // Stores the result of the write for which register_write() has just returned NewWrite, so that a
   // retry gets the same response.
   void cache_result(const SessionKey& key, const CachedResult& result);
@@ -123,17 +122,16 @@ class Sessions {
   // Returns the number of sessions that have not expired.
   std::uint64_t size() const { return sessions_.size(); }
 
-  // Returns the latest SessionStamp::time_us of any registered write, or 0 if there was none.
+  // Returns the latest SessionStamp::time_us of any entry so far, or 0 if there was none.
   std::int64_t time_us() const { return time_us_; }
 
-  // Returns a hash of the sessions, the expired-session filter and the clock, or 0 if there never
-  // was a session. It is a sum over the records, so each write updates it incrementally.
-  Digest digest() const { return {digest_ + expired_.digest().value + digest_of_clock()}; }
+  // Returns a hash of the sessions and the clock, or 0 if there never was a session. It is a sum
+  // over the records, so each write updates it incrementally.
+  Digest digest() const { return {digest_ + digest_of_clock()}; }
 
   // ---- Snapshots (core/kv/session_codec.cpp) ----
   //
-  // A snapshot has one record for each session, one for each page of the expired-session filter,
-  // and one for the clock and the filter's counters.
+  // A snapshot has one record for each session, and one for the clock.
 
   // Returns the records that were changed or deleted since the previous call, for an incremental
   // snapshot. The cost depends on the number of changes, not on the number of sessions.
@@ -144,12 +142,11 @@ class Sessions {
   // such a record as deleted once its session has expired in this table.
   void rebase_on(const Sessions& saved);
 
-  // Returns all records of the sessions, the expired-session filter and the clock, for a full
-  // snapshot.
+  // Returns all records, for a full snapshot.
   std::vector<StateRecord> records() const;
 
   // Restores one record from a snapshot, without marking it as changed. Returns false if the record
-  // is malformed or is a duplicate session or page. To detect missing, extra or outdated records,
+  // is malformed or is a duplicate session. To detect missing, extra or outdated records,
   // check digest() after the last one.
   bool load(std::string_view name, std::string_view bytes);
 
@@ -160,7 +157,7 @@ class Sessions {
   // Compares the replicated state. Ignores which records are saved or marked as changed.
   bool operator==(const Sessions& other) const {
     return sessions_ == other.sessions_ && by_last_use_ == other.by_last_use_ &&
-           expired_ == other.expired_ && time_us_ == other.time_us_ && digest() == other.digest();
+           time_us_ == other.time_us_ && digest() == other.digest();
   }
 
  private:
@@ -194,32 +191,30 @@ class Sessions {
     void trim_to_window();
   };
 
-  void expire_idle(const SessionStamp& stamp);
+  void advance_clock(const SessionStamp& stamp);
+  void mark_used(const std::string& id, Session& session, Index index);
   // Returns the last_used_index of the session that gives way to a new one.
   Index choose_eviction() const;
-  // Removes the session whose last_used_index is `last_used`.
-  void expire(Index last_used, const SessionStamp& stamp);
+  void expire(Index last_used);
   CheckResult register_in_session(Session& session,
                                   Index index,
                                   const SessionWrite& command,
                                   Digest write_digest);
   static Digest digest_of_applied(const AppliedWrite& write);
-  static Digest digest_of_session(std::string_view client, const Session& session);
+  static Digest digest_of_session(std::string_view id, const Session& session);
   std::uint64_t digest_of_clock() const;
 
   static std::string encode_session(const Session& session);
   static Session read_session(ByteReader& in);
   static void read_cached_results(ByteReader& in, std::vector<AppliedWrite>& writes);
   std::string encode_clock() const;
-  bool load_session(std::string client, std::string_view bytes);
-  bool load_page(std::string_view name, std::string_view bytes);
+  bool load_session(std::string id, std::string_view bytes);
   bool load_clock(std::string_view bytes);
 
   std::map<std::string, Session> sessions_;
-  std::map<Index, std::string> by_last_use_;  // Client names by Session::last_used_index.
+  std::map<Index, std::string> by_last_use_;  // The IDs by Session::last_used_index.
   // The last_used_index of each owner's sessions. Has no empty sets.
   std::map<OwnerId, std::set<Index>> by_owner_;
-  ExpiredSessionFilter expired_;
   std::int64_t time_us_ = 0;
   std::uint64_t digest_ = 0;
 

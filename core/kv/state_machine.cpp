@@ -74,7 +74,7 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
   } else if (const auto* set_alarm = std::get_if<SetAlarm>(&*command)) {
     set_alarm->is_active ? quota_.alarms().raise(set_alarm->alarm)
                          : quota_.alarms().disarm(set_alarm->alarm);
-  } else {
+  } else if (!std::holds_alternative<OpenSession>(*command)) {
     leases_.apply(std::get<LeaseCheckpoint>(*command));
   }
   return {.revision = revision_};

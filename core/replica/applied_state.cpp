@@ -77,6 +77,9 @@ std::optional<AppliedState::Result> AppliedState::start(const Entry& entry,
   }
   std::optional<kv::Command> command = kv::decode_command(entry.payload);
   ensure(command.has_value(), "a committed entry is decodable");
+  if (const auto* open = std::get_if<kv::OpenSession>(&*command)) {
+    sessions_.open(entry.index, *open, guard ? guard->owner : kv::OwnerId{});
+  }
   const bool is_txn = kv::find_txn(*command) != nullptr;
   const Digest old_state_hash = is_txn ? state_hash() : Digest{};
   std::optional<kv::SessionKey> session;
@@ -104,9 +107,8 @@ std::optional<kv::Response> AppliedState::check_session(const Entry& entry,
                                                         const HashKey& hash_key,
                                                         bool wants_response) {
   const auto& session_write = std::get<kv::SessionWrite>(command);
-  const kv::OwnerId owner = kv::guard_of(entry.payload).value_or(kv::AuthGuard{}).owner;
   const kv::Sessions::CheckResult check =
-      sessions_.register_write(entry.index, session_write, hash_key, owner);
+      sessions_.register_write(entry.index, session_write, hash_key);
   if (const auto* duplicate = std::get_if<kv::Sessions::Duplicate>(&check)) {
     if (const kv::Txn* txn = kv::find_txn(command); txn != nullptr && wants_response) {
       return replay(*txn, *duplicate);

@@ -57,6 +57,9 @@ void Proposer::append_write(StepContext& ctx, PendingId pending_id) {
   if (const auto* set = std::get_if<kv::SetAuthRequest>(&pending_.at(pending_id).request)) {
     return propose(ctx, pending_id, kv::SetAuth{set->record});
   }
+  if (const auto* open = std::get_if<kv::OpenSessionRequest>(&pending_.at(pending_id).request)) {
+    return propose(ctx, pending_id, kv::OpenSession{open->nonce, session_stamp(ctx.now)});
+  }
   const kv::SessionKey* session = traits_of(pending_.at(pending_id).request).session;
   if (const auto* txn = std::get_if<kv::TxnRequest>(&pending_.at(pending_id).request)) {
     if (session != nullptr) {

@@ -596,6 +596,7 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                  [&](const kv::PutRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::SetAuthRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::DeleteRequest&) { proposer_.propose_write(ctx, pending_id); },
+                 [&](const kv::OpenSessionRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::TxnRequest& txn) {
                    kv::is_read_only(txn.txn) ? reads_.start_linearizable(ctx, pending_id)
                                              : proposer_.propose_write(ctx, pending_id);

@@ -84,6 +84,11 @@ struct TraitsTable {
     return {"leases", leases, reads, route, no_disk, by_size, repeatable};
   }
 
+  // A repetition opens a second session, which nobody uses.
+  RequestTraits operator()(const kv::OpenSessionRequest&) const {
+    return {"open-session", sessions, writes, leader, reserve, by_size, repeatable};
+  }
+
   RequestTraits operator()(const kv::GetAuthRequest&) const {
     return {"get-auth", users, reads, read_index, no_disk, unqueued, repeatable};
   }

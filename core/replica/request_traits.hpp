@@ -12,7 +12,7 @@
 namespace graftd::replica {
 
 // The state that a request reads or changes.
-enum class Subject : std::uint8_t { keys, leases, users, cluster };
+enum class Subject : std::uint8_t { keys, leases, sessions, users, cluster };
 
 // What a request does to its Subject.
 enum class Access : std::uint8_t {

@@ -1,7 +1,5 @@
 #include "net/api/idempotency_key.hpp"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <limits>
 #include <string_view>
@@ -10,7 +8,6 @@ namespace graftd::api {
 
 namespace {
 
-// Splits "<client>:<sequence>" at the last colon, because the client name may contain colons.
 std::variant<std::optional<kv::SessionKey>, http::Response> parse_session_key(
     const RouteRequest& input) {
   const std::string* text = input.http_request.header("idempotency-key");
@@ -18,18 +15,17 @@ std::variant<std::optional<kv::SessionKey>, http::Response> parse_session_key(
     return std::nullopt;
   }
   const std::size_t colon = std::min(text->rfind(':'), text->size());
-  kv::SessionKey key{.client = text->substr(0, colon)};
+  kv::SessionKey key{.id = text->substr(0, colon)};
   const std::string_view digits = std::string_view(*text).substr(std::min(colon + 1, text->size()));
-  const bool is_valid_client =
-      !key.client.empty() && key.client.size() <= input.limits.client_id_bytes_max &&
-      std::all_of(key.client.begin(), key.client.end(), [](char c) { return c > ' ' && c <= '~'; });
+  const bool is_valid_id =
+      !key.id.empty() && key.id.size() <= input.limits.session_id_bytes_max &&
+      std::all_of(key.id.begin(), key.id.end(), [](char c) { return c > ' ' && c <= '~'; });
   constexpr auto sequence_max =
       static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
-  if (!is_valid_client || !parse_number(digits, key.sequence) || key.sequence > sequence_max) {
-    return http::bad_request(fmt::format(
-        "Idempotency-Key must be CLIENT:NUMBER, like shop-7:1, where CLIENT is at most {} visible "
-        "ASCII characters without spaces and NUMBER is 1 to 2^63 - 1; nothing was written",
-        input.limits.client_id_bytes_max));
+  if (!is_valid_id || !parse_number(digits, key.sequence) || key.sequence > sequence_max) {
+    return http::bad_request(
+        "Idempotency-Key must be SESSION:NUMBER, where SESSION is an ID from POST /v1/sessions and "
+        "NUMBER is 1 to 2^63 - 1; nothing was written");
   }
   return key;
 }

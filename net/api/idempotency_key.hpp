@@ -8,7 +8,7 @@
 
 namespace graftd::api {
 
-// Parses the request's `Idempotency-Key: CLIENT:NUMBER` header into the session key that
+// Parses the request's `Idempotency-Key: SESSION:NUMBER` header into the session key that
 // deduplicates retries of a write. Returns nullopt if the header is absent, or a 400 response if it
 // is malformed or repeated.
 std::variant<std::optional<kv::SessionKey>, http::Response> parse_idempotency_key(

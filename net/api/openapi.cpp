@@ -82,6 +82,12 @@ constexpr std::array route_docs = {
              "/v1/leases/*",
              "/v1/leases/{lease}/keepalive",
              "Renew a lease; 404 if it has expired or was revoked"},
+    RouteDoc{"POST",
+             "/v1/sessions",
+             "/v1/sessions",
+             "Open a session for idempotent writes and return its ID",
+             {},
+             text_media_type},
     RouteDoc{
         "POST", "/join", "/join", "Join the cluster; sent by a starting node", json_media_type},
     RouteDoc{"GET", "/v1/status", "/v1/status", "Show the status of this node"},

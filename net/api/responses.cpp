@@ -310,6 +310,12 @@ http::Response render_get(const RouteContext& route, const kv::GetResponse& get)
 http::Response render_applied(const RouteContext& route, const kv::AppliedResponse& applied) {
   http::Response response;
   response.headers.reserve(typical_header_count);
+  if (route.kind == RouteKind::open_session) {
+    response.status = 201;
+    response.headers.emplace_back("Content-Type", "text/plain");
+    response.body = kv::session_id(route.key, applied.index);
+    return response;
+  }
   if (applied.revision == Revision{}) {
     return response;
   }

@@ -10,6 +10,7 @@
 #include "net/api/transaction.hpp"
 #include "net/api/users.hpp"
 #include "net/api/watch.hpp"
+#include "net/password_hash.hpp"
 
 #include <fmt/core.h>
 
@@ -77,6 +78,10 @@ ParseResult parse_member_remove(const RouteRequest& input) {
         input.limits.node_id_bytes_max));
   }
   return kv::removal_of({input.path_param});
+}
+
+ParseResult parse_open_session(const RouteRequest& /*request*/) {
+  return kv::OpenSessionRequest{net::random_secret()};
 }
 
 ParseResult parse_transfer(const RouteRequest& input) {
@@ -181,6 +186,13 @@ constexpr std::array routes = {
           auth::RequiredPermission::keys,
           RouteKind::keep_alive,
           parse_lease_keep_alive,
+          {},
+          false},
+    Route{"POST",
+          "/v1/sessions",
+          auth::RequiredPermission::keys,
+          RouteKind::open_session,
+          parse_open_session,
           {},
           false},
     Route{"POST", "/join", auth::RequiredPermission::join, RouteKind::join, parse_join},
@@ -381,6 +393,8 @@ std::variant<Call, http::Response> parse_call(const Route& route, const RouteReq
   call.route.format = input.format;
   if (route.kind == RouteKind::get) {
     call.route.key = input.path_param;
+  } else if (route.kind == RouteKind::open_session) {
+    call.route.key = std::get<kv::OpenSessionRequest>(*call.request).nonce;
   } else if (route.kind == RouteKind::auth) {
     call.route.key = input.path_param;
     call.auth_handler = route.auth_handler;

@@ -57,7 +57,7 @@ struct Limits {
   // A request that exceeds one of the following maximums gets 400.
   std::size_t node_id_bytes_max = 64;
   std::size_t op_id_bytes_max = 128;                   // The X-Graftd-Trace header.
-  std::size_t client_id_bytes_max = 64;                // The client name in an Idempotency-Key.
+  std::size_t session_id_bytes_max = 64;               // The session ID in an Idempotency-Key.
   Duration timeout_default = std::chrono::seconds(5);  // Applies if ?timeout is absent.
   Duration timeout_max = std::chrono::minutes(1);      // Also limits a watch's ?progress_interval.
 
@@ -85,6 +85,7 @@ enum class RouteKind : std::uint8_t {
   lease,   // GET /v1/leases/ID
   revoke_lease,
   keep_alive,
+  open_session,
   get_raw,  // GET /v1/kv/KEY
   // Cluster, health and auth routes, which are still served under overload.
   join,
@@ -121,7 +122,7 @@ struct RouteContext {
   ResponseFormat format{};
   std::size_t id = 0;  // The route's 1-based position in list_routes(), for http::Response::route.
   // The key of GET /key/KEY, which the response repeats, or the user name, role name or token ID of
-  // an auth route, or the path of a probe. Otherwise empty.
+  // an auth route, or the path of a probe, or the nonce of a new session. Otherwise empty.
   std::string key;
   // True if the node requires credentials and the client has shown none that are valid.
   bool is_anonymous = false;

@@ -399,13 +399,6 @@ void AuthContext::authorize(PendingRequest&& pending) {
     }
     return authorizer_.post_error(audit_denial(*std::move(error)), std::move(pending.done));
   }
-  // Idempotency sessions are limited in number and shared by all users, so a read-only user must
-  // not occupy any. That user's transactions only read, and are safe to execute twice.
-  auto* txn = std::get_if<kv::TxnRequest>(&pending.request);
-  if (const Permissions* permissions = txn != nullptr ? key_restrictions() : nullptr;
-      permissions != nullptr && std::ranges::none_of(permissions->grants, &KeyGrant::write)) {
-    txn->session.reset();
-  }
   if (is_administrative(required_) && authorizer_.service().audits_allowed_requests()) {
     if (const std::string action = describe_admin_action(pending.request); !action.empty()) {
       audit_allowed(action);
@@ -416,8 +409,7 @@ void AuthContext::authorize(PendingRequest&& pending) {
 
 kv::AuthGuard AuthContext::make_guard(const PendingRequest& pending, const KeyAccess& access) {
   kv::AuthGuard guard{.auth_revision = pending.auth_revision};
-  const bool has_session = replica::traits_of(pending.request).session != nullptr;
-  if ((access.grants_lease || has_session) && key_restrictions() != nullptr) {
+  if ((access.grants_lease || access.opens_session) && key_restrictions() != nullptr) {
     guard.owner = {digest_of(user_).value | 1U};
   }
   // In etcd, any user may read the TTL of a lease.

@@ -61,6 +61,8 @@ struct EmptyKeyExcluder {
 
   bool operator()(kv::LeasesRequest&) const { return true; }
 
+  bool operator()(kv::OpenSessionRequest&) const { return true; }
+
   bool operator()(kv::JoinRequest&) const { return true; }
 
   bool operator()(kv::MemberChangeRequest&) const { return true; }
@@ -149,6 +151,7 @@ struct AccessCollector {
               access.inspects_leases = true;
               add_lease(leases.lease);
             },
+            [&](const kv::OpenSessionRequest&) { access.opens_session = true; },
             // Cluster operations name no keys, so the route's permission is sufficient.
             [](const kv::JoinRequest&) {},
             [](const kv::MemberChangeRequest&) {},
@@ -237,11 +240,15 @@ std::optional<std::string> first_denied_access(const Permissions& permissions,
   if (const auto* range = first_denied_range(permissions, access.read_ranges, &KeyGrant::read)) {
     return "read " + describe_range(*range);
   }
+  const bool is_reader =
+      !permissions.admin && std::ranges::none_of(permissions.grants, &KeyGrant::write);
   const bool modifies_leases =
       access.grants_lease || (!access.leases.empty() && !access.inspects_leases);
-  if (modifies_leases && rules == AccessRules::graftd && !permissions.admin &&
-      std::ranges::none_of(permissions.grants, &KeyGrant::write)) {
+  if (modifies_leases && rules == AccessRules::graftd && is_reader) {
     return "use leases, which requires write permission";
+  }
+  if (access.opens_session && is_reader) {
+    return "open a session, which requires write permission";
   }
   return std::nullopt;
 }

@@ -28,6 +28,7 @@ struct KeyAccess {
   std::set<LeaseId> leases;
   bool inspects_leases = false;
   bool grants_lease = false;  // The request creates a lease.
+  bool opens_session = false;
 };
 
 // Returns the keys and leases that `request` may access. For a transaction these include the

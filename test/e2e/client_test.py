@@ -5,20 +5,25 @@ import json
 import socket
 import threading
 import unittest
+import uuid
 
 from harness import Ports, run_client
 
 
 class ScriptedHandler(http.server.BaseHTTPRequestHandler):
-    """Records each request and sends the server's scripted response."""
+    """Records each request and sends the server's scripted response. A node opens any session."""
 
     protocol_version = "HTTP/1.1"
 
     def respond(self):
+        if self.path.startswith("/v1/sessions") and self.server.is_node:
+            return self.send_reply(201, {}, uuid.uuid4().hex.encode())
         length = int(self.headers.get("Content-Length") or 0)
         self.server.idempotency_keys.append(self.headers.get("Idempotency-Key"))
         self.server.requests.append((self.command, self.path, self.rfile.read(length)))
-        status, headers, body = self.server.reply
+        return self.send_reply(*self.server.reply)
+
+    def send_reply(self, status, headers, body):
         if status == 0:  # Close the connection without a response.
             self.close_connection = True
             self.connection.shutdown(socket.SHUT_RDWR)

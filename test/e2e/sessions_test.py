@@ -12,6 +12,13 @@ CLIENTS = 4
 KILLS = 4
 
 
+def open_session(node):
+    """Opens a session and returns its ID."""
+    response = node.request("POST", "/v1/sessions")
+    assert response.status == 201, response.body
+    return response.body.decode()
+
+
 def put_in_session(port, key, pairs, timeout=3.0):
     """Writes `pairs` with `key` as the Idempotency-Key. Returns (status, body, revision header)."""
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
@@ -33,6 +40,7 @@ class RetryingClient(threading.Thread):
         super().__init__(daemon=True)
         self.cluster = cluster
         self.name = name
+        self.session = open_session(cluster.nodes[0])
         self.stop = stop
         self.revisions = {}  # {sequence number: revision in the response}
         self.attempts = 0
@@ -52,7 +60,7 @@ class RetryingClient(threading.Thread):
             self.attempts += 1
             try:
                 status, body, revision = put_in_session(
-                    node.http_port, f"{self.name}:{sequence}",
+                    node.http_port, f"{self.session}:{sequence}",
                     {f"{self.name}-{sequence}": str(sequence), f"{self.name}-last": str(sequence)})
             except OSError:
                 time.sleep(0.01)
@@ -73,48 +81,53 @@ class Sessions(unittest.TestCase):
     def test_K1_a_repeated_write_is_applied_once(self):
         with Cluster(3) as cluster:
             cluster.start()
-            result = [put_in_session(node.http_port, "c:1", {"k": "1"})
+            session = open_session(cluster.nodes[1])
+            result = [put_in_session(node.http_port, f"{session}:1", {"k": "1"})
                       for node in cluster.nodes + cluster.nodes]
             self.assertEqual({status for status, _, _ in result}, {200})
             self.assertEqual(len({revision for _, _, revision in result}), 1, result)
-            put_in_session(cluster.nodes[0].http_port, "c:2", {"k": "2"})
-            put_in_session(cluster.nodes[1].http_port, "c:1", {"k": "1"})
+            put_in_session(cluster.nodes[0].http_port, f"{session}:2", {"k": "2"})
+            put_in_session(cluster.nodes[1].http_port, f"{session}:1", {"k": "1"})
             self.assertEqual(cluster.nodes[2].get("k").json(), {"k": "2"})
-            other = put_in_session(cluster.nodes[0].http_port, "c:1", {"k": "3"})
+            other = put_in_session(cluster.nodes[0].http_port, f"{session}:1", {"k": "3"})
             self.assertEqual(other[0], 409, other)
             self.assertIn(b"different write", other[1])
             for key in ("c", "c:", ":1", "c:0", "c:x", "c:-1"):
                 self.assertEqual(put_in_session(cluster.nodes[0].http_port, key, {"k": "3"})[0],
                                  400, key)
-            far = put_in_session(cluster.nodes[0].http_port, "c:100", {"k": "4"})
+            far = put_in_session(cluster.nodes[0].http_port, f"{session}:100", {"k": "4"})
             self.assertEqual(far[0], 200, far)
-            old = put_in_session(cluster.nodes[0].http_port, "c:3", {"k": "5"})
+            old = put_in_session(cluster.nodes[0].http_port, f"{session}:3", {"k": "5"})
             self.assertEqual(old[0], 409, old)
             self.assertEqual(cluster.nodes[1].get("k").json(), {"k": "4"})
 
     def test_K4_a_repeated_write_is_deduplicated_after_all_nodes_restart(self):
         with Cluster(3) as cluster:
             cluster.start()
-            first = put_in_session(cluster.nodes[0].http_port, "c:1", {"k": "1"})
+            session = open_session(cluster.nodes[0])
+            first = put_in_session(cluster.nodes[0].http_port, f"{session}:1", {"k": "1"})
             cluster.nodes[1].put("k", "2")
             for node in cluster.nodes:
                 node.kill()
             for node in cluster.nodes:
                 node.start()
             cluster.wait_leader()
-            again = put_in_session(cluster.nodes[2].http_port, "c:1", {"k": "1"})
+            again = put_in_session(cluster.nodes[2].http_port, f"{session}:1", {"k": "1"})
             self.assertEqual((again[0], again[2]), (200, first[2]))
             self.assertEqual(cluster.nodes[0].get("k").json(), {"k": "2"})
 
     def test_K6_a_write_in_an_evicted_session_is_rejected(self):
         with Cluster(1, flags=["-sessions-max", "2"]) as cluster:
             node = cluster.start().nodes[0]
-            for client in ("a", "b", "c"):
-                result = put_in_session(node.http_port, f"{client}:1", {"k": client})
+            sessions = []
+            for value in ("a", "b", "c"):
+                sessions.append(open_session(node))
+                result = put_in_session(node.http_port, f"{sessions[-1]}:1", {"k": value})
                 self.assertEqual(result[0], 200, result)
-            evicted = put_in_session(node.http_port, "a:1", {"k": "a"})
-            self.assertEqual(evicted[0], 409, evicted)
-            self.assertIn(b"has expired or was evicted", evicted[1])
+            for session in (sessions[0], "invented"):
+                rejected = put_in_session(node.http_port, f"{session}:1", {"k": "a"})
+                self.assertEqual(rejected[0], 409, rejected)
+                self.assertIn(b"has expired or was never opened", rejected[1])
             self.assertEqual(node.get("k").json(), {"k": "c"})
 
     def test_K1_every_write_is_applied_exactly_once_while_leaders_are_killed(self):

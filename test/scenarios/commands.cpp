@@ -256,6 +256,8 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
         id,
         kv::PutRequest{{{pair.substr(0, equals), pair.substr(equals + 1)}}, parse_session(args)},
         request_timeout);
+  } else if (command == "open_session") {
+    cluster_.submit(id, kv::OpenSessionRequest{args.at(1)}, request_timeout);
   } else if (command == "get") {
     cluster_.submit(id, kv::GetRequest{args.at(1)}, request_timeout);
   } else if (command == "delete") {

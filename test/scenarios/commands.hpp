@@ -84,10 +84,11 @@
 // ---- Client requests ----
 //
 // A request is submitted to S with a timeout of 60 s on the clock of S. The response is printed by
-// whichever command causes it. "as c1:4" makes a write number 4 in the session of client c1.
+// whichever command causes it. "as a-3:4" makes a write number 4 in the session a-3.
 //
-//   put S KEY=VALUE [as CLIENT:N]
-//   delete S KEY [as CLIENT:N]
+//   open_session S TEXT   Opens the session TEXT-INDEX, where INDEX is that of its log entry.
+//   put S KEY=VALUE [as SESSION:N]
+//   delete S KEY [as SESSION:N]
 //   get S KEY             A linearizable read.
 //   local_get S KEY       A read of the state that S has applied.
 //   local_list S TEXT     A local read of all keys that start with TEXT.

@@ -87,12 +87,15 @@ class Clients:
         """Writes this writer's share of the registers. Its session makes each write apply once."""
         rng = random.Random(f"{seed} writer {index}")
         own_registers = self.registers[index::WRITERS]
+        status, session_id = 0, b""
+        while status != 201 and not self.stop.wait(RETRY_PAUSE_S):
+            status, session_id, _ = self.request(rng, "POST", "/v1/sessions")
         sequence = 0
         while not self.stop.is_set():
             register = rng.choice(own_registers)
             number = register.begin_write()
             sequence += 1
-            session = {"Idempotency-Key": f"soak-{seed}-{index}:{sequence}"}
+            session = {"Idempotency-Key": f"{session_id.decode()}:{sequence}"}
             while not self.stop.is_set():
                 # Retry until the write succeeds. The session deduplicates the retries.
                 status = self.request(rng, "POST", f"/key?timeout={REQUEST_TIMEOUT_S - 1}s",

@@ -45,20 +45,26 @@ class ScriptBuilder {
         .hard_state = raft::HardState{term_, NodeId{"node" + std::to_string(term_.value % 3)}}});
   }
 
-  // Encodes `put`. Every third entry is in a session, and the limit of two sessions causes
-  // evictions.
+  // Encodes `put`, except that every sixth entry opens a session instead. The third entry after it
+  // is a write in that session. The limit of two sessions causes evictions.
   std::string make_payload(Index index, kv::Put put) const {
     if (index.value % 3 != 0) {
       return kv::encode_command(put);
     }
     const kv::SessionStamp stamp{
         .time_us = 1000 + static_cast<std::int64_t>(index.value), .ttl_us = 9, .sessions_max = 2};
+    if (index.value % 6 == 3) {
+      return kv::encode_command(kv::OpenSession{"client", stamp});
+    }
     return kv::encode_command(kv::SessionWrite{
-        {"client" + std::to_string(index.value % 5), index.value}, stamp, std::move(put)});
+        {kv::session_id("client", {index.value - 3}), index.value}, stamp, std::move(put)});
   }
 
   void apply(const Entry& entry) {
     const kv::Command command = *kv::decode_command(entry.payload);
+    if (const auto* open = std::get_if<kv::OpenSession>(&command)) {
+      sessions_.open(entry.index, *open);
+    }
     if (const auto* in_session = std::get_if<kv::SessionWrite>(&command)) {
       if (!std::holds_alternative<kv::Sessions::NewWrite>(
               sessions_.register_write(entry.index, *in_session))) {

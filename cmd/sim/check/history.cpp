@@ -42,9 +42,11 @@ std::vector<ClientHistory::LoggedCommand> ClientHistory::decode_log(const std::v
     require(command.has_value(), "a committed entry can be decoded", [&] {
       return fmt::format("entry {}", entry.index.value);
     });
+    if (const auto* open = std::get_if<kv::OpenSession>(&*command)) {
+      sessions.open(entry.index, *open);
+    }
     if (auto* session_write = std::get_if<kv::SessionWrite>(&*command)) {
-      const bool is_first =
-          seen.emplace(session_write->key.client, session_write->key.sequence).second;
+      const bool is_first = seen.emplace(session_write->key.id, session_write->key.sequence).second;
       const bool is_new = std::holds_alternative<kv::Sessions::NewWrite>(
           sessions.register_write(entry.index, *session_write));
       commands.push_back({.command = without_session(std::move(*session_write)),

@@ -225,7 +225,7 @@ std::string describe_body(const raft::ReadIndexReply& reply) {
 std::string describe_body(const raft::TimeoutNow&) { return "timeout now"; }
 
 std::string describe_session(const std::optional<kv::SessionKey>& key) {
-  return key ? fmt::format(" as {}:{}", key->client, key->sequence) : "";
+  return key ? fmt::format(" as {}:{}", key->id, key->sequence) : "";
 }
 
 std::string describe_command(const kv::Noop&) { return "noop"; }
@@ -256,6 +256,8 @@ std::string describe_command(const kv::LeaseCheckpoint& command) {
 std::string describe_command(const kv::SetAlarm& command) {
   return command.is_active ? "raise the alarm" : "disarm the alarm";
 }
+
+std::string describe_command(const kv::OpenSession& open) { return "open session " + open.nonce; }
 
 std::string describe_command(const kv::SetAuth&) { return "change users and roles"; }
 

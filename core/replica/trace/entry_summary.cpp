@@ -38,6 +38,8 @@ void describe(const kv::SessionWrite& session_write, event::EntrySummary& summar
   std::visit([&](const auto& write) { describe(write, summary); }, session_write.write);
 }
 
+void describe(const kv::OpenSession&, event::EntrySummary& summary) { summary.op = "open-session"; }
+
 void describe(const kv::CompactHistory&, event::EntrySummary& summary) { summary.op = "compact"; }
 
 void describe(const kv::LeaseCheckpoint&, event::EntrySummary& summary) {

@@ -33,7 +33,7 @@ Env make_env(std::initializer_list<std::uint16_t> ports, Duration timeout = 5s) 
   return {.targets = resolve_targets(endpoints),
           .timeout = timeout,
           .local = false,
-          .session_prefix = "s",
+          .sessions = {"a", "b", "c", "d", "e", "f", "g"},
           .on_progress = {}};
 }
 

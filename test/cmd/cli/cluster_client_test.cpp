@@ -11,6 +11,21 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// Returns a response without the X-Graftd-Served-By header, as a proxy or an unrelated server sends
+// it.
+HttpResult proxy_response(unsigned code, const std::string& body = "") {
+  http::Response response;
+  response.status = code;
+  response.body = body;
+  return response;
+}
+
+HttpResult node_response(unsigned code, const std::string& body = "") {
+  HttpResult result = proxy_response(code, body);
+  result->headers.emplace_back("x-graftd-served-by", "node0");
+  return result;
+}
+
 // A fake transport and clock for ClusterClient. Each request consumes the next step and advances
 // the clock by its latency. The last step repeats forever.
 struct ScriptedCluster {
@@ -24,10 +39,19 @@ struct ScriptedCluster {
   std::vector<std::string> idempotency_keys;
   std::vector<Duration> timeouts;
   Instant now;
+  // The results of requests for a session, which are not recorded. The last one repeats forever.
+  std::deque<HttpResult> sessions = {node_response(201, "me")};
 
   ClientEnv env() {
     return {.call =
                 [this](const HostPort& endpoint, const http::Request& request, Duration timeout) {
+                  if (request.path == "/v1/sessions") {
+                    const HttpResult result = sessions.front();
+                    if (sessions.size() > 1) {
+                      sessions.pop_front();
+                    }
+                    return result;
+                  }
                   requests.push_back(endpoint.host + " " + request.method + " " + request.path);
                   timeouts.push_back(timeout);
                   const std::string* key = request.header("idempotency-key");
@@ -44,21 +68,6 @@ struct ScriptedCluster {
   }
 };
 
-// Returns a response without the X-Graftd-Served-By header, as a proxy or an unrelated server sends
-// it.
-HttpResult proxy_response(unsigned code, const std::string& body = "") {
-  http::Response response;
-  response.status = code;
-  response.body = body;
-  return response;
-}
-
-HttpResult node_response(unsigned code, const std::string& body = "") {
-  HttpResult result = proxy_response(code, body);
-  result->headers.emplace_back("x-graftd-served-by", "node0");
-  return result;
-}
-
 // Returns a connection failure. `maybe_handled` means that the server may have received the
 // request.
 HttpResult transport_error(bool maybe_handled) {
@@ -69,7 +78,7 @@ const std::vector<HostPort> three_endpoints = {{"a", 1}, {"b", 2}, {"c", 3}};
 
 // Sends one request to three endpoints, with a timeout of three seconds.
 CallResult send_request(ScriptedCluster& script, RequestKind effect) {
-  ClusterClient client(three_endpoints, 3s, script.env(), "me");
+  ClusterClient client(three_endpoints, 3s, script.env());
   return client.call("PUT", "/x", "", "", effect);
 }
 
@@ -131,12 +140,33 @@ TEST_CASE("K3: a rejection after an ambiguous attempt leaves the outcome unknown
 
 TEST_CASE("only idempotent writes have an idempotency key, and each has its own") {
   ScriptedCluster script{.steps = {{node_response(200)}}};
-  ClusterClient client(three_endpoints, 3s, script.env(), "me");
+  ClusterClient client(three_endpoints, 3s, script.env());
   client.call("PUT", "/x", "", "", RequestKind::idempotent_write);
   client.call("GET", "/x", "", "", RequestKind::read);
   client.call("POST", "/x", "", "", RequestKind::write);
   client.call("PUT", "/x", "", "", RequestKind::idempotent_write);
   CHECK(script.idempotency_keys == std::vector<std::string>{"me:1", "", "", "me:2"});
+}
+
+TEST_CASE("the first idempotent write goes to the endpoint that opened the session") {
+  ScriptedCluster script{.steps = {{node_response(200)}},
+                         .sessions = {transport_error(true), node_response(201, "me")}};
+  send_request(script, RequestKind::idempotent_write);
+  CHECK(script.requests == std::vector<std::string>{"b PUT /x"});
+}
+
+TEST_CASE("K1: if a session is refused, a write with an unknown outcome is not retried") {
+  ScriptedCluster script{.steps = {{transport_error(true)}, {node_response(200)}},
+                         .sessions = {node_response(403)}};
+  CHECK(
+      std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::idempotent_write)));
+  CHECK(script.idempotency_keys == std::vector<std::string>{""});
+}
+
+TEST_CASE("a write is not sent if no node opens a session") {
+  ScriptedCluster script{.steps = {{node_response(200)}}, .sessions = {transport_error(true)}};
+  CHECK(std::holds_alternative<Unavailable>(send_request(script, RequestKind::idempotent_write)));
+  CHECK(script.requests.empty());
 }
 
 TEST_CASE("a node's 400, 404 or 409 response is returned to the caller") {

@@ -38,6 +38,7 @@ TEST_CASE("every command survives encoding and decoding, and malformed ones are 
                                          Txn{{{single_key_range("k"), {}, {}, "v", 0}},
                                              {PutOp{"k", "v"}},
                                              {RangeOp{single_key_range("k"), 0}}},
+                                         OpenSession{"shop", {-1, 2, 3}},
                                          SessionWrite{{"shop", 7}, {-1, 2, 3}, Put{{{"k", "v"}}}},
                                          SessionWrite{{"shop", 8}, {1, 2, 3}, Delete{"k"}}};
   for (const Command& command : commands) {

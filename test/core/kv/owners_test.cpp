@@ -43,24 +43,28 @@ TEST_CASE("a lease belongs to the owner in the guard of its log entry") {
 
 TEST_CASE("the owner with the most sessions loses one, also after a snapshot was loaded") {
   Index index;
-  const auto is_accepted = [&](Sessions& table, const std::string& client, OwnerId owner) {
+  const SessionStamp stamp{.time_us = 1, .ttl_us = 1000, .sessions_max = 4};
+  const auto open = [&](Sessions& table, OwnerId owner) {
     index = index.next();
-    const SessionWrite write{
-        {client, index.value}, {.time_us = 1, .ttl_us = 1000, .sessions_max = 4}, Delete{"k"}};
+    table.open(index, {"s", stamp}, owner);
+    return session_id("s", index);
+  };
+  const auto is_accepted = [&](Sessions& table, const std::string& id) {
+    index = index.next();
     return std::holds_alternative<Sessions::NewWrite>(
-        table.register_write(index, write, {}, owner));
+        table.register_write(index, {{id, index.value}, stamp, Delete{"k"}}));
   };
   Sessions sessions;
-  REQUIRE(is_accepted(sessions, "quiet", {1}));
-  for (const char* client : {"a", "b", "c"}) {
-    REQUIRE(is_accepted(sessions, client, {2}));
-  }
+  const std::string quiet = open(sessions, {1});
+  const std::string noisy = open(sessions, {2});
+  open(sessions, {2});
+  open(sessions, {2});
   Sessions loaded;
   for (const StateRecord& record : sessions.records()) {
     REQUIRE(loaded.load(record.name, record.bytes));
   }
   CHECK(loaded == sessions);
-  CHECK(is_accepted(loaded, "new", {3}));
-  CHECK(is_accepted(loaded, "quiet", {1}));
-  CHECK_FALSE(is_accepted(loaded, "a", {2}));
+  CHECK(is_accepted(loaded, open(loaded, {3})));
+  CHECK(is_accepted(loaded, quiet));
+  CHECK_FALSE(is_accepted(loaded, noisy));
 }

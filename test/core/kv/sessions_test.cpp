@@ -15,17 +15,25 @@ namespace {
 
 constexpr std::int64_t second_us = 1'000'000;
 
-// Registers writes with a Sessions table at consecutive log indexes.
+// Registers writes with a Sessions table at consecutive log indexes. Each client opens one session,
+// before its first write.
 struct SessionDriver {
   Sessions sessions;
   Index last_index;
   SessionStamp stamp{.time_us = 0, .ttl_us = 3600 * second_us, .sessions_max = 100};
+  std::map<std::string, std::string> ids;  // The session ID of each client.
 
   Sessions::CheckResult register_put(const std::string& client,
                                      std::uint64_t sequence,
                                      const std::string& value = "v") {
+    if (!ids.contains(client)) {
+      last_index = last_index.next();
+      sessions.open(last_index, {client, stamp});
+      ids[client] = session_id(client, last_index);
+    }
     last_index = last_index.next();
-    return sessions.register_write(last_index, {{client, sequence}, stamp, Put{{{"k", value}}}});
+    return sessions.register_write(last_index,
+                                   {{ids[client], sequence}, stamp, Put{{{"k", value}}}});
   }
 
   bool is_new(const std::string& client, std::uint64_t sequence) {
@@ -65,14 +73,6 @@ std::optional<Sessions> load_sessions(const RecordMap& records) {
   return sessions;
 }
 
-std::size_t total_bytes(const RecordMap& records) {
-  std::size_t total = 0;
-  for (const auto& [name, bytes] : records) {
-    total += name.size() + bytes.size();
-  }
-  return total;
-}
-
 void apply_changes(RecordMap& saved, const StateRecordChanges& changes) {
   for (const auto& [name, bytes] : changes) {
     if (bytes) {
@@ -89,8 +89,8 @@ TEST_CASE("K1: a sequence number is applied once, and a duplicate reports the or
   SessionDriver driver;
   CHECK(driver.is_new("a", 1));
   CHECK(driver.is_new("a", 2));
-  CHECK(driver.duplicate_index("a", 1) == Index{1});
-  CHECK(driver.duplicate_index("a", 2) == Index{2});
+  CHECK(driver.duplicate_index("a", 1) == Index{2});
+  CHECK(driver.duplicate_index("a", 2) == Index{3});
   CHECK(driver.is_new("b", 1));
 }
 
@@ -100,12 +100,12 @@ TEST_CASE("reusing a sequence number for a different write is rejected and keeps
   const Sessions::CheckResult other = driver.register_put("a", 1, "other");
   REQUIRE(std::holds_alternative<Sessions::Rejected>(other));
   CHECK(std::get<Sessions::Rejected>(other).message.find(
-            "a:1 was already used for a different write") == 0);
+            "a-1:1 was already used for a different write") == 0);
   const Sessions::CheckResult del =
-      driver.sessions.register_write({9}, {{"a", 1}, driver.stamp, Delete{"k"}});
+      driver.sessions.register_write({9}, {{"a-1", 1}, driver.stamp, Delete{"k"}});
   CHECK(std::holds_alternative<Sessions::Rejected>(del));
   driver.last_index = {9};
-  CHECK(driver.duplicate_index("a", 1) == Index{1});
+  CHECK(driver.duplicate_index("a", 1) == Index{2});
 }
 
 TEST_CASE("sequence numbers are accepted in any order within the window and rejected below it") {
@@ -116,28 +116,28 @@ TEST_CASE("sequence numbers are accepted in any order within the window and reje
   CHECK(driver.is_rejected("a", 100));
   CHECK(driver.is_rejected("a", 1));
   CHECK(driver.is_new("a", 102));
-  CHECK(driver.duplicate_index("a", 101) == Index{2});
+  CHECK(driver.duplicate_index("a", 101) == Index{3});
   CHECK(driver.is_new("a", 101 + window));
   CHECK(driver.is_rejected("a", 101));
-  CHECK(driver.duplicate_index("a", 102) == Index{5});
+  CHECK(driver.duplicate_index("a", 102) == Index{6});
   CHECK(driver.is_new("b", window));
   CHECK(driver.is_new("b", 1));
   CHECK(driver.is_new("c", ~std::uint64_t{0}));
   CHECK(driver.is_rejected("c", 1));
 }
 
-TEST_CASE("K6: at the limit the least recently used session is evicted, and its name is rejected") {
+TEST_CASE("K6: at the limit the least recently used session is evicted, and its ID is rejected") {
   SessionDriver driver;
   driver.stamp.sessions_max = 2;
   CHECK(driver.is_new("a", 1));
   CHECK(driver.is_new("b", 1));
-  CHECK(driver.duplicate_index("a", 1) == Index{1});
+  CHECK(driver.duplicate_index("a", 1) == Index{2});
   CHECK(driver.is_new("c", 1));
   CHECK(driver.sessions.size() == 2);
   CHECK(driver.is_rejected("b", 1));
   CHECK(driver.is_rejected("b", 2));
   CHECK(driver.sessions.size() == 2);
-  CHECK(driver.duplicate_index("a", 1) == Index{1});
+  CHECK(driver.duplicate_index("a", 1) == Index{2});
 }
 
 TEST_CASE("an idle session expires by the timestamps of entries, and that clock never goes back") {
@@ -148,7 +148,7 @@ TEST_CASE("an idle session expires by the timestamps of entries, and that clock 
   CHECK(driver.is_new("b", 1));
   CHECK(driver.sessions.size() == 2);
   driver.stamp.time_us = 0;
-  CHECK(driver.duplicate_index("a", 1) == Index{1});
+  CHECK(driver.duplicate_index("a", 1) == Index{2});
   driver.stamp.time_us = 20 * second_us + 1;
   CHECK(driver.is_new("c", 1));
   CHECK(driver.sessions.size() == 1);
@@ -156,22 +156,27 @@ TEST_CASE("an idle session expires by the timestamps of entries, and that clock 
   CHECK(driver.is_rejected("b", 1));
 }
 
-TEST_CASE("K6: a million short sessions use bounded memory, and no write is applied twice" *
-          doctest::test_suite("slow")) {
+TEST_CASE("K6: nothing is kept of expired sessions, and their retries are still rejected") {
   SessionDriver driver;
-  driver.stamp.sessions_max = 100;
-  std::uint64_t rejected = 0;
-  for (int i = 0; i < 1'000'000; ++i) {
-    rejected += driver.is_new("client-" + std::to_string(i), 1) ? 0U : 1U;
+  driver.stamp.sessions_max = 10;
+  for (int i = 0; i < 1000; ++i) {
+    REQUIRE(driver.is_new("c" + std::to_string(i), 1));
   }
-  CHECK(driver.sessions.size() == 100);
-  CHECK(total_bytes(to_record_map(driver.sessions)) < 1'300'000);
-  CHECK(rejected < 10'000);  // False positives of the expired session filter.
-  std::uint64_t applied = 0;
-  for (int i = 0; i < 999'000; i += 7) {
-    applied += driver.is_new("client-" + std::to_string(i), 1) ? 1U : 0U;
+  CHECK(driver.sessions.records().size() == 10);
+  for (int i = 0; i < 990; ++i) {
+    REQUIRE(driver.is_rejected("c" + std::to_string(i), 1));
   }
-  CHECK(applied == 0);
+}
+
+TEST_CASE("K1: neither a write nor a repeated registration reopens an evicted session") {
+  Sessions sessions;
+  const SessionStamp stamp{.time_us = 1, .ttl_us = second_us, .sessions_max = 1};
+  const SessionWrite write{{session_id("a", {2}), 1}, stamp, Delete{"k"}};
+  CHECK(std::holds_alternative<Sessions::Rejected>(sessions.register_write({1}, write)));
+  sessions.open({2}, {"a", stamp});
+  CHECK(std::holds_alternative<Sessions::NewWrite>(sessions.register_write({3}, write)));
+  sessions.open({4}, {"a", stamp});
+  CHECK(std::holds_alternative<Sessions::Rejected>(sessions.register_write({5}, write)));
 }
 
 TEST_CASE("K4: sessions restored from their records behave like the originals") {
@@ -207,22 +212,21 @@ TEST_CASE("drain_changes returns only the records that a write or an eviction ha
   }
   const StateRecordChanges initial_changes = driver.sessions.drain_changes();
   CHECK(initial_changes.size() == 3);
-  CHECK(initial_changes.contains("sa"));
+  CHECK(initial_changes.contains("sa-1"));
   CHECK(driver.sessions.drain_changes().empty());
   driver.is_new("b", 2);
   driver.stamp.time_us += second_us;
   driver.duplicate_index("b", 2);  // A duplicate also updates the session's last use.
   const StateRecordChanges after_reuse = driver.sessions.drain_changes();
   CHECK(after_reuse.size() == 2);
-  CHECK(after_reuse.contains("sb"));
+  CHECK(after_reuse.contains("sb-3"));
   CHECK(after_reuse.contains("c"));  // The clock record.
   driver.is_new("d", 1);             // Evicts "a".
   const StateRecordChanges after_eviction = driver.sessions.drain_changes();
-  REQUIRE(after_eviction.contains("sa"));
-  CHECK(!after_eviction.at("sa").has_value());
-  CHECK(after_eviction.contains("sd"));
-  // The other two changes are the clock record and one page of the expired session filter.
-  CHECK(after_eviction.size() == 4);
+  REQUIRE(after_eviction.contains("sa-1"));
+  CHECK(!after_eviction.at("sa-1").has_value());
+  CHECK(after_eviction.contains("sd-9"));
+  CHECK(after_eviction.size() == 2);
   driver.is_rejected("a", 2);
   CHECK(driver.sessions.drain_changes().empty());
 }
@@ -313,7 +317,7 @@ TEST_CASE("a missing, extra or stale record changes the digest") {
     }
   }
   const RecordMap records = to_record_map(driver.sessions);
-  CHECK(records.size() > 6);
+  CHECK(records.size() == 3);
   const auto is_mismatch = [&](const RecordMap& found) {
     const std::optional<Sessions> sessions = load_sessions(found);
     return !sessions || sessions->digest() != driver.sessions.digest();
@@ -377,31 +381,33 @@ TEST_CASE("loading the same session twice is rejected") {
   driver.is_new("b", 1);
   const RecordMap records = to_record_map(driver.sessions);
   Sessions sessions;
-  CHECK(sessions.load("sa", records.at("sa")));
-  CHECK(!sessions.load("sa", records.at("sa")));
-  CHECK(!sessions.load("sc", records.at("sa")));  // Two sessions cannot share a last-use index.
+  CHECK(sessions.load("sa", records.at("sa-1")));
+  CHECK(!sessions.load("sa", records.at("sa-1")));
+  CHECK(!sessions.load("sc", records.at("sa-1")));  // Two sessions cannot share a last-use index.
 }
 
 TEST_CASE("K7: a session caches the result of a transaction, also in its saved record") {
   Sessions sessions;
   const Txn txn{.comparisons = {}, .then_ops = {PutOp{"a", "1"}}, .else_ops = {}};
-  const SessionWrite write{{"c", 2}, {.time_us = 1, .ttl_us = second_us, .sessions_max = 10}, txn};
+  const SessionWrite write{
+      {"c-1", 2}, {.time_us = 1, .ttl_us = second_us, .sessions_max = 10}, txn};
   const CachedResult first{.revision = {7},
                            .succeeded = true,
                            .changed = true,
                            .error = TxnError::none,
                            .granted_lease = {3}};
-  sessions.register_write({1}, {{"c", 1}, write.stamp, Put{{{"k", "v"}}}});
-  sessions.register_write({2}, write);
+  sessions.open({1}, {"c", write.stamp});
+  sessions.register_write({2}, {{"c-1", 1}, write.stamp, Put{{{"k", "v"}}}});
+  sessions.register_write({3}, write);
   const Digest before = sessions.digest();
   sessions.cache_result(write.key, first);
   CHECK(sessions.digest() != before);
   std::optional<Sessions> copy = load_sessions(to_record_map(sessions));
   REQUIRE(copy.has_value());
   CHECK(*copy == sessions);
-  const Sessions::CheckResult result = copy->register_write({3}, write);
+  const Sessions::CheckResult result = copy->register_write({4}, write);
   REQUIRE(std::holds_alternative<Sessions::Duplicate>(result));
-  CHECK(std::get<Sessions::Duplicate>(result).index == Index{2});
+  CHECK(std::get<Sessions::Duplicate>(result).index == Index{3});
   CHECK(std::get<Sessions::Duplicate>(result).result == first);
 }
 

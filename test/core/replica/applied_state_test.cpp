@@ -18,28 +18,32 @@ struct AppliedStateFixture : MemberFixture {
     return state.apply(entry, {1, 2}, unlimited, true).value();
   }
 
-  const kv::SessionWrite write{{"client", 1}, {1, 1'000'000, 10}, kv::Put{{{"k", "v"}}}};
+  const kv::OpenSession open{"client", {1, 1'000'000, 10}};
+  const kv::SessionWrite write{{"client-1", 1}, open.stamp, kv::Put{{{"k", "v"}}}};
 };
 
 }  // namespace
 
 TEST_CASE_FIXTURE(AppliedStateFixture,
                   "K1: a duplicate in a session returns the first outcome and changes no key") {
+  apply(open);
   apply(write);
-  CHECK(std::get<kv::AppliedResponse>(apply(write).response).index == Index{1});
-  CHECK(state.index() == Index{2});
+  CHECK(std::get<kv::AppliedResponse>(apply(write).response).index == Index{2});
+  CHECK(state.index() == Index{3});
   CHECK(state.store().revisions().current == Revision{2});
 }
 
 TEST_CASE_FIXTURE(AppliedStateFixture,
                   "a write with a stale auth guard does not use up its sequence number") {
+  apply(open);
   apply(kv::SetAuth{{{1}, "users"}});
   CHECK(error_code(apply(write, kv::AuthGuard{}).response) == kv::ErrorCode::auth_changed);
-  CHECK(std::get<kv::AppliedResponse>(apply(write, kv::AuthGuard{{1}}).response).index == Index{3});
+  CHECK(std::get<kv::AppliedResponse>(apply(write, kv::AuthGuard{{1}}).response).index == Index{4});
 }
 
 TEST_CASE_FIXTURE(AppliedStateFixture, "restoring a snapshot replaces the store and the sessions") {
   const Digest empty = state.state_hash();
+  apply(open);
   apply(write);
   const kv::StateMachine replaced = state.restore({9}, {}, {}, start_time.mono);
   CHECK(replaced.size() == 1);

@@ -75,6 +75,7 @@ std::vector<raft::MessageBody> sample_payloads() {
       make_body(kv::removal_of({"n9"})),
       make_body(kv::promotion_of({"n9"})),
       make_body(kv::TransferRequest{NodeId{"n1"}}),
+      make_body(kv::OpenSessionRequest{"shop"}),
       make_body(kv::TransferRequest{}),
       make_body(kv::MembersRequest{}),
       make_body(kv::TxnResponse{

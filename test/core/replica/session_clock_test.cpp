@@ -24,6 +24,13 @@ class ServerWithClocks {
     step(Tick{});
   }
 
+  // Opens a session and returns its ID.
+  std::string open_session() {
+    const ClientRequest request{
+        {++last_request_id_}, kv::OpenSessionRequest{"s"}, now().mono + seconds(5), ""};
+    return kv::session_id("s", std::get<kv::AppliedResponse>(step(request).at(0).body).index);
+  }
+
   // Advances time by one second, submits a write in the session `client`, and returns the response.
   kv::Response put(const std::string& client, std::uint64_t sequence) {
     time_ += seconds(1);
@@ -69,13 +76,15 @@ bool is_applied(const kv::Response& response) {
 
 TEST_CASE("K6: recently used sessions survive a forward jump of the leader's wall clock") {
   ServerWithClocks server;
-  REQUIRE(is_applied(server.put("c1", 1)));
-  REQUIRE(is_applied(server.put("c2", 1)));
+  const std::string first = server.open_session();
+  const std::string second = server.open_session();
+  REQUIRE(is_applied(server.put(first, 1)));
+  REQUIRE(is_applied(server.put(second, 1)));
   server.shift_wall_clock(hours(1));
-  CHECK(is_applied(server.put("c1", 2)));
+  CHECK(is_applied(server.put(first, 2)));
   server.shift_wall_clock(-hours(1));  // The operator corrects the clock.
-  CHECK(is_applied(server.put("c1", 3)));
-  CHECK(is_applied(server.put("c2", 2)));
+  CHECK(is_applied(server.put(first, 3)));
+  CHECK(is_applied(server.put(second, 2)));
 }
 
 }  // namespace graftd::replica

@@ -39,7 +39,7 @@ REQUESTS = {"POST /key": ("", '{"app/k":"1"}'), "GET /v1/kv": ("?prefix=app/", "
             "POST /v1/txn": ("", '{"then":[{"put":"app/k","value":"1"}]}'),
             "POST /v1/leases": ("?ttl=1h", ""), "POST /v1/leases/{lease}/keepalive": ("", ""),
             "POST /v1/compact": ("?revision=99999", ""), "POST /v1/members/{id}/promote": ("", ""),
-            "POST /v1/leader/transfer": ("?to=none", "")}
+            "POST /v1/leader/transfer": ("?to=none", ""), "POST /v1/sessions": ("", "")}
 # etcd messages are written as {(field number, field name): value}, so that they can be encoded as protobuf
 # or JSON. MESSAGES maps a method to its kind of key access and its request.
 KEY = {(1, "key"): b"app/k"}

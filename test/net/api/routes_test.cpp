@@ -403,6 +403,6 @@ TEST_CASE("a malformed or repeated Idempotency-Key is rejected") {
   }
   CHECK(parse_status(with_idempotency_key(post, std::string(65, 'n') + ":1")) == 400);
   CHECK(parse_status(with_idempotency_key(with_idempotency_key(post, "a:1"), "a:1")) == 400);
-  CHECK(expect_rejection(with_idempotency_key(post, "shop")).body.find("shop-7:1") !=
+  CHECK(expect_rejection(with_idempotency_key(post, "shop")).body.find("/v1/sessions") !=
         std::string::npos);
 }

@@ -157,19 +157,13 @@ TEST_CASE_FIXTURE(AuthFixture,
       kv::ErrorCode::unauthenticated));
 }
 
-TEST_CASE_FIXTURE(
-    AuthFixture, "a read-only user cannot claim the session name of a user with write permission") {
+TEST_CASE_FIXTURE(AuthFixture, "a read-only user cannot open a session") {
+  CHECK(is_ok(submit(with_certificate("till"), kv::OpenSessionRequest{"s"})));
   AuthState state = sample_auth_state();
   state.roles["shop"].grants = {{kv::prefix_range("shop/"), true}};
   commit_elsewhere(state);
-  const auto in_session = [](kv::Operation operation) {
-    return kv::TxnRequest{{.then_ops = {std::move(operation)}}, kv::SessionKey{"mine", 1}};
-  };
-  CHECK(is_ok(
-      submit(with_certificate("till"), in_session(kv::RangeOp{kv::single_key_range("shop/a")}))));
-  CHECK(is_ok(submit(with_certificate("ann"), in_session(kv::PutOp{"b", "1"}))));
-  CHECK(has_error(submit(with_certificate("ann"), in_session(kv::PutOp{"c", "1"})),
-                  kv::ErrorCode::conflict));  // Only ann's first request opened the session.
+  CHECK(has_error(submit(with_certificate("till"), kv::OpenSessionRequest{"s"}),
+                  kv::ErrorCode::forbidden));
 }
 
 TEST_CASE_FIXTURE(AuthFixture,
@@ -575,12 +569,17 @@ TEST_CASE_FIXTURE(AuthFixture, "a user who opens many sessions evicts only its o
     return submit(with_certificate(user),
                   kv::DeleteRequest{"shop/a", kv::SessionKey{client, sequence}});
   };
-  REQUIRE(is_ok(write("ann", "quiet", 1)));
-  for (std::uint64_t n = 0; n < replica::Options{}.sessions_max + 1; ++n) {
-    write("till", "noisy" + std::to_string(n), 1);
+  const auto open = [&](const char* user) {
+    const kv::Response opened = submit(with_certificate(user), kv::OpenSessionRequest{"s"});
+    return kv::session_id("s", std::get<kv::AppliedResponse>(opened).index);
+  };
+  const std::string quiet = open("ann");
+  const std::string noisy = open("till");
+  for (std::uint64_t n = 0; n < replica::Options{}.sessions_max; ++n) {
+    open("till");
   }
-  CHECK(is_ok(write("ann", "quiet", 2)));
-  CHECK(has_error(write("till", "noisy0", 2), kv::ErrorCode::conflict));
+  CHECK(is_ok(write("ann", quiet, 1)));
+  CHECK(has_error(write("till", noisy, 1), kv::ErrorCode::conflict));
 }
 
 TEST_CASE("under etcd's rules, a member that has missed AuthEnable rejects anonymous writes") {

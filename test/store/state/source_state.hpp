@@ -23,6 +23,7 @@ namespace graftd::test {
 struct SourceState {
   kv::StateMachine state;
   kv::Sessions sessions;
+  std::map<std::string, std::string> session_ids;  // By client.
   std::uint64_t index = 0;
 
   void apply(const kv::Command& command) { state.apply({++index}, kv::encode_command(command)); }
@@ -30,11 +31,17 @@ struct SourceState {
   void put(const std::string& key, const std::string& value) { apply(kv::Put{{{key, value}}}); }
 
   // Registers a put with the sessions at the next index. Does not apply it to the state machine.
+  // The first put of a client opens its session, at an index of its own.
   kv::Sessions::CheckResult put_in_session(std::uint64_t sequence,
                                            const std::string& client = "client",
                                            std::uint64_t sessions_max = 10) {
     const kv::SessionStamp stamp{.time_us = 1, .ttl_us = 1'000'000, .sessions_max = sessions_max};
-    return sessions.register_write({++index}, {{client, sequence}, stamp, kv::Put{{{"k", "v"}}}});
+    if (!session_ids.contains(client)) {
+      sessions.open({++index}, {client, stamp});
+      session_ids[client] = kv::session_id(client, {index});
+    }
+    return sessions.register_write({++index},
+                                   {{session_ids[client], sequence}, stamp, kv::Put{{{"k", "v"}}}});
   }
 
   // Returns snapshot metadata for the current index, with a made-up term and log hash.

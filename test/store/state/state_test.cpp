@@ -85,7 +85,7 @@ TEST_CASE("K4: sessions are saved with the keys, in the same transaction") {
   source.sessions = found.sessions;
   const kv::Sessions::CheckResult retry = source.put_in_session(1);
   REQUIRE(std::holds_alternative<kv::Sessions::Duplicate>(retry));
-  CHECK(std::get<kv::Sessions::Duplicate>(retry).index == Index{2});
+  CHECK(std::get<kv::Sessions::Duplicate>(retry).index == Index{3});
 }
 
 TEST_CASE("the size of a save depends on the changed keys, not on the size of the state") {
@@ -254,11 +254,9 @@ TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and le
     std::filesystem::create_directory(path);
     replace_files(path, intact);
   };
-  execute_sql(path, "UPDATE metadata SET bytes = x'00' WHERE name = CAST('sclient' AS BLOB)");
-  check_rejected("metadata row 3 does not match its checksum");
-  execute_sql(path, "DELETE FROM metadata WHERE name = CAST('sclient' AS BLOB)");
-  check_rejected("do not match the stored digest");
-  execute_sql(path, "DELETE FROM metadata WHERE substr(name, 1, 1) = CAST('p' AS BLOB)");
+  execute_sql(path, "UPDATE metadata SET bytes = x'00' WHERE name = CAST('sclient-3' AS BLOB)");
+  check_rejected("metadata row 2 does not match its checksum");
+  execute_sql(path, "DELETE FROM metadata WHERE name = CAST('sclient-3' AS BLOB)");
   check_rejected("do not match the stored digest");
   execute_sql(path, "UPDATE metadata SET generation = 0 WHERE name = CAST('c' AS BLOB)");
   check_rejected("do not match the stored digest");
@@ -288,7 +286,7 @@ TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and le
   check_rejected("has format 3, but this version of graftd supports format 9 only");
   write_file_bytes(path + "/state.db", "");
   check_rejected("header");
-  check_rejected("is an old copy", {{504}, {2}, {1}});
+  check_rejected("is an old copy", {{506}, {2}, {1}});
   {
     NodeDirectory other(scratch / "other");
     StateStore store = other.open_state();
