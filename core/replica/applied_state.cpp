@@ -43,6 +43,7 @@ std::optional<AppliedState::Result> AppliedState::apply(const Entry& entry,
                                                         const HashKey& hash_key,
                                                         kv::WorkBudget& budget,
                                                         bool wants_response) {
+  ensure(entry.index == index_.next(), "entries are applied in log order, each one once");
   if (!is_applying()) {
     if (std::optional<Result> result = start(entry, hash_key, wants_response)) {
       budget.charge_write(entry.payload.size());
@@ -174,6 +175,7 @@ kv::StateMachine AppliedState::restore(Index index,
                                        kv::StateMachine store,
                                        kv::Sessions sessions,
                                        Instant now) {
+  ensure(index > index_, "a snapshot never takes the applied state backward");
   index_ = index;
   txn_.reset();
   sessions_ = std::move(sessions);

@@ -1,5 +1,6 @@
 #include "core/replica/forwarder.hpp"
 
+#include "core/ensure.hpp"
 #include "core/replica/payloads.hpp"
 #include "core/replica/request_traits.hpp"
 
@@ -29,6 +30,7 @@ bool reports_lease_time(const kv::Request& request, const kv::Response& response
 
 void Forwarder::forward(StepContext& ctx, PendingId pending_id, const NodeId& leader) {
   const PendingRequest& request = pending_.at(pending_id);
+  ensure(!request.origin, "a request is forwarded at most one hop");
   raft::Message message =
       raft_.make_message(ctx,
                          leader,

@@ -25,6 +25,7 @@ PendingRequest PendingRequests::remove(PendingId pending_id) {
   bytes_ -= request.bytes;
   by_deadline_.erase({request.deadline, pending_id});
   remove_from_index(pending_id, request.phase);
+  ensure(!requests_.empty() || bytes_ == 0, "requests release the bytes that they were charged");
   return request;
 }
 
@@ -48,6 +49,8 @@ void PendingRequests::set_phase(PendingId pending_id, Phase phase) {
 
 void PendingRequests::retry(PendingId pending_id) {
   PendingRequest& request = requests_.at(pending_id);
+  ensure(is_retryable(request.request),
+         "a request that may have taken effect is repeated only if that is harmless");
   request.maybe_applied = request.maybe_applied || !is_read_only(request.request);
   set_phase(pending_id, phase::Queued{});
 }
@@ -58,7 +61,7 @@ void PendingRequests::add_to_index(PendingId pending_id, const Phase& phase) {
     return;
   }
   if (const auto* reading = std::get_if<phase::Reading>(&phase)) {
-    by_read_.emplace(reading->read_id, pending_id);
+    ensure(by_read_.emplace(reading->read_id, pending_id).second, "no two reads have the same ID");
     return;
   }
   if (const auto* applying = std::get_if<phase::Applying>(&phase)) {
@@ -67,7 +70,8 @@ void PendingRequests::add_to_index(PendingId pending_id, const Phase& phase) {
   }
   by_phase_[phase.index()].insert(pending_id);
   if (const auto* forwarded = std::get_if<phase::Forwarded>(&phase)) {
-    by_message_.emplace(forwarded->message, pending_id);
+    ensure(by_message_.emplace(forwarded->message, pending_id).second,
+           "a reply belongs to one forwarded request");
   }
 }
 

@@ -1,5 +1,6 @@
 #include "core/replica/read_service.hpp"
 
+#include "core/ensure.hpp"
 #include "core/kv/response_size.hpp"
 #include "core/replica/errors.hpp"
 #include "core/replica/request_traits.hpp"
@@ -47,6 +48,8 @@ void ReadService::start_linearizable(StepContext& ctx, PendingId pending_id) {
 // member that lags for a long time.
 void ReadService::serve_confirmed(StepContext& ctx) {
   for (const raft::Raft::ConfirmedReads& reads : raft_.drain_confirmed_reads()) {
+    ensure(confirmed_.empty() || confirmed_.back().last_read < reads.last_read,
+           "reads are confirmed in order");
     confirmed_.push_back(reads);
     if (reads.index > state_.index() && raft_.is_leader()) {
       renew_early(ctx, confirmed_.back());
@@ -124,6 +127,7 @@ bool ReadService::may_use_lease(const PendingRequest& request, LeaseId id) const
 }
 
 void ReadService::renew_leases(StepContext& ctx, PendingId pending_id) {
+  ensure(raft_.is_leader(), "a deposed leader renews no lease");
   const PendingRequest& pending = pending_.at(pending_id);
   const std::vector<LeaseId>& ids = std::get<kv::KeepAliveRequest>(pending.request).leases;
   const auto forbidden =

@@ -1,5 +1,6 @@
 #include "core/replica/replica.hpp"
 
+#include "core/ensure.hpp"
 #include "core/kv/response_size.hpp"
 #include "core/overloaded.hpp"
 #include "core/raft/raft.hpp"
@@ -124,6 +125,7 @@ class Replica::Impl {
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
   // Responds to the pending requests whose deadline has passed.
   void expire_requests(StepContext& ctx);
+  void check_invariants(Instant now) const;
 
   // A component refers only to members that are declared before it.
   const raft::Identity identity_;
@@ -201,6 +203,7 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
       },
       input);
   advance(ctx, std::holds_alternative<Tick>(input));
+  check_invariants(ctx.now.mono);
   // The key is set last, because a joining server receives it together with its first entries.
   for (std::size_t i = earlier_events; i < ctx.events.size(); ++i) {
     ctx.events[i].hash_key = hash_key();
@@ -538,6 +541,8 @@ bool Replica::Impl::must_hold(const kv::Request& request) const {
 // Serves, executes or forwards a queued request. A request for the leader stays queued while no
 // leader is known, and while this member is transferring its leadership.
 void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
+  ensure(std::holds_alternative<phase::Queued>(pending_.at(pending_id).phase),
+         "a request is executed or forwarded by one attempt at a time");
   const kv::Request& request = pending_.at(pending_id).request;
   if (must_hold(request)) {
     has_held_requests_ = true;
@@ -811,6 +816,27 @@ void Replica::Impl::expire_requests(StepContext& ctx) {
       responder_.respond_timed_out(ctx, pending_id, leader_.view().has_leader());
     }
   }
+}
+
+// These hold between steps, and each involves several components.
+void Replica::Impl::check_invariants(Instant now) const {
+  const Index applied = state_.index();
+  ensure(applied <= raft_.commit_index(), "only committed entries are applied");
+  ensure(raft_.log().base().index <= applied, "the log has every entry that is not applied yet");
+  ensure(raft_.snapshot_position().index <= applied,
+         "Raft relies on no snapshot ahead of the state");
+  ensure(state_.store().history().retained() <= state_.store().history().compacted(),
+         "only compacted history is freed");
+  ensure(pending_.proposed_up_to(applied).empty(), "no request waits for an applied entry");
+  ensure(pending_.next_deadline().value_or(Instant::max()) > now,
+         "no request outlives its deadline");
+  ensure(watches_.size() == pending_.count_in_phase<phase::Watching>(),
+         "exactly the waiting watches are parked");
+  ensure(has_recovered_ || watches_.size() == 0, "a recovering member serves no watch");
+  ensure(leader_.view().is_leader || !pending_.any_in_phase<phase::Delayed>(),
+         "only the leader delays writes");
+  ensure(leader_.view().is_leader || !pending_.any_in_phase<phase::Reconfiguring>(),
+         "only the leader holds membership changes");
 }
 
 // ---- Replica ----

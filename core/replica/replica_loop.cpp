@@ -97,6 +97,7 @@ void Loop::flush() {
 }
 
 void Loop::start_batch() {
+  ensure(batch_.messages_after_persist.empty(), "the previous batch has sent its messages");
   // Take only the effects that wait for the disk. A response that was just delivered may have
   // caused a new client request, whose messages and responses must stay in next_ for the next
   // flush.

@@ -247,6 +247,7 @@ void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
 }
 
 void SnapshotManager::write_chunk(StepContext& ctx, kv::SnapshotChunk chunk) {
+  ensure(!superseded_, "no chunk overwrites a snapshot that is yet to be adopted");
   in_flight_ = ChunkWrite{incoming_->id};
   ctx.out.snapshot_write = std::move(chunk);
 }

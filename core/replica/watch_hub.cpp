@@ -138,6 +138,7 @@ Revision WatchHub::oldest_needed_by_feeds(bool includes_lagging) const {
 }
 
 kv::Response WatchHub::deliver(const kv::WatchRequest& request, kv::WatchBatch batch, Instant now) {
+  ensure(batch.next_revision >= request.start_revision, "a watch never moves backward");
   oldest_pinned(now);  // Starts a new period if one is due.
   pinned_current_ = std::min(
       pinned_current_, batch.events.empty() ? batch.next_revision : batch.events.front().revision);

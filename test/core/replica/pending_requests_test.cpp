@@ -88,7 +88,8 @@ TEST_CASE("the byte count rises when a request is added and falls when it is rem
 
 TEST_CASE("a retry marks a write as maybe applied, but not a read") {
   PendingRequests pending;
-  const PendingId write = pending.add(request_with_deadline(10));
+  const PendingId write =
+      pending.add({.request = kv::DeleteRequest{"key", kv::SessionKey{"s", 1}}});
   const PendingId read = pending.add({.request = kv::GetRequest{"key"}});
   pending.retry(write);
   pending.retry(read);

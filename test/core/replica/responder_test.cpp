@@ -21,7 +21,7 @@ TEST_CASE_FIXTURE(MemberFixture, "the response to a forwarded request goes to it
 TEST_CASE_FIXTURE(
     MemberFixture,
     "K3: an error after an attempt that may have been applied becomes UnknownOutcome") {
-  const PendingId pending_id = add(kv::DeleteRequest{"k"});
+  const PendingId pending_id = add(kv::DeleteRequest{"k", kv::SessionKey{"s", 1}});
   pending.retry(pending_id);
   responder.respond(ctx, pending_id, kv::Error{kv::ErrorCode::busy, "busy"});
   CHECK(std::holds_alternative<kv::UnknownOutcome>(response()));
