@@ -64,7 +64,6 @@ class BackupWriter {
   std::string end();
 
  private:
-  // Adds the length and the cumulative checksum to `payload`.
   std::string frame_chunk(const std::string& payload);
 
   Digest checksum_;

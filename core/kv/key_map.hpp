@@ -142,7 +142,6 @@ class KeyMap {
     void append(Leaf next);
   };
 
-  // Returns the leaf at `index` in key order.
   Leaf& leaf_at(std::size_t index) { return slots_[directory_[index]]; }
 
   const Leaf& leaf_at(std::size_t index) const { return slots_[directory_[index]]; }

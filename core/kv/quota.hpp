@@ -201,10 +201,8 @@ class Quota {
 
   std::optional<Revision> reclaim(const Revisions& revisions);
 
-  // Returns the revision of the first item of totals_before_.
   Revision oldest() const { return {newest_.value + 1 - totals_before_.size()}; }
 
-  // Returns the value that total_ had before the first change of `revision`.
   Cost total_before(Revision revision) const;
 
   QuotaStatus status_;

@@ -35,7 +35,6 @@ class RangeSet {
   using Ends = std::map<std::string_view, End>;
 
   void add(std::string_view from, End to);
-  // Returns the range that contains `key`, or ends_.end().
   Ends::const_iterator find(std::string_view key) const;
 
   Ends ends_;  // The end of each range, by its start. The ranges neither overlap nor touch.

@@ -445,33 +445,20 @@ class Raft {
 
   // ---- Terms, roles and timers (raft.cpp) ----
   //
-  // Applies the term rules (§3.3) to a message: adopts a higher term, and answers a stale
-  // AppendEntries or InstallSnapshot with the current term. Returns false if the message needs no
-  // further handling.
+  // Returns false if the term rules (§3.3) leave nothing to do for the message.
   bool check_term(StepContext& ctx, const Message& message);
-  // Moves to the higher term `term` as a follower with no vote and no known leader, and persists
-  // it.
   void adopt_term(StepContext& ctx, Term term, std::string_view reason);
-  // Adds the current term and vote to the pending disk write.
   void save_hard_state(StepContext& ctx);
-  // Becomes a follower in the current term, if not one already.
   void become_follower(StepContext& ctx, std::string_view reason);
-  // Records an event::RoleChange from the role named `from` to the current one. For a new leader,
-  // `votes` holds the servers that elected it.
   void record_role_change(StepContext& ctx,
                           std::string_view from,
                           std::string_view reason,
                           const std::set<NodeId>& votes = {});
-  // Handles a request from the leader of the current term: becomes its follower and records the
-  // time of the contact.
   void on_leader_contact(StepContext& ctx, const NodeId& leader);
-  // Restarts the election timer with a random timeout of one to two election timeouts.
   void reset_election_timer(Instant now);
-  // Adds a message to `ctx.out`. With `requires_persist`, the message is sent only after all writes
-  // so far are durable, and is dropped if the disk is full.
+  // With `requires_persist`, the message waits until all writes so far are durable, and is dropped
+  // if the disk is full.
   void send(StepContext& ctx, NodeId to, MessageBody&& body, bool requires_persist);
-  // Records an event::MessageReceive as the cause of this step's later events, if the trace level
-  // is `full`. `resets_timer` says whether the message has restarted the election timer.
   void record_receive(StepContext& ctx, const Message& message, bool resets_timer);
 
   // Requires: is_leader().
@@ -501,258 +488,127 @@ class Raft {
 
   // ---- Rolled-back data directories (incarnations.cpp) ----
   //
-  // Returns true if `server` was added or readmitted after `incarnation` (its
-  // Member::min_incarnation is greater), so that a rollback that lost that incarnation is harmless.
+  // A rollback is harmless if the server was added or readmitted after the lost `incarnation`.
   bool is_superseded(const NodeId& server, Incarnation incarnation) const;
-  // Returns true if `peer` is a member that is excluded from quorums, because its data directory
-  // was rolled back and it has not been readmitted yet.
+  // A member that was rolled back is excluded from quorums until it is readmitted.
   bool is_fenced(const NodeId& peer) const;
   bool is_pardoned(const NodeId& peer) const;
   void pardon_voters(Leader& leader);
   void readmit_pardoned_members(StepContext& ctx);
-  // Returns true if the voters that are not known to be rolled back form a majority.
   bool has_intact_quorum() const;
-  // Returns true if `message` is a reply from a member, sent by another incarnation than the one in
-  // that member's latest handshake. Such a reply must be ignored.
   bool is_reply_from_old_incarnation(const Message& message) const;
-  // Returns true if `incarnations` has room for one more record. If it is full (tracked_peers_max),
-  // first erases the record of a non-member; returns false if all records belong to members.
+  // Returns false if the table is full and all its records belong to members.
   bool make_capacity(PeerIncarnations& incarnations) const;
-  // Records `incarnation` as the latest one of `peer`, and persists it if it has changed. Does
-  // nothing if the table has no room for a new peer.
   void save_peer_incarnation(StepContext& ctx,
                              const NodeId& peer,
                              const PeerIncarnation& incarnation);
-  // Handles the report by peer `from` that this server's data directory has lost `incarnation`.
-  // Unless that is already known or superseded, this server steps down and stops voting.
   void on_own_rollback(StepContext& ctx, const NodeId& from, Incarnation incarnation);
-  // Returns true if `request` conflicts with an entry that this server has committed. In that case
-  // sets diverged_ and, if it was not set before, logs an error.
   bool detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request);
-  // On the leader, counts a fenced peer toward quorums again, without a readmission, if the
-  // handshake shows that its up-to-date data directory is back and that is safe.
   void maybe_unfence(const PeerHandshake& peer);
-  // Excludes the member `peer` from quorums because it was rolled back, and logs `reason`. Does
-  // nothing for a non-member or for a rollback that a readmission has superseded.
   void fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::string_view reason);
-  // Proposes to demote one fenced member to a learner with a higher Member::min_incarnation, which
-  // lifts its fence. Waits until a membership change is allowed and the other voters are a
-  // responsive quorum. A former voter is promoted again when it has caught up. Leader only.
+  // A fenced member returns as a learner with a higher Member::min_incarnation, which voids its
+  // earlier votes and acknowledgments.
   void readmit_fenced_members(StepContext& ctx);
-  // If the change from `old` to the current configuration readmits this server, and it has no vote
-  // in this term, persists a vote for the current leader.
   void spend_vote_on_readmission(StepContext& ctx, const Configuration& old);
-  // After a configuration change, persists the incarnation from the latest handshake of each member
-  // whose record is missing or superseded.
   void save_member_incarnations(StepContext& ctx);
 
   // ---- Validation of untrusted messages (validation.cpp) ----
   //
-  // Returns the reason why no correct server can have sent `message`, or an empty string if the
-  // message is acceptable. Checks only messages of the current term.
+  // Returns why no correct server can have sent `message`, or an empty string.
   std::string_view validate_message(const Message& message) const;
-  // Returns true, and rejects the message, if the message's term is implausibly far ahead. This
-  // server's term may still be raised part of the way.
   bool reject_implausible_term(StepContext& ctx, const ReceivedMessage& received);
 
   // ---- Elections (election.cpp) ----
   //
-  // Returns true if vote requests must be rejected because this server is the leader or has
-  // received a message from the leader within one election timeout. Stricter than
-  // has_live_leader().
+  // Decides whether vote requests are rejected, and is stricter than has_live_leader().
   bool leader_is_alive(Instant now) const;
-  // Returns true if `configuration` lists this server, with its current data directory, as a voter.
   bool is_self_voter(const Configuration& configuration) const;
-  // Returns true if this server may start an election: it is a voter or its removal is uncommitted,
-  // and its disk is neither full nor rolled back.
   bool can_campaign() const;
-  // Sets the election timer to retry an undecided election after one to four heartbeat intervals.
   void set_campaign_timer(Instant now);
-  // Sends WriteInProgress to the candidate for which this server's vote is still being written, and
-  // schedules the next notice. Stops if a leader is known or the disk is full or seems to hang.
   void report_pending_vote(StepContext& ctx);
-  // Handles the completed write of the term and vote. After a slow write, restarts the election
-  // timer unless there is a leader.
   void on_vote_persisted(StepContext& ctx);
-  // Becomes a pre-candidate and requests pre-votes. A sole voter starts its election at once.
   void start_pre_vote(StepContext& ctx, std::string_view reason);
-  // Increments the term, votes for this server and requests votes. `transfer` is true if the leader
-  // requested the election with TimeoutNow.
   void start_election(StepContext& ctx, bool transfer, std::string_view reason);
-  // Sends a VoteRequest to every other voter. A request for a real vote waits until the new term is
-  // durable.
   void request_votes(StepContext& ctx, bool pre_vote, bool transfer);
-  // Starts the election if the pre-vote is won, or becomes a follower if it is lost. Requires: this
-  // server is a pre-candidate.
   void count_pre_votes(StepContext& ctx);
-  // Becomes the leader if the election is won, or a follower if it is lost. Requires: this server
-  // is a candidate.
   void count_votes(StepContext& ctx);
-  // Turns a candidate into the leader: creates a Progress for each peer, appends the no-op entry
-  // and sends the first heartbeats.
   void become_leader(StepContext& ctx);
-  // Returns the reason to reject a vote or pre-vote, as it appears in events, or an empty string if
-  // the vote can be granted.
+  // Returns an empty string if the vote can be granted.
   std::string_view vote_rejection_reason(const Message& message,
                                          const VoteRequest& request,
                                          Instant now) const;
-  // Grants or rejects a vote or pre-vote and replies. A real vote is persisted before the reply is
-  // sent.
   void on_vote_request(StepContext& ctx, const Message& message, const VoteRequest& request);
-  // Rejects a vote or pre-vote because the leader is alive, without adopting the candidate's term.
   void reject_vote_leader_alive(StepContext& ctx,
                                 const Message& message,
                                 const VoteRequest& request);
-  // Counts a vote or pre-vote for the campaign in progress. A vote from a fenced peer counts as a
-  // rejection.
   void on_vote_reply(StepContext& ctx, const Message& message, const VoteReply& reply);
-  // Starts an election without a pre-vote if the sender is the current leader and this server is a
-  // voter with enough disk space that is not rolled back.
   void on_timeout_now(StepContext& ctx, const Message& message);
-  // Returns the state of an election with these votes. Votes of servers that are not voters in the
-  // current configuration are ignored.
   VoteOutcome tally_among_voters(const std::set<NodeId>& granted,
                                  const std::set<NodeId>& rejected) const;
 
   // ---- Log replication (replication.cpp) ----
-  //
-  // Appends an entry with `payload` in the current term, without sending it. `op_id` and `source`
-  // are only reported in events. Leader only.
   void append_as_leader(StepContext& ctx,
                         Payload payload,
                         const std::string& op_id,
                         std::string_view source);
-  // Appends `entry` to the in-memory log and to the pending disk write.
   void store_entry(StepContext& ctx, Entry entry);
-  // Calls replicate_to() for every peer. Leader only.
   void replicate(StepContext& ctx);
-  // Sends `peer` the entries that it lacks, as far as its flow control allows.
   void replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress);
-  // Sends one AppendEntries request that continues at `progress.next()`. If the preceding entry has
-  // been compacted, moves the peer to the snapshot state and sends a heartbeat instead.
   void send_append(StepContext& ctx, const NodeId& peer, Progress& progress, bool with_entries);
-  // Calls send_heartbeat() for every peer and restarts the heartbeat timer. Leader only.
   void send_heartbeats(StepContext& ctx);
-  // Sends `peer` at least one AppendEntries request: with entries if it lacks some and flow control
-  // allows them, otherwise an empty one.
   void send_heartbeat(StepContext& ctx, const NodeId& peer, Progress& progress);
-  // Handles AppendEntries on a follower: checks that the logs match, stores the entries, advances
-  // the commit index and replies. An invalid or diverging request gets no reply.
   void on_append_request(StepContext& ctx, const Message& message, const AppendRequest& request);
-  // Stores the entries of a verified request that the log does not have yet, after truncating the
-  // log at the first conflict.
   void accept_entries(StepContext& ctx, const AppendRequest& request);
-  // Returns true if the cumulative hash of each entry in `request` equals that of the same entry in
-  // the log, or correctly continues the preceding entry.
   bool verify_log_hashes(const AppendRequest& request) const;
-  // Returns true if `entry` holds a well-formed configuration or a command that the state machine
-  // can apply.
   bool is_decodable(const Entry& entry) const;
-  // Returns true if the term, the vote and the log up to `match` are durable and the disk is not
-  // full, so that a reply need not wait for a write.
   bool is_durable(Index match) const;
-  // Sends `reply`, at once if it depends only on durable state and otherwise after the pending
-  // write. If that write has already taken more than a heartbeat interval, sends WriteInProgress
-  // first.
   void reply_to_append(StepContext& ctx, const NodeId& leader, AppendReply reply);
-  // Handles a peer's notice that its disk is slow. A candidate extends its election timer. A leader
-  // counts the notice as contact and as an acknowledgment of the heartbeat round.
   void on_write_in_progress(StepContext& ctx,
                             const Message& message,
                             const WriteInProgress& notice);
-  // Removes the entry at `from` and all later ones from memory and disk, and undoes their
-  // configuration changes. Requires: this server is not the leader, and `from` is uncommitted.
   void truncate_log(StepContext& ctx, Index from);
-  // Records that `peer` has just replied and returns its Progress. Returns null if this server is
-  // not the leader or `peer` is not another member.
+  // Returns null if this server is not the leader or `peer` is not another member.
   Progress* mark_contact(const StepContext& ctx, const NodeId& peer);
-  // Handles a follower's reply on the leader: updates its Progress, commits entries, confirms
-  // reads, continues any leadership transfer or promotion, and sends further entries.
   void on_append_reply(StepContext& ctx, const Message& message, const AppendReply& reply);
-  // Commits up to the highest index that is durable on a majority of the voters, if that entry is
-  // from the current term. The leader steps down if this commits its own removal. Leader only.
+  // The leader steps down if this commits its own removal, so the caller must check its role again.
   void advance_commit_by_quorum(StepContext& ctx);
-  // Raises the commit index to `to`, if that is higher, and handles newly committed configurations.
-  // `source` is only reported in the event. Requires: the log contains a higher `to`.
   void advance_commit(StepContext& ctx, Index to, std::string_view source);
-  // Records the LogAppend and LogPersist events for the entries after `prev`, if the trace level is
-  // `full`.
   void record_append(StepContext& ctx,
                      Position prev,
                      const std::string& op_id,
                      std::string_view source);
-  // Records an event::Progress for `peer`, if the trace level is `full`.
   void record_progress(StepContext& ctx, const NodeId& peer, const Progress& progress);
 
   // ---- Snapshots (snapshot.cpp) ----
-  //
-  // Records the contact with a follower that is receiving a snapshot. If the reply reports that the
-  // transfer is complete, resumes log replication after the snapshot.
   void on_snapshot_reply(StepContext& ctx,
                          const Message& message,
                          const InstallSnapshotReply& reply);
 
   // ---- Linearizable reads (read_index.cpp) ----
-  //
-  // Returns true if reads are queued, no read round is active, and this server is a leader that has
-  // committed an entry in its term.
   bool can_start_read_round() const;
-  // If can_start_read_round(), starts a heartbeat round for all queued reads, with the commit index
-  // as their read index.
   void start_read_round(StepContext& ctx);
-  // Sends a heartbeat to just enough voters to form a majority, preferring those that replied most
-  // recently. Leader only.
   void send_heartbeats_to_quorum(StepContext& ctx);
-  // If a majority has acknowledged the active read round, confirms its reads, replies to its peers
-  // and starts the next round.
   void confirm_reads(StepContext& ctx);
-  // Adds the reads up to `last_read` to confirmed_reads_, unless they are already confirmed.
   void add_confirmed_reads(std::uint64_t last_read, Index index);
-  // Returns true if this server follows a leader and has reads that no request covers yet.
   bool can_send_read_request() const;
-  // If can_send_read_request(), asks the leader for one read index for all waiting reads.
   void send_read_request(StepContext& ctx);
-  // Makes end_batch() send another request if the last one has had no reply for a heartbeat
-  // interval. The request or its reply may have been lost.
+  // The request or its reply may have been lost.
   void repeat_overdue_read_request(Instant now);
-  // On the leader, queues a member's request for the next read round.
   void on_read_request(StepContext& ctx, const Message& message, const ReadIndexRequest& request);
-  // Confirms the reads that the reply covers, and advances the commit index toward the read index.
   void on_read_reply(StepContext& ctx, const Message& message, const ReadIndexReply& reply);
 
   // ---- Membership, quorum check and leadership transfer (membership.cpp) ----
-  //
-  // Makes the configuration in the newly appended `entry` the current one. Does nothing for other
-  // kinds of entries. `kind` labels the change in events.
   void on_configuration_appended(StepContext& ctx, const Entry& entry, std::string_view kind);
-  // Undoes the configuration changes at index `from` and later, after the log has been truncated.
   void roll_back_configurations(StepContext& ctx, Index from);
-  // Handles the configuration entries that were committed after `old_commit`. A leader that is not
-  // a voter in the newly committed configuration steps down.
   void commit_configurations(StepContext& ctx, Index old_commit);
-  // Adjusts the leader's Progress table to the change from `old` to the current configuration. The
-  // Progress of a replaced or readmitted member starts over.
   void update_peer_progress(StepContext& ctx, const Configuration& old);
-  // Proposes the promotion of one learner that has Member::auto_promote and has caught up, if a
-  // membership change is allowed and the new quorum is responsive. Leader only.
   void promote_learners(StepContext& ctx);
-  // Logs an error for each voter that has been silent for too long. If
-  // Options::remove_unreachable_after is set, also proposes to remove one of them. Leader only.
   void check_unreachable_voters(StepContext& ctx);
-  // Returns true if the other voters could form a quorum whose disks are at least twice as fast as
-  // this leader's pending write. Requires: a write is pending.
+  // Requires: a write is pending.
   bool has_faster_quorum(Instant now) const;
-  // Steps down if a majority has not replied within Leader::quorum_timeout, or if this server's
-  // disk has stalled and a faster quorum exists. Leader only.
   void check_quorum(StepContext& ctx);
-  // Continues a leadership transfer, if there is one: sends TimeoutNow once the successor has the
-  // whole log, or aborts if the deadline has passed or the successor has been removed.
   void advance_transfer(StepContext& ctx);
-  // Returns the recently active, unfenced voter with the highest match index, other than this
-  // server and those in `except`. Responsive voters come first. Returns nullopt if there is none.
   std::optional<NodeId> best_successor(Instant now, const std::set<NodeId>& except) const;
-  // If this server is a leader that is short of disk space, starts a leadership transfer to the
-  // next untried voter, at most once per ten election timeouts.
   void maybe_transfer_for_disk_space(StepContext& ctx);
 
   NodeId self_;

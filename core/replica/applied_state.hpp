@@ -104,12 +104,10 @@ class AppliedState {
                                             const kv::Command& command,
                                             const HashKey& hash_key,
                                             bool wants_response);
-  // Converts the store's result, and caches it in `session` unless that is null.
   Result finish(Index index,
                 Revision old_revision,
                 kv::StateMachine::ApplyResult&& result,
                 const kv::SessionKey* session);
-  // Reconstructs the response to a transaction that was executed before.
   kv::Response replay(const kv::Txn& txn, const kv::Sessions::Duplicate& duplicate) const;
 
   kv::StateMachine store_;

@@ -48,7 +48,6 @@ class AutoCompactor {
   static constexpr Duration proposal_interval = std::chrono::seconds(1);
 
   void free_compacted(Revision keep_from);
-  // Adds a sample if one is due, and moves the expired ones to aged_revision_.
   void update_samples(Instant now);
   // Returns what expired_revision() was at the end of the last Options::compaction_interval.
   Revision due_revision(Instant now);

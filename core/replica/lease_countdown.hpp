@@ -114,9 +114,7 @@ class LeaseCountdown {
   void set_timer(LeaseId id, const Timer& timer);
   // Returns the timer with which a lease of an earlier term began this term.
   Timer inherited_timer(const kv::Lease& lease) const;
-  // Restarts the timer with `ttl`, keeping its checkpoint_index.
   void restart(LeaseId id, Timer& timer, Duration ttl);
-  // Returns the time between two checks for whether a checkpoint is due.
   Duration check_interval() const;
 
   const Options& options_;

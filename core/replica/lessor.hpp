@@ -75,7 +75,6 @@ class Lessor {
   kv::Response lease_status(const kv::LeasesRequest& request) const;
 
  private:
-  // Extends being_revoked_ to the committed entries up to `up_to`.
   void find_unapplied_revocations(Index up_to);
 
   raft::Raft& raft_;

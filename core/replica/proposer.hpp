@@ -57,7 +57,6 @@ class Proposer {
 
  private:
   void append_write(StepContext& ctx, PendingId pending_id);
-  // Appends the command in encoded_ to the log for the pending request.
   void append_encoded(StepContext& ctx, PendingId pending_id);
   kv::SessionStamp session_stamp(const Timestamps& now) const;
 

@@ -54,15 +54,10 @@ class ReadService {
  private:
   // Serves the keep-alives among `reads` that need not wait for a long apply to reach their index.
   void renew_early(StepContext& ctx, const raft::Raft::ConfirmedReads& reads);
-  // Returns an error if the request's auth guard is stale or does not cover the keys of its lease.
   std::optional<kv::Error> check_guard(const PendingRequest& request) const;
   kv::Response read_key(const kv::GetRequest& get) const;
-  // Returns true if the request's auth guard covers all keys of lease `id`.
   bool may_use_lease(const PendingRequest& request, LeaseId id) const;
-  // Serves a keep-alive request. If a checkpoint must be committed first, adds the request to
-  // renewing_, or queues it again during a leadership transfer.
   void renew_leases(StepContext& ctx, PendingId pending_id);
-  // Proposes one checkpoint for all keep-alives in renewing_.
   void propose_renewals(StepContext& ctx);
 
   raft::Raft& raft_;

@@ -52,7 +52,6 @@ class ReadViews {
     RevisionPin pin{};
   };
 
-  // Runs the first slice, and queues the view unless that completes it.
   void open(StepContext& ctx, View&& view);
   // Returns true if the read is complete and has been answered.
   bool run_slice(StepContext& ctx, View& view);

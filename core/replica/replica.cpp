@@ -97,22 +97,17 @@ class Replica::Impl {
                           const raft::Message& message,
                           Duration timeout,
                           GuardedRequest&& guarded);
-  // Checks `request` with AdmissionControl under the current load.
   std::optional<kv::Error> check_admission(const kv::Request& request) const;
-  // Returns true if writes and linearizable reads must wait for added voters to start and catch up.
   bool awaits_voters() const;
-  // Returns true if `request` must wait until this member has recovered, or for added voters.
   bool must_hold(const kv::Request& request) const;
   void dispatch(StepContext& ctx, PendingId pending_id);
   void dispatch_queued(StepContext& ctx);
-  // Passes a pending request to the component that executes its kind on the leader.
   void execute_as_leader(StepContext& ctx, PendingId pending_id);
   void start_watch(StepContext& ctx, PendingId pending_id, const kv::WatchRequest& request);
   void respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results);
 
   // The work that follows every input.
   void advance(StepContext& ctx, bool is_tick);
-  // Applies one slice of the committed entries.
   void apply_committed(StepContext& ctx);
   // Returns false if `entry` is only partly applied.
   bool apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBudget& budget);
@@ -123,7 +118,6 @@ class Replica::Impl {
   // Returns the oldest revision that reads, watches and snapshot transfers still need in memory.
   Revision oldest_pinned_revision(Instant now);
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
-  // Responds to the pending requests whose deadline has passed.
   void expire_requests(StepContext& ctx);
   void check_invariants(Instant now) const;
 

@@ -65,12 +65,8 @@ class Loop {
   bool is_writing() const { return writing_; }
 
  private:
-  // Drops the events that exceed the limit for the next batch, and records the gap.
   void limit_events();
-  // Moves the effects that depend on the disk from next_ to batch_ and starts their log write.
-  // Finishes the batch at once if there is nothing to write.
   void start_batch();
-  // Executes the effects in batch_, whose log write took `elapsed`.
   void finish_batch(Duration elapsed);
 
   Replica& replica_;

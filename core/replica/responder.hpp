@@ -53,7 +53,6 @@ class Responder {
   RevisionPins& pins() { return pins_; }
 
  private:
-  // Moves a request whose response lacks the results of some reads to phase::Collecting.
   void defer(PendingId pending_id, kv::TxnResponse&& response);
   kv::Response timeout_response(const PendingRequest& request, bool has_leader) const;
 

@@ -106,7 +106,6 @@ class SnapshotManager {
 
   using DiskWrite = std::variant<DeltaWrite, ChunkWrite>;
 
-  // Returns the time of this member's next periodic check whether a snapshot is due.
   Instant next_check_after(const Timestamps& now) const;
   // Returns true if a snapshot should be saved now. Also schedules the next periodic check.
   bool check_save_due(const Timestamps& now);
@@ -115,7 +114,6 @@ class SnapshotManager {
 
   // Adds a chunk to incoming_. Returns false if the chunk or the completed snapshot is corrupt.
   bool load_chunk(const ChunkPayload& chunk);
-  // Loads the next chunk and writes it to disk, or restarts the transfer if the chunk is corrupt.
   void accept_chunk(StepContext& ctx, ChunkPayload&& chunk);
   void write_chunk(StepContext& ctx, kv::SnapshotChunk chunk);
   void on_chunk_written(StepContext& ctx,
@@ -124,7 +122,6 @@ class SnapshotManager {
   void install(StepContext& ctx,
                IncomingSnapshot snapshot,
                const std::function<void()>& on_restored);
-  // Makes superseded_ the base of the next save, once the applied state has reached it.
   void adopt_superseded(StepContext& ctx);
 
   const NodeId self_;

@@ -71,7 +71,6 @@ class SnapshotSender {
   };
 
   void start(StepContext& ctx, const NodeId& peer);
-  // Makes `transfer` end at the last applied entry.
   void set_target(Transfer& transfer);
   bool needs_extension(const Transfer& transfer) const;
   ChunkPayload next_chunk(Transfer& transfer);

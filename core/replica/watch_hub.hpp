@@ -88,7 +88,6 @@ class WatchHub {
                                    Revision oldest,
                                    Instant now,
                                    bool leader_lost);
-  // Pins the revisions of a batch and returns it as a response.
   kv::Response deliver(const kv::WatchRequest& request, kv::WatchBatch batch, Instant now);
   void unpark(PendingId pending_id);
 

@@ -45,9 +45,7 @@ class WatchIndex {
 
   static int height_of(const Tree& tree) { return tree != nullptr ? tree->height : 0; }
 
-  // Returns the subtree of `node` in which the given watch belongs.
   static Tree& child_for(Node& node, std::uint64_t id, const kv::KeyRange& range);
-  // Recomputes `height` and `highest` from the children.
   static void update(Node& node);
   // Makes the child `rising` the root of `tree`, with the former root as its child `other`.
   static void rotate(Tree& tree, Tree Node::*rising, Tree Node::*other);
