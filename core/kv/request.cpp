@@ -12,11 +12,9 @@ enum class RequestKind : std::uint8_t {
   put = 2,
   del = 3,
   join = 4,
-  remove = 5,
   transfer = 6,
   members = 7,
   in_session = 8,
-  promote = 9,
   txn = 11,
   keep_alive = 12,
   leases = 13,
@@ -24,6 +22,7 @@ enum class RequestKind : std::uint8_t {
   alarm = 20,
   member_change = 21,
   set_auth = 22,
+  open_session = 23,
 };
 
 void write_kind(ByteWriter& out, RequestKind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
@@ -41,7 +40,7 @@ PutRequest read_put_request(ByteReader& in) {
 void write_session_key(ByteWriter& out, const std::optional<SessionKey>& session) {
   if (session) {
     write_kind(out, RequestKind::in_session);
-    out.text(session->client);
+    out.text(session->id);
     out.varint(session->sequence);
   }
 }
@@ -59,7 +58,7 @@ void write_put_request(ByteWriter& out, const PutRequest& put) {
 // Reads a session key and the put, delete or transaction that follows it.
 Request read_request_in_session(ByteReader& in) {
   SessionKey key;
-  key.client = in.text();
+  key.id = in.text();
   key.sequence = in.varint();
   switch (static_cast<RequestKind>(in.byte())) {
     case RequestKind::put: {
@@ -72,17 +71,16 @@ Request read_request_in_session(ByteReader& in) {
     case RequestKind::txn:
       return TxnRequest{read_txn(in), std::move(key)};
     case RequestKind::join:
-    case RequestKind::remove:
     case RequestKind::transfer:
     case RequestKind::members:
     case RequestKind::in_session:
     case RequestKind::member_change:
-    case RequestKind::promote:
     case RequestKind::keep_alive:
     case RequestKind::leases:
     case RequestKind::compact:
     case RequestKind::alarm:
     case RequestKind::set_auth:
+    case RequestKind::open_session:
       break;
   }
   in.fail();
@@ -128,6 +126,8 @@ void write_member_change(ByteWriter& out, const MemberChangeRequest& change) {
   out.byte(static_cast<std::uint8_t>(change.action));
   out.fixed64(change.member_id);
   write_urls(out, change.peer_urls);
+  out.text(change.name.text);
+  out.boolean(change.waits_until_voter);
 }
 
 MemberChangeRequest read_member_change(ByteReader& in) {
@@ -135,7 +135,11 @@ MemberChangeRequest read_member_change(ByteReader& in) {
   if (action > MemberChangeRequest::Action::remove) {
     in.fail();
   }
-  return {.action = action, .member_id = in.fixed64(), .peer_urls = read_urls(in)};
+  return {.action = action,
+          .member_id = in.fixed64(),
+          .peer_urls = read_urls(in),
+          .name = {std::string(in.text())},
+          .waits_until_voter = in.boolean()};
 }
 
 TransferRequest read_transfer(ByteReader& in) {
@@ -192,16 +196,12 @@ void write_request(ByteWriter& out, const Request& request) {
             write_kind(out, RequestKind::del);
             out.text(del.key);
           },
+          [&](const OpenSessionRequest& open) {
+            write_kind(out, RequestKind::open_session);
+            out.text(open.nonce);
+          },
           [&](const JoinRequest& join) { write_join(out, join); },
           [&](const MemberChangeRequest& change) { write_member_change(out, change); },
-          [&](const RemoveRequest& remove) {
-            write_kind(out, RequestKind::remove);
-            out.text(remove.id.text);
-          },
-          [&](const PromoteRequest& promote) {
-            write_kind(out, RequestKind::promote);
-            out.text(promote.id.text);
-          },
           [&](const TransferRequest& transfer) {
             write_kind(out, RequestKind::transfer);
             out.boolean(transfer.to.has_value());
@@ -249,16 +249,14 @@ Request read_request(ByteReader& in) {
       return read_join(in);
     case RequestKind::member_change:
       return read_member_change(in);
-    case RequestKind::remove:
-      return RemoveRequest{NodeId{std::string(in.text())}};
     case RequestKind::transfer:
       return read_transfer(in);
     case RequestKind::members:
       return MembersRequest{};
+    case RequestKind::open_session:
+      return OpenSessionRequest{std::string(in.text())};
     case RequestKind::in_session:
       return read_request_in_session(in);
-    case RequestKind::promote:
-      return PromoteRequest{NodeId{std::string(in.text())}};
     case RequestKind::txn:
       return TxnRequest{read_txn(in)};
     case RequestKind::keep_alive:

@@ -43,6 +43,7 @@ std::optional<AppliedState::Result> AppliedState::apply(const Entry& entry,
                                                         const HashKey& hash_key,
                                                         kv::WorkBudget& budget,
                                                         bool wants_response) {
+  ensure(entry.index == index_.next(), "entries are applied in log order, each one once");
   if (!is_applying()) {
     if (std::optional<Result> result = start(entry, hash_key, wants_response)) {
       budget.charge_write(entry.payload.size());
@@ -77,6 +78,9 @@ std::optional<AppliedState::Result> AppliedState::start(const Entry& entry,
   }
   std::optional<kv::Command> command = kv::decode_command(entry.payload);
   ensure(command.has_value(), "a committed entry is decodable");
+  if (const auto* open = std::get_if<kv::OpenSession>(&*command)) {
+    sessions_.open(entry.index, *open, guard ? guard->owner : kv::OwnerId{});
+  }
   const bool is_txn = kv::find_txn(*command) != nullptr;
   const Digest old_state_hash = is_txn ? state_hash() : Digest{};
   std::optional<kv::SessionKey> session;
@@ -104,9 +108,8 @@ std::optional<kv::Response> AppliedState::check_session(const Entry& entry,
                                                         const HashKey& hash_key,
                                                         bool wants_response) {
   const auto& session_write = std::get<kv::SessionWrite>(command);
-  const kv::OwnerId owner = kv::guard_of(entry.payload).value_or(kv::AuthGuard{}).owner;
   const kv::Sessions::CheckResult check =
-      sessions_.register_write(entry.index, session_write, hash_key, owner);
+      sessions_.register_write(entry.index, session_write, hash_key);
   if (const auto* duplicate = std::get_if<kv::Sessions::Duplicate>(&check)) {
     if (const kv::Txn* txn = kv::find_txn(command); txn != nullptr && wants_response) {
       return replay(*txn, *duplicate);
@@ -172,6 +175,7 @@ kv::StateMachine AppliedState::restore(Index index,
                                        kv::StateMachine store,
                                        kv::Sessions sessions,
                                        Instant now) {
+  ensure(index > index_, "a snapshot never takes the applied state backward");
   index_ = index;
   txn_.reset();
   sessions_ = std::move(sessions);

@@ -1,5 +1,6 @@
 #include "core/replica/forwarder.hpp"
 
+#include "core/ensure.hpp"
 #include "core/replica/payloads.hpp"
 #include "core/replica/request_traits.hpp"
 
@@ -11,11 +12,9 @@ namespace graftd::replica {
 namespace {
 
 bool removes_member(const kv::Request& request, const NodeId& name, const Configuration& members) {
-  if (const auto* removal = std::get_if<kv::RemoveRequest>(&request)) {
-    return removal->id == name;
-  }
-  return is_removal(request) &&
-         std::get<kv::MemberChangeRequest>(request).member_id == members.member_id(name);
+  const auto* change = std::get_if<kv::MemberChangeRequest>(&request);
+  return change != nullptr && change->action == kv::MemberChangeRequest::Action::remove &&
+         change->targets(name, members);
 }
 
 // Returns true if the response has the remaining time of leases, which goes out of date.
@@ -31,6 +30,7 @@ bool reports_lease_time(const kv::Request& request, const kv::Response& response
 
 void Forwarder::forward(StepContext& ctx, PendingId pending_id, const NodeId& leader) {
   const PendingRequest& request = pending_.at(pending_id);
+  ensure(!request.origin, "a request is forwarded at most one hop");
   raft::Message message =
       raft_.make_message(ctx,
                          leader,

@@ -1,5 +1,6 @@
 #include "core/replica/replica.hpp"
 
+#include "core/ensure.hpp"
 #include "core/kv/response_size.hpp"
 #include "core/overloaded.hpp"
 #include "core/raft/raft.hpp"
@@ -40,18 +41,10 @@ constexpr std::size_t entries_per_apply_event_max = 256;
 // The number of peers whose wrong clocks are logged.
 constexpr std::size_t clock_warnings_max = 64;
 
-// Returns true if the response would show this member's applied state without asking a leader.
-bool needs_recovery(const kv::Request& request) {
-  return is_local_read(request) || std::holds_alternative<kv::WatchRequest>(request);
-}
-
-// The disk reserve is for the requests that can free space, and for the logins and the
-// administration that these need.
 bool has_disk_space_for(const kv::Request& request, DiskSpace space) {
-  if (space == DiskSpace::none) {
-    return is_read_only(request) || std::holds_alternative<kv::TransferRequest>(request);
-  }
-  return space == DiskSpace::enough || !adds_data(request);
+  const DiskUse use = traits_of(request).disk_use;
+  return space == DiskSpace::enough || use == DiskUse::no_disk ||
+         (use == DiskUse::reserve && space != DiskSpace::none);
 }
 
 }  // namespace
@@ -104,22 +97,17 @@ class Replica::Impl {
                           const raft::Message& message,
                           Duration timeout,
                           GuardedRequest&& guarded);
-  // Checks `request` with AdmissionControl under the current load.
   std::optional<kv::Error> check_admission(const kv::Request& request) const;
-  // Returns true if writes and linearizable reads must wait for added voters to start and catch up.
   bool awaits_voters() const;
-  // Returns true if `request` must wait until this member has recovered, or for added voters.
   bool must_hold(const kv::Request& request) const;
   void dispatch(StepContext& ctx, PendingId pending_id);
   void dispatch_queued(StepContext& ctx);
-  // Passes a pending request to the component that executes its kind on the leader.
   void execute_as_leader(StepContext& ctx, PendingId pending_id);
-  void start_watch(StepContext& ctx, PendingId pending_id);
+  void start_watch(StepContext& ctx, PendingId pending_id, const kv::WatchRequest& request);
   void respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results);
 
   // The work that follows every input.
   void advance(StepContext& ctx, bool is_tick);
-  // Applies one slice of the committed entries.
   void apply_committed(StepContext& ctx);
   // Returns false if `entry` is only partly applied.
   bool apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBudget& budget);
@@ -130,8 +118,8 @@ class Replica::Impl {
   // Returns the oldest revision that reads, watches and snapshot transfers still need in memory.
   Revision oldest_pinned_revision(Instant now);
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
-  // Responds to the pending requests whose deadline has passed.
   void expire_requests(StepContext& ctx);
+  void check_invariants(Instant now) const;
 
   // A component refers only to members that are declared before it.
   const raft::Identity identity_;
@@ -209,6 +197,7 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
       },
       input);
   advance(ctx, std::holds_alternative<Tick>(input));
+  check_invariants(ctx.now.mono);
   // The key is set last, because a joining server receives it together with its first entries.
   for (std::size_t i = earlier_events; i < ctx.events.size(); ++i) {
     ctx.events[i].hash_key = hash_key();
@@ -535,23 +524,26 @@ bool Replica::Impl::awaits_voters() const {
 
 // A read of the users does not wait for added voters, because removing such a voter needs it.
 bool Replica::Impl::must_hold(const kv::Request& request) const {
-  if (needs_recovery(request)) {
+  const RequestTraits traits = traits_of(request);
+  if (traits.route == Route::local) {
     return !has_recovered_;
   }
-  return (is_write(request) || is_key_read(request)) &&
-         !std::holds_alternative<kv::GetAuthRequest>(request) && awaits_voters();
+  const bool reads_keys = traits.route == Route::read_index && traits.subject == Subject::keys;
+  return (traits.access == Access::writes || reads_keys) && awaits_voters();
 }
 
 // Serves, executes or forwards a queued request. A request for the leader stays queued while no
 // leader is known, and while this member is transferring its leadership.
 void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
+  ensure(std::holds_alternative<phase::Queued>(pending_.at(pending_id).phase),
+         "a request is executed or forwarded by one attempt at a time");
   const kv::Request& request = pending_.at(pending_id).request;
   if (must_hold(request)) {
     has_held_requests_ = true;
     return;
   }
-  if (std::holds_alternative<kv::WatchRequest>(request)) {
-    return start_watch(ctx, pending_id);
+  if (const auto* watch = std::get_if<kv::WatchRequest>(&request)) {
+    return start_watch(ctx, pending_id, *watch);
   }
   if (is_local_read(request)) {
     return reads_.serve(ctx, pending_id);
@@ -564,7 +556,7 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   } else if (pending_.at(pending_id).origin) {
     responder_.respond(
         ctx, pending_id, kv::Error{kv::ErrorCode::not_leader, "this server is not the leader"});
-  } else if (view.leader && is_key_read(request)) {
+  } else if (view.leader && traits_of(request).route == Route::read_index) {
     reads_.start_linearizable(ctx, pending_id);
   } else if (view.leader) {
     forwarder_.forward(ctx, pending_id, *view.leader);
@@ -599,10 +591,11 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                  [&](const kv::RangeRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::KeepAliveRequest&) { reads_.start_linearizable(ctx, pending_id); },
                  [&](const kv::LeasesRequest&) { reads_.start_linearizable(ctx, pending_id); },
-                 [&](const kv::WatchRequest&) { start_watch(ctx, pending_id); },
+                 [&](const kv::WatchRequest& watch) { start_watch(ctx, pending_id, watch); },
                  [&](const kv::PutRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::SetAuthRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::DeleteRequest&) { proposer_.propose_write(ctx, pending_id); },
+                 [&](const kv::OpenSessionRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::TxnRequest& txn) {
                    kv::is_read_only(txn.txn) ? reads_.start_linearizable(ctx, pending_id)
                                              : proposer_.propose_write(ctx, pending_id);
@@ -620,8 +613,6 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                    membership_.start_change(pending_id);
                  },
                  [&](const kv::MemberChangeRequest&) { membership_.start_change(pending_id); },
-                 [&](const kv::RemoveRequest&) { membership_.start_change(pending_id); },
-                 [&](const kv::PromoteRequest&) { membership_.start_change(pending_id); },
                  [&](const kv::TransferRequest& transfer) {
                    membership_.start_transfer(ctx, pending_id, transfer);
                  },
@@ -635,12 +626,13 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
              pending.request);
 }
 
-void Replica::Impl::start_watch(StepContext& ctx, PendingId pending_id) {
+void Replica::Impl::start_watch(StepContext& ctx,
+                                PendingId pending_id,
+                                const kv::WatchRequest& request) {
   const PendingRequest& pending = pending_.at(pending_id);
   if (pending.guard && state_.store().is_stale(*pending.guard)) {
     return responder_.respond(ctx, pending_id, stale_auth_error());
   }
-  const auto& request = std::get<kv::WatchRequest>(pending.request);
   if (auto response = watches_.watch(pending_id, request, ctx.now.mono, leader_.is_lost())) {
     responder_.respond(ctx, pending_id, *std::move(response));
   } else {
@@ -791,7 +783,7 @@ void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& p
       pending_.retry(pending_id);
     }
     for (const PendingId pending_id : pending_.proposed_up_to(raft_.log().last_index())) {
-      if (std::holds_alternative<kv::KeepAliveRequest>(pending_.at(pending_id).request)) {
+      if (is_read_only(pending_.at(pending_id).request)) {
         pending_.retry(pending_id);
       }
     }
@@ -807,17 +799,38 @@ void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& p
 
 void Replica::Impl::expire_requests(StepContext& ctx) {
   for (const PendingId pending_id : pending_.expired(ctx.now.mono)) {
-    const kv::Request& request = pending_.at(pending_id).request;
+    const RequestTraits traits = traits_of(pending_.at(pending_id).request);
     // A client waits for the users before its own request is submitted.
-    const bool reads_users = std::holds_alternative<kv::GetAuthRequest>(request);
+    const bool reads_users = traits.subject == Subject::users && traits.access == Access::reads;
     if (std::holds_alternative<phase::Watching>(pending_.at(pending_id).phase)) {
       responder_.respond(ctx, pending_id, watches_.expire(pending_id, ctx.now.mono));
-    } else if (!has_recovered_ && (needs_recovery(request) || reads_users)) {
+    } else if (!has_recovered_ && (traits.route == Route::local || reads_users)) {
       responder_.respond(ctx, pending_id, recovering_error(leader_.view().has_leader()));
     } else {
       responder_.respond_timed_out(ctx, pending_id, leader_.view().has_leader());
     }
   }
+}
+
+// These hold between steps, and each involves several components.
+void Replica::Impl::check_invariants(Instant now) const {
+  const Index applied = state_.index();
+  ensure(applied <= raft_.commit_index(), "only committed entries are applied");
+  ensure(raft_.log().base().index <= applied, "the log has every entry that is not applied yet");
+  ensure(raft_.snapshot_position().index <= applied,
+         "Raft relies on no snapshot ahead of the state");
+  ensure(state_.store().history().retained() <= state_.store().history().compacted(),
+         "only compacted history is freed");
+  ensure(pending_.proposed_up_to(applied).empty(), "no request waits for an applied entry");
+  ensure(pending_.next_deadline().value_or(Instant::max()) > now,
+         "no request outlives its deadline");
+  ensure(watches_.size() == pending_.count_in_phase<phase::Watching>(),
+         "exactly the waiting watches are parked");
+  ensure(has_recovered_ || watches_.size() == 0, "a recovering member serves no watch");
+  ensure(leader_.view().is_leader || !pending_.any_in_phase<phase::Delayed>(),
+         "only the leader delays writes");
+  ensure(leader_.view().is_leader || !pending_.any_in_phase<phase::Reconfiguring>(),
+         "only the leader holds membership changes");
 }
 
 // ---- Replica ----

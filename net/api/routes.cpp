@@ -10,6 +10,7 @@
 #include "net/api/transaction.hpp"
 #include "net/api/users.hpp"
 #include "net/api/watch.hpp"
+#include "net/password_hash.hpp"
 
 #include <fmt/core.h>
 
@@ -62,7 +63,7 @@ ParseResult parse_member_promote(const RouteRequest& input) {
   if (!path.ends_with(suffix) || !is_valid_node_id(id, input.limits)) {
     return http::bad_request("use POST /v1/members/<id>/promote, as in /v1/members/node2/promote");
   }
-  return kv::PromoteRequest{{std::string(id)}};
+  return kv::promotion_of({std::string(id)});
 }
 
 ParseResult parse_member_remove(const RouteRequest& input) {
@@ -76,7 +77,11 @@ ParseResult parse_member_remove(const RouteRequest& input) {
         "and must not begin with '-'",
         input.limits.node_id_bytes_max));
   }
-  return kv::RemoveRequest{{input.path_param}};
+  return kv::removal_of({input.path_param});
+}
+
+ParseResult parse_open_session(const RouteRequest& /*request*/) {
+  return kv::OpenSessionRequest{net::random_secret()};
 }
 
 ParseResult parse_transfer(const RouteRequest& input) {
@@ -181,6 +186,13 @@ constexpr std::array routes = {
           auth::RequiredPermission::keys,
           RouteKind::keep_alive,
           parse_lease_keep_alive,
+          {},
+          false},
+    Route{"POST",
+          "/v1/sessions",
+          auth::RequiredPermission::keys,
+          RouteKind::open_session,
+          parse_open_session,
           {},
           false},
     Route{"POST", "/join", auth::RequiredPermission::admin, RouteKind::join, parse_join},
@@ -381,6 +393,8 @@ std::variant<Call, http::Response> parse_call(const Route& route, const RouteReq
   call.route.format = input.format;
   if (route.kind == RouteKind::get) {
     call.route.key = input.path_param;
+  } else if (route.kind == RouteKind::open_session) {
+    call.route.key = std::get<kv::OpenSessionRequest>(*call.request).nonce;
   } else if (route.kind == RouteKind::auth) {
     call.route.key = input.path_param;
     call.auth_handler = route.auth_handler;

@@ -4,6 +4,7 @@
 #include "core/ensure.hpp"
 #include "core/entry.hpp"
 #include "core/overloaded.hpp"
+#include "core/replica/request_traits.hpp"
 #include "net/password_hash.hpp"
 
 #include <fmt/core.h>
@@ -65,17 +66,14 @@ std::string describe_admin_action(const kv::Request& request) {
           [](const kv::JoinRequest& join) {
             return fmt::format("add member {} at {}", join.id.text, join.raft_address);
           },
-          [](const kv::RemoveRequest& remove) { return "remove " + remove.id.text; },
           [](const kv::MemberChangeRequest& change) {
-            std::string action =
-                fmt::format("{} {:x}", kv::name_of(change.action), change.member_id);
+            const std::string member =
+                change.name.text.empty() ? fmt::format("{:x}", change.member_id) : change.name.text;
+            std::string action = fmt::format("{} {}", kv::name_of(change.action), member);
             for (const std::string& url : change.peer_urls) {
               action += " " + url;
             }
             return action;
-          },
-          [](const kv::PromoteRequest& promote) {
-            return fmt::format("promote {} to voter", promote.id.text);
           },
           [](const kv::TransferRequest& transfer) {
             return fmt::format("make {} the leader",
@@ -93,16 +91,9 @@ std::string describe_admin_action(const kv::Request& request) {
       request);
 }
 
-bool has_session(const kv::Request& request) {
-  return std::visit(
-      [](const auto& alternative) {
-        if constexpr (requires { alternative.session; }) {
-          return alternative.session.has_value();
-        } else {
-          return false;
-        }
-      },
-      request);
+bool involves_leader(const kv::Request& request) {
+  const replica::Route route = replica::traits_of(request).route;
+  return route == replica::Route::read_index || route == replica::Route::leader;
 }
 
 // The replica is deterministic, so the randomness comes from here. Random IDs cannot be guessed,
@@ -396,13 +387,6 @@ void AuthContext::authorize(PendingRequest&& pending) {
     }
     return authorizer_.post_error(audit_denial(*std::move(error)), std::move(pending.done));
   }
-  // Idempotency sessions are limited in number and shared by all users, so a read-only user must
-  // not occupy any. That user's transactions only read, and are safe to execute twice.
-  auto* txn = std::get_if<kv::TxnRequest>(&pending.request);
-  if (const Permissions* permissions = txn != nullptr ? key_restrictions() : nullptr;
-      permissions != nullptr && std::ranges::none_of(permissions->grants, &KeyGrant::write)) {
-    txn->session.reset();
-  }
   if (is_administrative(required_) && authorizer_.service().audits_allowed_requests()) {
     if (const std::string action = describe_admin_action(pending.request); !action.empty()) {
       audit_allowed(action);
@@ -413,7 +397,7 @@ void AuthContext::authorize(PendingRequest&& pending) {
 
 kv::AuthGuard AuthContext::make_guard(const PendingRequest& pending, const KeyAccess& access) {
   kv::AuthGuard guard{.auth_revision = pending.auth_revision};
-  if ((access.grants_lease || has_session(pending.request)) && key_restrictions() != nullptr) {
+  if ((access.grants_lease || access.opens_session) && key_restrictions() != nullptr) {
     guard.owner = {digest_of(user_).value | 1U};
   }
   if (const auto* leases = std::get_if<kv::LeasesRequest>(&pending.request);

@@ -61,11 +61,9 @@ struct EmptyKeyExcluder {
 
   bool operator()(kv::LeasesRequest&) const { return true; }
 
+  bool operator()(kv::OpenSessionRequest&) const { return true; }
+
   bool operator()(kv::JoinRequest&) const { return true; }
-
-  bool operator()(kv::RemoveRequest&) const { return true; }
-
-  bool operator()(kv::PromoteRequest&) const { return true; }
 
   bool operator()(kv::MemberChangeRequest&) const { return true; }
 
@@ -153,10 +151,9 @@ struct AccessCollector {
               access.inspects_leases = true;
               add_lease(leases.lease);
             },
+            [&](const kv::OpenSessionRequest&) { access.opens_session = true; },
             // Cluster operations name no keys, so the route's permission is sufficient.
             [](const kv::JoinRequest&) {},
-            [](const kv::RemoveRequest&) {},
-            [](const kv::PromoteRequest&) {},
             [](const kv::MemberChangeRequest&) {},
             [](const kv::TransferRequest&) {},
             [](const kv::MembersRequest&) {},
@@ -230,31 +227,6 @@ KeyAccess key_access_of(const kv::Request& request) {
   return std::move(collector.access);
 }
 
-bool involves_leader(const kv::Request& request) {
-  static constexpr kv::ReadConsistency local = kv::ReadConsistency::local;
-  return std::visit(
-      Overloaded{[](const kv::StatusRequest&) { return false; },
-                 [](const kv::WatchRequest&) { return false; },
-                 [](const kv::GetRequest& read) { return read.consistency != local; },
-                 [](const kv::RangeRequest& read) { return read.consistency != local; },
-                 [](const kv::LeasesRequest& read) { return read.consistency != local; },
-                 [](const kv::MembersRequest& read) { return read.consistency != local; },
-                 [](const kv::PutRequest&) { return true; },
-                 [](const kv::DeleteRequest&) { return true; },
-                 [](const kv::TxnRequest& txn) { return txn.consistency != local; },
-                 [](const kv::KeepAliveRequest&) { return true; },
-                 [](const kv::CompactRequest&) { return true; },
-                 [](const kv::AlarmRequest&) { return true; },
-                 [](const kv::GetAuthRequest&) { return true; },
-                 [](const kv::SetAuthRequest&) { return true; },
-                 [](const kv::JoinRequest&) { return true; },
-                 [](const kv::RemoveRequest&) { return true; },
-                 [](const kv::PromoteRequest&) { return true; },
-                 [](const kv::MemberChangeRequest&) { return true; },
-                 [](const kv::TransferRequest&) { return true; }},
-      request);
-}
-
 bool can_write(const Permissions& permissions, const kv::KeyRange& range) {
   return is_granted(permissions, range, &KeyGrant::write);
 }
@@ -268,11 +240,15 @@ std::optional<std::string> first_denied_access(const Permissions& permissions,
   if (const auto* range = first_denied_range(permissions, access.read_ranges, &KeyGrant::read)) {
     return "read " + describe_range(*range);
   }
+  const bool is_reader =
+      !permissions.admin && std::ranges::none_of(permissions.grants, &KeyGrant::write);
   const bool modifies_leases =
       access.grants_lease || (!access.leases.empty() && !access.inspects_leases);
-  if (modifies_leases && !rules.any_user_may_hold_leases && !permissions.admin &&
-      std::ranges::none_of(permissions.grants, &KeyGrant::write)) {
+  if (modifies_leases && !rules.any_user_may_hold_leases && is_reader) {
     return "use leases, which requires write permission";
+  }
+  if (access.opens_session && is_reader) {
+    return "open a session, which requires write permission";
   }
   return std::nullopt;
 }

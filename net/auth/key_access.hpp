@@ -28,15 +28,12 @@ struct KeyAccess {
   std::set<LeaseId> leases;
   bool inspects_leases = false;
   bool grants_lease = false;  // The request creates a lease.
+  bool opens_session = false;
 };
 
 // Returns the keys and leases that `request` may access. For a transaction these include the
 // comparisons and both branches, whichever will be executed.
 KeyAccess key_access_of(const kv::Request& request);
-
-// Returns true if the leader must execute or confirm `request`. Returns false for status requests,
-// watches and local reads, which any member serves on its own.
-bool involves_leader(const kv::Request& request);
 
 // Returns true if `permissions` allow writing every key in `range`; several grants may cover it
 // together. Requires: the grants are sorted by start key, as effective_permissions() returns them.

@@ -225,7 +225,7 @@ std::string describe_body(const raft::ReadIndexReply& reply) {
 std::string describe_body(const raft::TimeoutNow&) { return "timeout now"; }
 
 std::string describe_session(const std::optional<kv::SessionKey>& key) {
-  return key ? fmt::format(" as {}:{}", key->client, key->sequence) : "";
+  return key ? fmt::format(" as {}:{}", key->id, key->sequence) : "";
 }
 
 std::string describe_command(const kv::Noop&) { return "noop"; }
@@ -256,6 +256,8 @@ std::string describe_command(const kv::LeaseCheckpoint& command) {
 std::string describe_command(const kv::SetAlarm& command) {
   return command.is_active ? "raise the alarm" : "disarm the alarm";
 }
+
+std::string describe_command(const kv::OpenSession& open) { return "open session " + open.nonce; }
 
 std::string describe_command(const kv::SetAuth&) { return "change users and roles"; }
 
@@ -328,10 +330,8 @@ std::string describe_body(const raft::ForwardRequest& request) {
           [](const kv::JoinRequest& join) { return "forward join " + join.id.text; },
           [](const kv::MemberChangeRequest& change) {
             return "forward " + std::string(kv::name_of(change.action)) + " " +
-                   std::to_string(change.member_id);
+                   (change.name.text.empty() ? std::to_string(change.member_id) : change.name.text);
           },
-          [](const kv::PromoteRequest& promote) { return "forward promote " + promote.id.text; },
-          [](const kv::RemoveRequest& remove) { return "forward remove " + remove.id.text; },
           [](const kv::KeepAliveRequest& keep_alive) {
             std::string text = "forward keep-alive";
             for (const LeaseId id : keep_alive.leases) {

@@ -72,9 +72,10 @@ std::vector<raft::MessageBody> sample_payloads() {
       make_body(kv::DeleteRequest{"gone", kv::SessionKey{"shop", 8}}),
       make_body(kv::JoinRequest{{"n9"}, "h:1", "h:2", {12}}),
       make_body(kv::JoinRequest{{"n9"}, "h:1", "", {0}, true, true}),
-      make_body(kv::RemoveRequest{{"n9"}}),
-      make_body(kv::PromoteRequest{{"n9"}}),
+      make_body(kv::removal_of({"n9"})),
+      make_body(kv::promotion_of({"n9"})),
       make_body(kv::TransferRequest{NodeId{"n1"}}),
+      make_body(kv::OpenSessionRequest{"shop"}),
       make_body(kv::TransferRequest{}),
       make_body(kv::MembersRequest{}),
       make_body(kv::TxnResponse{
