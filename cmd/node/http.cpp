@@ -4,7 +4,6 @@
 #include "core/ensure.hpp"
 #include "net/api/backup.hpp"
 #include "net/api/chaos.hpp"
-#include "net/api/lease_pages.hpp"
 #include "net/api/users.hpp"
 #include "net/api/watch.hpp"
 #include "net/etcd/gateway.hpp"
@@ -14,6 +13,8 @@
 #include "net/http/fd_limit.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/json_size.hpp"
+#include "net/service/credentials.hpp"
+#include "net/service/lease_pages.hpp"
 #include "net/url_userinfo.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -273,7 +274,7 @@ HttpRouter::HttpRouter(const Options& options,
 HttpRouter::AuthContextPtr HttpRouter::make_auth_context(const http::Request& request,
                                                          auth::RequiredPermission required) {
   return std::make_shared<auth::AuthContext>(
-      authorizer_, api::credentials_of(request), required, api::describe_for_audit(request));
+      authorizer_, service::credentials_of(request), required, api::describe_for_audit(request));
 }
 
 void HttpRouter::authenticate(const http::Request& request, const http::Admission& admission) {
@@ -422,7 +423,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
       };
   auth::RequestOrigin origin{std::move(call.op_id), received_at, std::move(account)};
   if (const auto* leases = std::get_if<kv::LeasesRequest>(&*call.request)) {
-    return api::read_lease_pages(
+    return service::read_lease_pages(
         auth_context, *leases, call.timeout, std::move(origin), std::move(done));
   }
   auth_context->submit(

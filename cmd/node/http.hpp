@@ -100,7 +100,7 @@ struct HttpCallbacks {
   // Returns the approximate size of the response to a request, without executing it.
   std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes{};
   // A timer on the router's thread. ClientServer provides it.
-  api::CallAtFunction call_at{};
+  service::CallAtFunction call_at{};
   // Returns the latest health report as a JSON object, or an empty string. Must be thread-safe.
   std::function<std::string()> health = [] { return std::string(); };
 };

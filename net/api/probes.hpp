@@ -2,8 +2,8 @@
 
 #include "core/types.hpp"
 #include "net/api/routes.hpp"
-#include "net/api/submit.hpp"
 #include "net/http/server.hpp"
+#include "net/service/submit.hpp"
 
 #include <chrono>
 #include <functional>
@@ -25,7 +25,7 @@ class Prober {
  public:
   // `submit` must pass requests to the replica without checking permissions, and deliver the
   // responses on this object's thread.
-  explicit Prober(SubmitFunction submit) : submit_(std::move(submit)) {}
+  explicit Prober(service::SubmitFunction submit) : submit_(std::move(submit)) {}
 
   // Answers `call`, whose kind must be RouteKind::probe, immediately or later. `loop_stall` is the
   // time since the last tick of the replica's event loop.
@@ -38,7 +38,7 @@ class Prober {
   void read(ReadCallback done);
   void start_read();
 
-  SubmitFunction submit_;
+  service::SubmitFunction submit_;
   std::vector<ReadCallback> reading_;  // Wait for the read in flight.
   std::vector<ReadCallback> waiting_;  // Arrived after it began, and wait for the next one.
 };

@@ -206,14 +206,6 @@ std::string_view redact_secret(std::string_view path) {
 
 }  // namespace
 
-auth::Credentials credentials_of(const http::Request& request) {
-  const std::string* authorization = request.header("authorization");
-  return {request.remote,
-          request.peer_identity,
-          authorization == nullptr ? "" : *authorization,
-          request.account};
-}
-
 std::string describe_for_audit(const http::Request& request) {
   constexpr std::size_t path_bytes_max = 200;
   return (request.method + " ").append(redact_secret(request.path).substr(0, path_bytes_max));

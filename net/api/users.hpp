@@ -12,8 +12,6 @@
 
 namespace graftd::api {
 
-// Returns the remote address, client certificate and Authorization header of `request`.
-auth::Credentials credentials_of(const http::Request& request);
 // Returns the method and path of `request` for the audit log, such as "PUT /v1/kv/a". Omits the
 // query and any part of the path that may be a token secret, and limits the path to 200 bytes.
 std::string describe_for_audit(const http::Request& request);

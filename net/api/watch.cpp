@@ -106,10 +106,11 @@ std::string render_watch_error(const ResponseFormat& format, const http::Respons
 std::optional<kv::Error> WatchStream::start(const kv::WatchRequest& request,
                                             const std::shared_ptr<auth::AuthContext>& auth_context,
                                             const replica::ClientResponse& state) {
-  watch_ = std::make_shared<WatchSet>(feed_, auth_context, account_, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    return self != nullptr && self->step();
-  });
+  watch_ =
+      std::make_shared<service::WatchSet>(feed_, auth_context, account_, [weak = weak_from_this()] {
+        const auto self = weak.lock();
+        return self != nullptr && self->step();
+      });
   auth_context->on_access_revoked([weak = weak_from_this()](const kv::Error& error) {
     if (const auto self = weak.lock()) {
       self->error_ = error;
@@ -149,7 +150,7 @@ bool WatchStream::step() {
     send_events();
     return true;
   }
-  std::optional<WatchOutput> output = watch_->next();
+  std::optional<service::WatchOutput> output = watch_->next();
   const bool has_events = output && !output->events.empty();
   if (output && output->error) {
     error_ = std::move(output->error);
@@ -167,16 +168,16 @@ bool WatchStream::step() {
 }
 
 void WatchStream::send_events() {
-  EncodedEvents& cache = feed_->encoded_events();
-  const std::vector<SharedEvent>& events = sending_.events;
-  const EventEncoding opening =
-      format_.ndjson ? EventEncoding::ndjson_opening : EventEncoding::sse_opening;
+  service::EncodedEvents& cache = feed_->encoded_events();
+  const std::vector<service::SharedEvent>& events = sending_.events;
+  const service::EventEncoding opening =
+      format_.ndjson ? service::EventEncoding::ndjson_opening : service::EventEncoding::sse_opening;
   http::Chunk chunk;
   std::vector<net::SharedOutput>& parts = chunk.parts.shared;
   for (std::size_t bytes = 0; sent_ < events.size() && bytes < watch_chunk_bytes_max; ++sent_) {
     const kv::WatchEvent& event = *events[sent_];
     if (sent_ > 0 && events[sent_ - 1]->revision == event.revision) {
-      parts.push_back(shared_comma());
+      parts.push_back(service::shared_comma());
     } else {
       parts.push_back(cache.get({.revision = event.revision, .encoding = opening},
                                 account_->budget(),

@@ -3,8 +3,8 @@
 #include "core/kv/request.hpp"
 #include "net/api/route_request.hpp"
 #include "net/api/routes.hpp"
-#include "net/api/watch_set.hpp"
 #include "net/http/message.hpp"
+#include "net/service/watch_set.hpp"
 
 #include <functional>
 #include <memory>
@@ -39,7 +39,7 @@ std::string render_watch_error(const ResponseFormat& format, const http::Respons
 // The body of one watch response. Must be owned by a shared_ptr; destroying it cancels the watch.
 class WatchStream : public std::enable_shared_from_this<WatchStream> {
  public:
-  WatchStream(std::shared_ptr<WatchFeed> feed,
+  WatchStream(std::shared_ptr<service::WatchFeed> feed,
               std::shared_ptr<net::ClientAccount> account,
               const ResponseFormat& format)
       : feed_(std::move(feed)), account_(std::move(account)), format_(format) {}
@@ -61,12 +61,12 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
 
   void write(http::Chunk chunk) { std::exchange(write_chunk_, nullptr)(std::move(chunk)); }
 
-  const std::shared_ptr<WatchFeed> feed_;
+  const std::shared_ptr<service::WatchFeed> feed_;
   const std::shared_ptr<net::ClientAccount> account_;
   const ResponseFormat format_;
-  std::shared_ptr<WatchSet> watch_;
+  std::shared_ptr<service::WatchSet> watch_;
   http::ChunkWriter write_chunk_;  // Set while the connection is waiting for output.
-  WatchOutput sending_;
+  service::WatchOutput sending_;
   std::size_t sent_ = 0;  // The number of events in sending_ that have been sent.
   std::pair<net::Charge, net::Charge> sending_charges_;
   std::optional<kv::Error> error_;  // Ends the stream.

@@ -1,10 +1,10 @@
 #include "net/etcd/gateway.hpp"
 
-#include "net/api/users.hpp"
 #include "net/etcd/handler.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/grpc/call_stats.hpp"
+#include "net/service/credentials.hpp"
 
 #include <array>
 #include <utility>
@@ -15,7 +15,7 @@ namespace {
 
 // etcd's gateway never takes the user from a certificate.
 auth::Credentials gateway_credentials(ServiceContext& context, const http::Request& request) {
-  auth::Credentials credentials = api::credentials_of(request);
+  auth::Credentials credentials = service::credentials_of(request);
   if (context.authorizer().service().has_etcd_rules()) {
     credentials.certificate = nullptr;
   }

@@ -1,7 +1,7 @@
 #include "net/etcd/leases.hpp"
 
-#include "net/api/lease_pages.hpp"
 #include "net/etcd/submit_txn.hpp"
+#include "net/service/lease_pages.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -42,11 +42,11 @@ std::vector<std::pair<Duration, LeaseId>> sort_by_expiry(
 void read_leases(ServiceContext& context,
                  kv::LeasesRequest request,
                  ServiceContext::ResponseCallback done) {
-  api::read_lease_pages(context.auth_context(),
-                        std::move(request),
-                        ServiceContext::request_timeout,
-                        {.op_id = {}, .account = context.account()},
-                        std::move(done));
+  service::read_lease_pages(context.auth_context(),
+                            std::move(request),
+                            ServiceContext::request_timeout,
+                            {.op_id = {}, .account = context.account()},
+                            std::move(done));
 }
 
 // Renews leases in batches. The keep-alives that arrive while one batch is in progress form the

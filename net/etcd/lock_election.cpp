@@ -1,11 +1,11 @@
 #include "net/etcd/lock_election.hpp"
 
 #include "core/json_writer.hpp"
-#include "net/api/watch_set.hpp"
 #include "net/etcd/range_output.hpp"
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
 #include "net/etcd/submit_txn.hpp"
+#include "net/service/watch_set.hpp"
 
 #include <fmt/core.h>
 
@@ -277,9 +277,9 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
         return self != nullptr && self->check_predecessor();
       });
     }
-    api::WatchOptions options{.range = kv::single_key_range(predecessor_key),
-                              .start_revision = start_revision,
-                              .skips_puts = true};
+    service::WatchOptions options{.range = kv::single_key_range(predecessor_key),
+                                  .start_revision = start_revision,
+                                  .skips_puts = true};
     if (const auto error = watch_->replace(only_watch, std::move(options), state)) {
       return on_failure(*error);
     }
@@ -289,7 +289,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
 
   // The step function of watch_. Returns true if the wait for the predecessor has ended.
   bool check_predecessor() {
-    const std::optional<api::WatchOutput> output = is_watching_ ? watch_->next() : std::nullopt;
+    const std::optional<service::WatchOutput> output = is_watching_ ? watch_->next() : std::nullopt;
     if (output) {
       is_watching_ = false;
       output->error ? on_failure(*output->error) : read_waiters();
@@ -300,7 +300,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   std::shared_ptr<ServiceContext> context_;
   std::shared_ptr<const void> charges_;
   std::shared_ptr<net::ClientAccount> account_;
-  std::shared_ptr<api::WatchSet> watch_;  // Null until the waiter has a predecessor.
+  std::shared_ptr<service::WatchSet> watch_;  // Null until the waiter has a predecessor.
   bool is_watching_ = false;
   std::string value_;  // Released once it has been submitted, since the wait can be long.
   DoneCallback done_;
@@ -467,7 +467,7 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
 
   // The step function of watch_. Returns true if the candidates have changed.
   bool check_change() {
-    const std::optional<api::WatchOutput> output =
+    const std::optional<service::WatchOutput> output =
         is_watching_ && is_writable() ? watch_->next() : std::nullopt;
     if (output) {
       output->error ? on_failure(*output->error)
@@ -476,9 +476,9 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     return output.has_value();
   }
 
-  std::optional<kv::KeyRange> candidates_;  // The keys of the election; empty before the request.
-  std::shared_ptr<api::WatchSet> watch_;    // Null until the candidates have been read.
-  bool is_watching_ = false;                // False while the candidates are being read.
+  std::optional<kv::KeyRange> candidates_;    // The keys of the election; empty before the request.
+  std::shared_ptr<service::WatchSet> watch_;  // Null until the candidates have been read.
+  bool is_watching_ = false;                  // False while the candidates are being read.
   Revision sent_revision_;  // The mod revision of the leader key that was sent last.
 };
 

@@ -1,8 +1,8 @@
 #include "net/etcd/service_context.hpp"
 
 #include "core/entry.hpp"
-#include "net/api/watch_set.hpp"
 #include "net/etcd/methods.hpp"
+#include "net/service/watch_set.hpp"
 
 #include <algorithm>
 #include <google/protobuf/stubs/logging.h>
@@ -14,10 +14,10 @@ namespace graftd::etcd {
 ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
     : authorizer_(authorizer),
       options_(std::move(options)),
-      watch_feed_(std::make_shared<api::WatchFeed>(
+      watch_feed_(std::make_shared<service::WatchFeed>(
           authorizer,
-          api::WatchFeedOptions{.leader_contact = options_.leader_contact,
-                                .call_at = options_.call_at})),
+          service::WatchFeedOptions{.leader_contact = options_.leader_contact,
+                                    .call_at = options_.call_at})),
       counters_(std::make_shared<std::vector<grpc::MethodCounters>>(all_methods().size())) {
   // libprotobuf would write a line to stderr for each message with invalid UTF-8.
   static std::once_flag silenced;
@@ -43,9 +43,9 @@ void ServiceContext::submit(kv::Request request,
       std::move(done));
 }
 
-std::shared_ptr<api::WatchSet> ServiceContext::make_watch_set(net::ClientAccount& account,
-                                                              std::function<bool()> step) const {
-  return std::make_shared<api::WatchSet>(
+std::shared_ptr<service::WatchSet> ServiceContext::make_watch_set(
+    net::ClientAccount& account, std::function<bool()> step) const {
+  return std::make_shared<service::WatchSet>(
       watch_feed_, auth_context_, account.shared_from_this(), std::move(step));
 }
 

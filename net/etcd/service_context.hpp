@@ -1,10 +1,10 @@
 #pragma once
 
 #include "core/replica/effects.hpp"
-#include "net/api/watch_feed.hpp"
 #include "net/auth/auth_context.hpp"
 #include "net/grpc/call.hpp"
 #include "net/grpc/call_stats.hpp"
+#include "net/service/watch_feed.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -46,7 +46,7 @@ struct Options {
   std::string scheme = "http://";       // The prefix of the client URLs in member lists.
   std::string peer_scheme = "http://";  // The same for peer URLs.
   // The timer for progress notifications and throttled watches. By default it never fires.
-  api::CallAtFunction call_at = [](Instant /*time*/, const std::function<void()>& /*task*/) {};
+  service::CallAtFunction call_at = [](Instant /*time*/, const std::function<void()>& /*task*/) {};
 
   // Returns true if this member is currently in contact with a leader.
   bool has_leader() const { return leader_contact() == replica::LeaderContact::present; }
@@ -97,12 +97,12 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
               auth::RequestPurpose purpose = auth::RequestPurpose::ordinary);
 
   // Returns the feed that serves all watches on this context's thread.
-  const std::shared_ptr<api::WatchFeed>& watch_feed() const { return watch_feed_; }
+  const std::shared_ptr<service::WatchFeed>& watch_feed() const { return watch_feed_; }
 
   // Returns an empty set of watches with this client's permissions, which is charged to `account`.
-  // See api::WatchSet for `step`.
-  std::shared_ptr<api::WatchSet> make_watch_set(net::ClientAccount& account,
-                                                std::function<bool()> step) const;
+  // See service::WatchSet for `step`.
+  std::shared_ptr<service::WatchSet> make_watch_set(net::ClientAccount& account,
+                                                    std::function<bool()> step) const;
 
   // Fills in the cluster ID, member ID, Raft term and revision of an etcd response header from
   // `result`. Pass as `revision` the revision at which the request read or wrote. If it is nullopt,
@@ -137,7 +137,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   Instant client_deadline_{};
   Options options_;
   // These are shared with the copies that for_client() makes.
-  std::shared_ptr<api::WatchFeed> watch_feed_;
+  std::shared_ptr<service::WatchFeed> watch_feed_;
   std::shared_ptr<LeaderBoundStreams> leader_bound_ = std::make_shared<LeaderBoundStreams>();
   std::shared_ptr<std::vector<grpc::MethodCounters>> counters_;  // In the order of all_methods().
 };

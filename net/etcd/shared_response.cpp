@@ -19,13 +19,13 @@ void append_protobuf_varint(std::string& out, std::size_t number) {
 
 }  // namespace
 
-void SharedResponse::add_encoded(api::EncodedEventId id,
+void SharedResponse::add_encoded(service::EncodedEventId id,
                                  const std::function<std::string()>& encode_value) {
   const bool is_json = format_ == WireFormat::json;
   if (is_json && !parts_.empty()) {
-    parts_.push_back(api::shared_comma());
+    parts_.push_back(service::shared_comma());
   }
-  id.encoding = is_json ? api::EventEncoding::etcd_json : api::EventEncoding::etcd_protobuf;
+  id.encoding = is_json ? service::EventEncoding::etcd_json : service::EventEncoding::etcd_protobuf;
   parts_.push_back(cache_.get(id, budget_, encode_value));
 }
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "net/api/encoded_events.hpp"
 #include "net/etcd/handler.hpp"
 #include "net/output_parts.hpp"
+#include "net/service/encoded_events.hpp"
 
 #include <functional>
 #include <string_view>
@@ -23,7 +23,7 @@ class SharedResponse {
   // `cache` and `budget` must outlive this object.
   SharedResponse(SharedField field,
                  WireFormat format,
-                 api::EncodedEvents& cache,
+                 service::EncodedEvents& cache,
                  net::ClientBudget& budget)
       : field_(field), format_(format), cache_(cache), budget_(budget) {}
 
@@ -31,7 +31,7 @@ class SharedResponse {
   // been encoded yet.
   template <class Build>
   // NOLINTNEXTLINE(performance-unnecessary-value-param): the check misses the move in a template.
-  void add(api::EncodedEventId id, const Build& build) {
+  void add(service::EncodedEventId id, const Build& build) {
     add_encoded(std::move(id), [&] { return encode(build()); });
   }
 
@@ -40,12 +40,12 @@ class SharedResponse {
   net::OutputParts finish(const ProtoMessage& head);
 
  private:
-  void add_encoded(api::EncodedEventId id, const std::function<std::string()>& encode_value);
+  void add_encoded(service::EncodedEventId id, const std::function<std::string()>& encode_value);
   std::string encode(const ProtoMessage& value) const;
 
   const SharedField field_;
   const WireFormat format_;
-  api::EncodedEvents& cache_;
+  service::EncodedEvents& cache_;
   net::ClientBudget& budget_;
   std::vector<net::SharedOutput> parts_;
 };

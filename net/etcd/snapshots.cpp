@@ -2,8 +2,8 @@
 
 #include "core/ensure.hpp"
 #include "core/kv/backup.hpp"
-#include "net/api/backup.hpp"
 #include "net/etcd_version.hpp"
+#include "net/service/backup.hpp"
 
 #include <openssl/evp.h>
 
@@ -58,7 +58,7 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
           shared_context->submit(std::move(request), timeout, std::move(done));
         };
     const WallInstant now = context().auth_context()->authorizer().wall_now();
-    backup_ = std::make_shared<api::BackupStream>(submit, now.time_since_epoch().count());
+    backup_ = std::make_shared<service::BackupStream>(submit, now.time_since_epoch().count());
     backup_->start(if_alive([this](std::variant<std::string, replica::ClientResponse> header) {
       if (const auto* error = std::get_if<replica::ClientResponse>(&header)) {
         return finish(to_grpc_status(error->body));
@@ -100,7 +100,7 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
   }
 
   SnapshotChecksum checksum_;
-  std::shared_ptr<api::BackupStream> backup_;
+  std::shared_ptr<service::BackupStream> backup_;
   bool has_sent_header_ = false;
   std::size_t sent_bytes_ = 0;
 };

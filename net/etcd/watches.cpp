@@ -1,8 +1,8 @@
 #include "net/etcd/watches.hpp"
 
-#include "net/api/watch_set.hpp"
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
+#include "net/service/watch_set.hpp"
 
 #include <fmt/core.h>
 
@@ -10,7 +10,7 @@
 #include <list>
 
 // One Watch stream of the etcd API. Its watches are cursors in a WatchSet, whose events are read
-// only when the stream can send them (net/api/watch_feed.hpp).
+// only when the stream can send them (net/service/watch_feed.hpp).
 //
 // Requests are executed in batches and in order, so that their responses come in the same order, as
 // in etcd. One read of the member's revision serves a whole batch.
@@ -48,8 +48,8 @@ pb::Event to_proto_event(const kv::WatchEvent& source, bool prev_kv) {
   return event;
 }
 
-api::WatchOptions to_watch_options(const pb::WatchCreateRequest& request,
-                                   Duration progress_interval) {
+service::WatchOptions to_watch_options(const pb::WatchCreateRequest& request,
+                                       Duration progress_interval) {
   const auto has_filter = [&](pb::WatchCreateRequest::FilterType filter) {
     return std::ranges::find(request.filters(), filter) != request.filters().end();
   };
@@ -68,7 +68,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   struct QueuedRequest {
     pb::WatchRequest::RequestUnionCase kind = pb::WatchRequest::REQUEST_UNION_NOT_SET;
     std::int64_t watch_id = 0;
-    api::WatchOptions options{};
+    service::WatchOptions options{};
     std::string rejection{};  // Why the watch cannot be created; empty if it can.
     net::Charge charge{};
   };
@@ -81,7 +81,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   // The events of one watch, of which the first `sent` have gone out in fragments.
   struct Sending {
-    api::WatchOutput output;
+    service::WatchOutput output;
     std::size_t sent = 0;
     std::pair<net::Charge, net::Charge> charges{};
     std::unique_ptr<SharedResponse> response{};  // A large one that is only partly encoded.
@@ -96,7 +96,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
                          .watch_id = request.cancel_request().watch_id()};
     if (request.has_create_request()) {
       queued.watch_id = request.create_request().watch_id();
-      api::WatchOptions options =
+      service::WatchOptions options =
           to_watch_options(request.create_request(), context().options().watch_progress_interval);
       queued.rejection = rejection_reason(request.create_request(), options.range);
       if (queued.rejection.empty()) {
@@ -141,7 +141,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       finish(*final_status_);
       return false;
     }
-    if (std::optional<api::WatchOutput> output = watches_->next()) {
+    if (std::optional<service::WatchOutput> output = watches_->next()) {
       on_watch_output(*std::move(output));
       return true;
     }
@@ -258,7 +258,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   // ---- responses ----
 
-  void on_watch_output(api::WatchOutput output) {
+  void on_watch_output(service::WatchOutput output) {
     if (output.error) {
       watches_->remove(output.id);
       return end_watch(output.id, *output.error, latest_state());
@@ -270,8 +270,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       return;
     }
     std::size_t bytes = 0;
-    for (const api::SharedEvent& event : output.events) {
-      bytes += api::event_size(*event, output.prev_kv);
+    for (const service::SharedEvent& event : output.events) {
+      bytes += service::event_size(*event, output.prev_kv);
     }
     const std::size_t bytes_max = account().budget().options().limits.memory / 2;
     if (!output.allows_fragments && bytes > bytes_max) {
@@ -292,7 +292,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   // Sends the events in sending_, or their next fragment. Clients join consecutive fragments, so no
   // other response may come between them. Returns true.
   bool send_events() {
-    const api::WatchOutput& output = sending_->output;
+    const service::WatchOutput& output = sending_->output;
     constexpr std::size_t encoded_per_step_max = 1024;
     SharedResponse response = sending_->response != nullptr
                                   ? std::move(*std::exchange(sending_->response, nullptr))
@@ -315,7 +315,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
         return true;
       }
       const kv::WatchEvent& event = *output.events[index];
-      const std::size_t size = api::event_size(event, output.prev_kv);
+      const std::size_t size = service::event_size(event, output.prev_kv);
       if (output.allows_fragments && bytes > 0 && bytes + size > fragment_bytes) {
         break;
       }
@@ -383,7 +383,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   const replica::ClientResponse& latest_state() const { return context().watch_feed()->header(); }
 
-  std::shared_ptr<api::WatchSet> watches_;  // Null until the first request.
+  std::shared_ptr<service::WatchSet> watches_;  // Null until the first request.
   std::int64_t next_id_ = 0;
   std::list<QueuedRequest> requests_;
   bool is_reading_revisions_ = false;

@@ -2,7 +2,7 @@
 
 #include "net/api/responses.hpp"
 #include "test/net/api/fixture.hpp"
-#include "test/net/api/watch_fixture.hpp"
+#include "test/net/service/watch_fixture.hpp"
 
 #include <doctest/doctest.h>
 

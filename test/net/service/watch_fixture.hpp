@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/api/watch_set.hpp"
+#include "net/service/watch_set.hpp"
 #include "test/net/auth/node.hpp"
 
 #include <functional>
@@ -42,9 +42,9 @@ class WatchNode : public AuthNode {
 
   replica::LeaderContact leader_contact = replica::LeaderContact::present;
   std::shared_ptr<net::ClientBudget> budget = std::make_shared<net::ClientBudget>();
-  const std::shared_ptr<api::WatchFeed> feed = std::make_shared<api::WatchFeed>(
+  const std::shared_ptr<service::WatchFeed> feed = std::make_shared<service::WatchFeed>(
       authorizer,
-      api::WatchFeedOptions{
+      service::WatchFeedOptions{
           .leader_contact = [this] { return leader_contact; },
           .call_at = [this](Instant /*time*/,
                             std::function<void()> task) { timers_.push_back(std::move(task)); }});

@@ -5,7 +5,7 @@
 
 #include <memory>
 
-namespace graftd::api {
+namespace graftd::service {
 
 // Submits `request` through `authorizer`, and again for each further page, so that a long list of
 // leases or keys holds up neither the replica nor a peer connection. `done` receives one
@@ -21,4 +21,4 @@ void read_lease_pages(std::shared_ptr<auth::AuthContext> auth_context,
                       auth::RequestOrigin origin,
                       auth::ResponseCallback done);
 
-}  // namespace graftd::api
+}  // namespace graftd::service

@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-namespace graftd::api {
+namespace graftd::service {
 
 // The forms in which a change is sent to clients.
 enum class EventEncoding : std::uint8_t {
@@ -60,4 +60,4 @@ class EncodedEvents {
 // Returns a comma, to be sent between two encoded events.
 const net::SharedOutput& shared_comma();
 
-}  // namespace graftd::api
+}  // namespace graftd::service

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/api/watch_cursor.hpp"
+#include "net/service/watch_cursor.hpp"
 
 #include <cstdint>
 #include <iterator>
@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::api {
+namespace graftd::service {
 
 // Collects the events of a large revision, which the replica returns in parts and in key order (see
 // kv::WatchRequest::accepts_parts), and restores the order of the transaction's operations.
@@ -38,4 +38,4 @@ class RevisionAssembler {
   std::map<std::uint32_t, std::vector<SharedEvent>> by_operation_;
 };
 
-}  // namespace graftd::api
+}  // namespace graftd::service

@@ -1,4 +1,4 @@
-#include "net/api/watch_set.hpp"
+#include "net/service/watch_set.hpp"
 
 #include "core/ensure.hpp"
 #include "core/replica/errors.hpp"
@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace graftd::api {
+namespace graftd::service {
 
 namespace {
 
@@ -497,4 +497,4 @@ WatchCursor* WatchSet::watch_of(const Read& read) {
              : nullptr;
 }
 
-}  // namespace graftd::api
+}  // namespace graftd::service

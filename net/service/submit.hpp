@@ -5,7 +5,7 @@
 
 #include <functional>
 
-namespace graftd::api {
+namespace graftd::service {
 
 // Submits `request` to the replica with the given timeout. `done` receives the response, which may
 // be an error, later and on the calling thread.
@@ -14,4 +14,4 @@ using SubmitFunction =
                        Duration timeout,
                        std::function<void(const replica::ClientResponse&)> done)>;
 
-}  // namespace graftd::api
+}  // namespace graftd::service

@@ -1,11 +1,11 @@
-#include "net/api/lease_pages.hpp"
+#include "net/service/lease_pages.hpp"
 
 #include "core/kv/response_size.hpp"
 #include "net/client_budget.hpp"
 
 #include <utility>
 
-namespace graftd::api {
+namespace graftd::service {
 
 namespace {
 
@@ -81,4 +81,4 @@ void read_lease_pages(std::shared_ptr<auth::AuthContext> auth_context,
   reader->read_page();
 }
 
-}  // namespace graftd::api
+}  // namespace graftd::service

@@ -1,12 +1,12 @@
-#include "net/api/watch_feed.hpp"
+#include "net/service/watch_feed.hpp"
 
-#include "net/api/watch_set.hpp"
+#include "net/service/watch_set.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <limits>
 
-namespace graftd::api {
+namespace graftd::service {
 
 namespace {
 
@@ -378,4 +378,4 @@ void WatchFeed::arm_timer() {
   });
 }
 
-}  // namespace graftd::api
+}  // namespace graftd::service

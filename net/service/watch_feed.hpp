@@ -2,11 +2,11 @@
 
 #include "core/replica/effects.hpp"
 #include "core/replica/watch_index.hpp"
-#include "net/api/encoded_events.hpp"
-#include "net/api/revision_assembler.hpp"
-#include "net/api/round_robin_queue.hpp"
-#include "net/api/watch_cursor.hpp"
 #include "net/auth/authorizer.hpp"
+#include "net/service/encoded_events.hpp"
+#include "net/service/revision_assembler.hpp"
+#include "net/service/round_robin_queue.hpp"
+#include "net/service/watch_cursor.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -37,7 +37,7 @@
 //
 // Not thread-safe: use these classes only on the Authorizer's thread.
 
-namespace graftd::api {
+namespace graftd::service {
 
 // Calls a function on the current thread at the given time.
 using CallAtFunction = std::function<void(Instant, std::function<void()>)>;
@@ -153,4 +153,4 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   std::set<Instant> alarms_;  // The pending calls of WatchFeedOptions::call_at.
 };
 
-}  // namespace graftd::api
+}  // namespace graftd::service

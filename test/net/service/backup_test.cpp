@@ -1,4 +1,4 @@
-#include "net/api/backup.hpp"
+#include "net/service/backup.hpp"
 
 #include <doctest/doctest.h>
 
@@ -11,7 +11,7 @@
 
 // Tests how a backup throttles itself to limit its effect on concurrent writes.
 
-using namespace graftd::api;
+using namespace graftd::service;
 
 namespace graftd::test {
 namespace {

@@ -1,6 +1,6 @@
-#include "net/api/encoded_events.hpp"
+#include "net/service/encoded_events.hpp"
 
-namespace graftd::api {
+namespace graftd::service {
 
 namespace {
 
@@ -47,4 +47,4 @@ const net::SharedOutput& shared_comma() {
   return comma;
 }
 
-}  // namespace graftd::api
+}  // namespace graftd::service

@@ -13,7 +13,7 @@
 
 // The state of one watch, which WatchSet and WatchFeed share. watch_feed.hpp has the overview.
 
-namespace graftd::api {
+namespace graftd::service {
 
 class WatchSet;
 
@@ -85,4 +85,4 @@ struct WatchCursor : WatchQueueHook {
   net::Charge memory_charge;
 };
 
-}  // namespace graftd::api
+}  // namespace graftd::service

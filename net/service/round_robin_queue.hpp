@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-namespace graftd::api {
+namespace graftd::service {
 
 // A queue that serves clients in turn, so that a client with many items does not delay the others.
 // The items of one client keep their order.
@@ -44,4 +44,4 @@ class RoundRobinQueue {
   std::list<typename Queues::iterator> turns_;
 };
 
-}  // namespace graftd::api
+}  // namespace graftd::service

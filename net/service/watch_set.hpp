@@ -1,10 +1,10 @@
 #pragma once
 
-#include "net/api/revision_assembler.hpp"
-#include "net/api/watch_cursor.hpp"
-#include "net/api/watch_feed.hpp"
 #include "net/auth/auth_context.hpp"
 #include "net/client_budget.hpp"
+#include "net/service/revision_assembler.hpp"
+#include "net/service/watch_cursor.hpp"
+#include "net/service/watch_feed.hpp"
 
 #include <boost/intrusive/list.hpp>
 
@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-namespace graftd::api {
+namespace graftd::service {
 
 // The next output of one watch: events, a progress report (no events), or the error that ended it.
 struct WatchOutput {
@@ -186,4 +186,4 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::optional<Instant> timer_;
 };
 
-}  // namespace graftd::api
+}  // namespace graftd::service

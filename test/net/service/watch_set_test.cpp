@@ -1,7 +1,7 @@
-#include "net/api/watch_set.hpp"
+#include "net/service/watch_set.hpp"
 
 #include "core/random.hpp"
-#include "test/net/api/watch_fixture.hpp"
+#include "test/net/service/watch_fixture.hpp"
 
 #include <doctest/doctest.h>
 
@@ -13,7 +13,7 @@
 
 // Tests WatchSet together with its WatchFeed, against a single-node replica.
 
-using namespace graftd::api;
+using namespace graftd::service;
 using namespace graftd;
 using namespace graftd::test;
 
