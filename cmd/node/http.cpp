@@ -2,10 +2,6 @@
 
 #include "cmd/logging/log.hpp"
 #include "core/ensure.hpp"
-#include "net/api/backup.hpp"
-#include "net/api/chaos.hpp"
-#include "net/api/users.hpp"
-#include "net/api/watch.hpp"
 #include "net/etcd/gateway.hpp"
 #include "net/etcd/grpc_calls.hpp"
 #include "net/etcd/methods.hpp"
@@ -13,6 +9,10 @@
 #include "net/http/fd_limit.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/json_size.hpp"
+#include "net/rest/backup.hpp"
+#include "net/rest/chaos.hpp"
+#include "net/rest/users.hpp"
+#include "net/rest/watch.hpp"
 #include "net/service/credentials.hpp"
 #include "net/service/lease_pages.hpp"
 #include "net/url_userinfo.hpp"
@@ -61,7 +61,7 @@ std::string_view name_of(event::TraceLevel trace) {
   return "";
 }
 
-api::NodeInfo make_node_info(const Options& options) {
+rest::NodeInfo make_node_info(const Options& options) {
   const replica::Options& replica = options.replica;
   const http::ServerOptions http = make_http_options(options);
   return {.version = GRAFTD_VERSION,
@@ -143,8 +143,8 @@ auth::RequiredPermission permission_for(const http::Request& request,
   if (auth_service.has_etcd_rules() && request.path == "/metrics") {
     return auth::RequiredPermission::none;
   }
-  return api::is_chaos_path(request.path) ? auth::RequiredPermission::chaos
-                                          : api::required_permission_for(request);
+  return rest::is_chaos_path(request.path) ? auth::RequiredPermission::chaos
+                                           : rest::required_permission_for(request);
 }
 
 http::Response chaos_disabled_response() {
@@ -157,13 +157,13 @@ http::Response chaos_disabled_response() {
 // Renders `result`, unless the connection is being closed. A value that is streamed counts toward
 // `account` until it has been sent, because the store may release it in the meantime.
 http::Response render_for_connection(net::ClientAccount& account,
-                                     const api::RouteContext& route,
+                                     const rest::RouteContext& route,
                                      const replica::ClientResponse& result,
-                                     const api::NodeInfo& node) {
+                                     const rest::NodeInfo& node) {
   if (account.is_gone()) {
-    return api::render_failure(kv::UnknownOutcome{"the connection is being closed"});
+    return rest::render_failure(kv::UnknownOutcome{"the connection is being closed"});
   }
-  http::Response response = api::render_response(route, result, node);
+  http::Response response = rest::render_response(route, result, node);
   if (const auto* get = std::get_if<kv::GetResponse>(&result.body);
       get != nullptr && response.next_chunk) {
     response.next_chunk =
@@ -197,8 +197,8 @@ void InFlightRequests::complete(const replica::ClientResponse& response) {
                 to_instant(std::chrono::steady_clock::now()) - request.received_at);
 }
 
-api::Limits make_api_limits(const Options& options) {
-  api::Limits limits;
+rest::Limits make_api_limits(const Options& options) {
+  rest::Limits limits;
   limits.request_bytes_max = options.replica.request_bytes_max;
   limits.pairs_max = options.replica.txn_ops_max;
   return limits;
@@ -222,20 +222,20 @@ http::ServerOptions make_http_options(const Options& options) {
   http.body_bytes_max = std::max(http.body_bytes_max, 2 * request_bytes_max);
   http.body_limit_for_path =
       [request_bytes_max](const std::string& path) -> std::optional<std::size_t> {
-    if (api::is_chaos_path(path)) {
-      return api::priority_body_bytes_max;
+    if (rest::is_chaos_path(path)) {
+      return rest::priority_body_bytes_max;
     }
     return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max(request_bytes_max)
-                                       : api::body_limit_for(path);
+                                       : rest::body_limit_for(path);
   };
   http.body_limit_flag = "-request-bytes-max";
   http.is_priority = [](const std::string& path) {
-    return api::is_chaos_path(path) || api::is_priority_path(path);
+    return rest::is_chaos_path(path) || rest::is_priority_path(path);
   };
   http.logger = logging::detail_logger(logging::Level::warn, "HTTP server problem");
   http.certificates = options.certificates;
   http.requires_client_certificate = options.requires_client_certificate();
-  http.routes = api::list_routes().size();
+  http.routes = rest::list_routes().size();
   return http;
 }
 
@@ -274,11 +274,11 @@ HttpRouter::HttpRouter(const Options& options,
 HttpRouter::AuthContextPtr HttpRouter::make_auth_context(const http::Request& request,
                                                          auth::RequiredPermission required) {
   return std::make_shared<auth::AuthContext>(
-      authorizer_, service::credentials_of(request), required, api::describe_for_audit(request));
+      authorizer_, service::credentials_of(request), required, rest::describe_for_audit(request));
 }
 
 void HttpRouter::authenticate(const http::Request& request, const http::Admission& admission) {
-  if (!serves_json_apis_ && !api::is_monitoring_path(request.path)) {
+  if (!serves_json_apis_ && !rest::is_monitoring_path(request.path)) {
     return admission.reject(http::json_error(
         404, "not_found", "--enable-grpc-gateway=false disables the JSON APIs; use gRPC"));
   }
@@ -289,9 +289,9 @@ void HttpRouter::authenticate(const http::Request& request, const http::Admissio
   const AuthContextPtr auth_context = make_auth_context(request, required);
   auth_context->authenticate(
       [auth_context, admission](const auth::AuthResult& error) {
-        error ? admission.reject(api::render_failure(*error)) : admission.accept(auth_context);
+        error ? admission.reject(rest::render_failure(*error)) : admission.accept(auth_context);
       },
-      api::timeout_of(request, limits_));
+      rest::timeout_of(request, limits_));
 }
 
 // The client may have lost its access while it was sending the body. For key requests,
@@ -304,9 +304,9 @@ void HttpRouter::handle(http::Request&& request, http::Responder&& respond) {
       std::static_pointer_cast<auth::AuthContext>(std::exchange(request.auth_context, nullptr));
   if (auth_context->required_permission() != auth::RequiredPermission::keys) {
     if (const auth::AuthResult error = auth_context->authorize_route()) {
-      return respond(api::render_failure(auth_context->audit_denial(*error)));
+      return respond(rest::render_failure(auth_context->audit_denial(*error)));
     }
-    if (api::is_chaos_path(request.path)) {
+    if (rest::is_chaos_path(request.path)) {
       return handle_chaos_request(std::move(request), std::move(respond));
     }
   }
@@ -325,7 +325,7 @@ void HttpRouter::handle(http::Request&& request, http::Responder&& respond) {
 }
 
 void HttpRouter::handle_monitoring(http::Request&& request, http::Responder&& respond) {
-  if (!api::is_monitoring_path(request.path)) {
+  if (!rest::is_monitoring_path(request.path)) {
     return respond(http::json_error(404,
                                     "not_found",
                                     "this port serves only /metrics, /health, /livez, /readyz and "
@@ -357,8 +357,8 @@ void HttpRouter::render_next() {
     next.respond(std::move(response));
     authorizer_.post([this] { render_next(); });
   };
-  next.route.kind == api::RouteKind::metrics ? callbacks_.metrics(finish)
-                                             : finish(api::render_local(next.route, node_info_));
+  next.route.kind == rest::RouteKind::metrics ? callbacks_.metrics(finish)
+                                              : finish(rest::render_local(next.route, node_info_));
 }
 
 void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&& respond) {
@@ -374,30 +374,30 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                                     bool is_monitoring) {
   const Instant received_at = to_instant(request.started_at);
   std::shared_ptr<net::ClientAccount> account = request.account;
-  auto parsed = api::parse_request(std::move(request), limits_);
+  auto parsed = rest::parse_request(std::move(request), limits_);
   if (auto* error = std::get_if<http::Response>(&parsed)) {
     respond(std::move(*error));
     return;
   }
-  auto& call = std::get<api::Call>(parsed);
+  auto& call = std::get<rest::Call>(parsed);
   call.route.is_anonymous = !is_monitoring && !auth_context->is_trusted();
   const Instant now = callbacks_.now();
   node_info_.uptime = now - started_at_;
   node_info_.time = wall_now();
-  if (call.route.kind == api::RouteKind::probe) {
+  if (call.route.kind == rest::RouteKind::probe) {
     return prober_.handle(call, now - callbacks_.last_tick(), respond);
   }
-  if (call.route.kind == api::RouteKind::metrics || call.route.kind == api::RouteKind::openapi) {
+  if (call.route.kind == rest::RouteKind::metrics || call.route.kind == rest::RouteKind::openapi) {
     return queue_rendering(auth_context->requester(), {std::move(call.route), std::move(respond)});
   }
-  if (call.route.kind == api::RouteKind::auth) {
-    return api::handle_auth_call(std::move(call), auth_context, respond);
+  if (call.route.kind == rest::RouteKind::auth) {
+    return rest::handle_auth_call(std::move(call), auth_context, respond);
   }
   if (!call.request) {
-    respond(api::render_local(call.route, node_info_));
+    respond(rest::render_local(call.route, node_info_));
     return;
   }
-  if (call.route.kind == api::RouteKind::backup) {
+  if (call.route.kind == rest::RouteKind::backup) {
     const auto submit = [this, auth_context, account](kv::Request backup_request,
                                                       Duration timeout,
                                                       InFlightRequests::ResponseCallback done) {
@@ -406,9 +406,9 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                            {.op_id = {}, .account = account},
                            std::move(done));
     };
-    return api::handle_backup(call.route, node_info_, submit, respond);
+    return rest::handle_backup(call.route, node_info_, submit, respond);
   }
-  if (call.route.kind == api::RouteKind::watch) {
+  if (call.route.kind == rest::RouteKind::watch) {
     return start_watch(auth_context, account, std::move(call), received_at, std::move(respond));
   }
   if (std::holds_alternative<kv::StatusRequest>(*call.request)) {
@@ -434,12 +434,12 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
 // come from this thread's watch feed.
 void HttpRouter::start_watch(const AuthContextPtr& auth_context,
                              const std::shared_ptr<net::ClientAccount>& account,
-                             api::Call&& call,
+                             rest::Call&& call,
                              Instant received_at,
                              http::Responder&& respond) {
   const auto& watch = std::get<kv::WatchRequest>(*call.request);
   const auto stream =
-      std::make_shared<api::WatchStream>(etcd_->watch_feed(), account, call.route.format);
+      std::make_shared<rest::WatchStream>(etcd_->watch_feed(), account, call.route.format);
   auth_context->submit(
       kv::WatchRequest{
           .range = watch.range, .is_continuation = true, .keep_from = watch.start_revision},
@@ -452,9 +452,9 @@ void HttpRouter::start_watch(const AuthContextPtr& auth_context,
             result.body = *std::move(error);
           }
         }
-        http::Response response = api::render_response(route, result, node_info_);
+        http::Response response = rest::render_response(route, result, node_info_);
         if (std::holds_alternative<kv::WatchResponse>(result.body)) {
-          response.next_chunk = std::bind_front(&api::WatchStream::next_chunk, stream);
+          response.next_chunk = std::bind_front(&rest::WatchStream::next_chunk, stream);
         }
         respond(std::move(response));
       });

@@ -4,14 +4,14 @@
 #include "cmd/node/options.hpp"
 #include "cmd/node/request_scheduler.hpp"
 #include "core/replica/effects.hpp"
-#include "net/api/probes.hpp"
-#include "net/api/responses.hpp"
-#include "net/api/routes.hpp"
 #include "net/auth/auth_context.hpp"
 #include "net/etcd/service_context.hpp"
 #include "net/grpc/call_stats.hpp"
 #include "net/http/server.hpp"
 #include "net/http/threads.hpp"
+#include "net/rest/probes.hpp"
+#include "net/rest/responses.hpp"
+#include "net/rest/routes.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -107,7 +107,7 @@ struct HttpCallbacks {
 
 // Returns the limits on key size, value size and operations per request that the HTTP API enforces
 // under `options`.
-api::Limits make_api_limits(const Options& options);
+rest::Limits make_api_limits(const Options& options);
 // Returns the limits on what the clients of a node with `options` may hold together, with the
 // connection limits reduced to fit the open file limit.
 net::ClientBudgetOptions make_budget_options(const Options& options);
@@ -153,7 +153,7 @@ class HttpRouter {
 
   // A request for the metrics or the OpenAPI document.
   struct Rendering {
-    api::RouteContext route;
+    rest::RouteContext route;
     http::Responder respond;
   };
 
@@ -167,16 +167,16 @@ class HttpRouter {
                           bool is_monitoring = false);
   void start_watch(const AuthContextPtr& auth_context,
                    const std::shared_ptr<net::ClientAccount>& account,
-                   api::Call&& call,
+                   rest::Call&& call,
                    Instant received_at,
                    http::Responder&& respond);
 
   HttpCallbacks callbacks_;
-  api::Limits limits_;
+  rest::Limits limits_;
   bool serves_json_apis_;
-  api::NodeInfo node_info_;
+  rest::NodeInfo node_info_;
   Instant started_at_;
-  api::Prober prober_;
+  rest::Prober prober_;
   auth::Authorizer authorizer_;
   std::shared_ptr<etcd::ServiceContext> etcd_;
   auth::FairQueue<Rendering> renderings_{256};

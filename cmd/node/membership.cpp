@@ -4,9 +4,9 @@
 #include "cmd/cli/credentials.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/peer_query.hpp"
-#include "net/api/routes.hpp"
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
+#include "net/rest/routes.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -240,7 +240,7 @@ AttemptResult<Joined> try_join(const HostPort& endpoint,
   const Duration timeout = std::min(options.join_timeout, join_attempt_timeout_max);
   const kv::JoinRequest join = make_own_join_request(options, identity.storage_id);
   const auto response =
-      connection.call(api::make_join_request(join, timeout), timeout + connect_timeout);
+      connection.call(rest::make_join_request(join, timeout), timeout + connect_timeout);
   if (!response) {
     return JoinError{false, response.error().message};
   }

@@ -6,7 +6,7 @@
 #include "cmd/node/certificates.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/sizing.hpp"
-#include "net/api/chaos.hpp"
+#include "net/rest/chaos.hpp"
 #include "viz/diagnosis/member_report.hpp"
 
 #include <boost/asio/post.hpp>
@@ -198,7 +198,7 @@ void RunningNode::submit(kv::Request&& request,
 }
 
 http::Response RunningNode::chaos(const http::Request& request) {
-  return api::handle_chaos(request, peers_.faults(), instant_now());
+  return rest::handle_chaos(request, peers_.faults(), instant_now());
 }
 
 RunResult RunningNode::result() const {

@@ -46,7 +46,7 @@
 //   auth_edits.hpp        Synchronous changes to a copy of an AuthState.
 //   auth_operations.hpp   Login, and reading and updating the replicated auth state.
 //
-// This module does not verify certificates (see net/tls) or parse protocol messages (see net/api
+// This module does not verify certificates (see net/tls) or parse protocol messages (see net/rest
 // and net/etcd).
 
 namespace graftd::auth {

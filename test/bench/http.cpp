@@ -1,6 +1,6 @@
-#include "net/api/responses.hpp"
-#include "net/api/routes.hpp"
 #include "net/http/header_parser.hpp"
+#include "net/rest/responses.hpp"
+#include "net/rest/routes.hpp"
 
 #include <benchmark/benchmark.h>
 #include <string>
@@ -23,7 +23,7 @@ constexpr std::string_view other_headers =
 // header, validating the header, routing, and parsing the route's parameters.
 void parse_requests(benchmark::State& state, const std::string& header, const std::string& body) {
   const http::ServerOptions options;
-  const api::Limits limits;
+  const rest::Limits limits;
   for (auto _ : state) {
     http::HeaderScanner scanner;
     if (scanner.scan(header) != http::HeaderScanner::Status::complete) {
@@ -38,8 +38,8 @@ void parse_requests(benchmark::State& state, const std::string& header, const st
       break;
     }
     parsed_header->request.body = body;
-    auto call = api::parse_request(std::move(parsed_header->request), limits);
-    if (!std::holds_alternative<api::Call>(call)) {
+    auto call = rest::parse_request(std::move(parsed_header->request), limits);
+    if (!std::holds_alternative<rest::Call>(call)) {
       state.SkipWithError("the request was refused");
       break;
     }
@@ -63,24 +63,24 @@ void parse_get(benchmark::State& state) {
       state, "GET /key/bench-1234 HTTP/1.1\r\n" + std::string(other_headers) + "\r\n", "");
 }
 
-void render(benchmark::State& state, const api::RouteContext& route, const kv::Response& body) {
-  const api::NodeInfo info{.version = "0.1.0", .limits = {}, .settings = {}};
+void render(benchmark::State& state, const rest::RouteContext& route, const kv::Response& body) {
+  const rest::NodeInfo info{.version = "0.1.0", .limits = {}, .settings = {}};
   const replica::ClientResponse client_response{
       .id = {1}, .body = body, .term = {2}, .applied_index = {1000}, .leader = NodeId{"node0"}};
   for (auto _ : state) {
-    http::Response response = api::render_response(route, client_response, info);
+    http::Response response = rest::render_response(route, client_response, info);
     benchmark::DoNotOptimize(response);
   }
   state.SetItemsProcessed(state.iterations());
 }
 
 void render_put(benchmark::State& state) {
-  render(state, {.kind = api::RouteKind::put, .key = {}}, kv::AppliedResponse{{1000}});
+  render(state, {.kind = rest::RouteKind::put, .key = {}}, kv::AppliedResponse{{1000}});
 }
 
 void render_get(benchmark::State& state) {
   render(state,
-         {.kind = api::RouteKind::get, .key = "bench-1234"},
+         {.kind = rest::RouteKind::get, .key = "bench-1234"},
          kv::GetResponse{std::string(100, 'v'), {900}});
 }
 

@@ -6,7 +6,7 @@ function(graftd_add_fuzzer name)
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
 endfunction()
 
-graftd_add_fuzzer(http graftd_net_http graftd_net_api)
+graftd_add_fuzzer(http graftd_net_http graftd_net_rest)
 graftd_add_fuzzer(etcd graftd_net_etcd graftd_core_replica)
 graftd_add_fuzzer(frames graftd_core graftd_fmt)
 target_sources(fuzz_frames PRIVATE ${PROJECT_SOURCE_DIR}/net/peers/frame.cpp)

@@ -2,8 +2,8 @@
 // connection.
 
 #include "core/ensure.hpp"
-#include "net/api/responses.hpp"
-#include "net/api/routes.hpp"
+#include "net/rest/responses.hpp"
+#include "net/rest/routes.hpp"
 #include "test/fuzz/fuzz.hpp"
 #include "test/fuzz/loopback.hpp"
 
@@ -14,13 +14,13 @@ namespace {
 
 // Responds as a node would, except that requests that need a replica get an empty response.
 void handle_request(const http::Request& request, const http::Responder& respond) {
-  const auto call = api::parse_request(request, {});
+  const auto call = rest::parse_request(request, {});
   if (const auto* error = std::get_if<http::Response>(&call)) {
     ensure(error->status >= 400, "a request that cannot be parsed gets an error status");
     return respond(*error);
   }
-  const auto& parsed = std::get<api::Call>(call);
-  respond(parsed.request ? http::Response{} : api::render_local(parsed.route, {}));
+  const auto& parsed = std::get<rest::Call>(call);
+  respond(parsed.request ? http::Response{} : rest::render_local(parsed.route, {}));
 }
 
 }  // namespace
@@ -28,7 +28,7 @@ void handle_request(const http::Request& request, const http::Responder& respond
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static graftd::fuzz::LoopbackServer server(
-      {.body_bytes_max = 1 << 16, .body_limit_for_path = graftd::api::body_limit_for},
+      {.body_bytes_max = 1 << 16, .body_limit_for_path = graftd::rest::body_limit_for},
       graftd::fuzz::handle_request);
   const std::string received =
       server.exchange(graftd::fuzz::as_string_view(data, size), [] { return false; });

@@ -3,7 +3,7 @@
 #include "cmd/node/http.hpp"
 #include "cmd/node/node.hpp"
 #include "core/replica/write_throttle.hpp"
-#include "net/api/routes.hpp"
+#include "net/rest/routes.hpp"
 #include "store/heap.hpp"
 
 #include <algorithm>
@@ -146,8 +146,8 @@ void add_requests(metrics::TextWriter& out, const MetricsInput& input) {
 void add_http(metrics::TextWriter& out, const http::ServerStats& http) {
   constexpr std::array<std::string_view, http::LatencyMetrics::status_classes> statuses = {
       "other", "1xx", "2xx", "3xx", "4xx", "5xx"};
-  std::vector<api::RouteInfo> routes = api::list_routes();
-  routes.insert(routes.begin(), api::RouteInfo{"other", "other"});
+  std::vector<rest::RouteInfo> routes = rest::list_routes();
+  routes.insert(routes.begin(), rest::RouteInfo{"other", "other"});
   out.histogram("graftd_http_request_duration_seconds",
                 "Latency of HTTP requests, from the first request byte to the last response byte.");
   for (std::size_t route = 0; route < routes.size(); ++route) {

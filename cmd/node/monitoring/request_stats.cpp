@@ -1,7 +1,7 @@
 #include "cmd/node/monitoring/request_stats.hpp"
 
 #include "core/replica/request_traits.hpp"
-#include "net/api/responses.hpp"
+#include "net/rest/responses.hpp"
 
 #include <variant>
 
@@ -44,9 +44,9 @@ void RequestStats::record(RequestKind kind, const kv::Response& response, Durati
     key_requests_.observe(elapsed);
   }
   if (const auto* error = std::get_if<kv::Error>(&response)) {
-    ++failures_[api::name_of(error->code)];
+    ++failures_[rest::name_of(error->code)];
   } else if (std::holds_alternative<kv::UnknownOutcome>(response)) {
-    ++failures_[api::outcome_unknown_code];
+    ++failures_[rest::outcome_unknown_code];
   } else {
     latencies_.at(static_cast<std::size_t>(kind)).observe(elapsed);
   }

@@ -1,7 +1,7 @@
 #include "cmd/node/monitoring/metrics.hpp"
 
-#include "net/api/routes.hpp"
 #include "net/metrics/process.hpp"
+#include "net/rest/routes.hpp"
 #include "test/support.hpp"
 
 #include <doctest/doctest.h>
@@ -33,7 +33,7 @@ std::string leader_metrics() {
   requests.record(RequestKind::read, kv::UnknownOutcome{}, std::chrono::seconds(5));
   const net::Histogram syncs;
   const net::ClientBudget budget;
-  http::LatencyMetrics latencies(api::list_routes().size());
+  http::LatencyMetrics latencies(rest::list_routes().size());
   latencies.observe(1, 200, std::chrono::milliseconds(4));
   const MetricsInput stats{
       .options = options,

@@ -1,0 +1,44 @@
+#pragma once
+
+#include "net/http/message.hpp"
+#include "net/peers/link_faults.hpp"
+
+#include <string>
+#include <string_view>
+#include <variant>
+
+// The fault injection API of a node that was started with -chaos. It injects faults into the node's
+// connections to its peers.
+//
+//   PUT    /chaos/links/{id}   adds a fault, or replaces the one with that ID
+//   DELETE /chaos/links/{id}   removes a fault
+//   DELETE /chaos              removes all faults
+//   GET    /chaos              lists the active faults: {"faults":[{"id":…,…,"counts":{…}}]}
+//
+// Any other path below /chaos returns 404.
+
+namespace graftd::rest {
+
+// Returns true if `path` is /chaos or lies below it, and so belongs to the fault injection API.
+bool is_chaos_path(std::string_view path);
+
+// Serves a request to the fault injection API (/chaos): lists, adds or removes link faults in
+// `faults`. Returns the JSON result or an error response. Fault TTLs are measured from `now`.
+http::Response handle_chaos(const http::Request& request, peers::LinkFaults& faults, Instant now);
+
+// The reason why parse_link_fault() rejected a fault as invalid or unsupported.
+struct LinkFaultError {
+  std::string message;  // Human-readable.
+};
+
+// Parses the JSON description of a fault on a peer connection, or returns the first error:
+//
+//   {"peer":"node1","direction":"out","rpc":"append","delay_ns":…,"jitter_ns":…,"drop":0.1,
+//    "duplicate":0.01,"reorder":0.05,"mode":"drop","ttl_ns":…,"seed":…}
+//
+// "peer" and at least one effect are required. "drop", "duplicate" and "reorder" are probabilities
+// from 0 to 1. "cut":true, or "mode":"drop" without another effect, drops all messages. The default
+// random seed is a hash of `json`, so the same description reproduces the same behavior.
+std::variant<peers::LinkFault, LinkFaultError> parse_link_fault(std::string_view json);
+
+}  // namespace graftd::rest

@@ -1,0 +1,29 @@
+#pragma once
+
+#include "net/rest/route_request.hpp"
+
+#include <optional>
+#include <utility>
+#include <variant>
+
+namespace graftd::rest {
+
+// Parses the request's `Idempotency-Key: CLIENT:NUMBER` header into the session key that
+// deduplicates retries of a write. Returns nullopt if the header is absent, or a 400 response if it
+// is malformed or repeated.
+std::variant<std::optional<kv::SessionKey>, http::Response> parse_idempotency_key(
+    const RouteRequest& input);
+
+// Returns `write`, a put, delete or transaction request, with its `session` set from the
+// Idempotency-Key header, if there is one. Returns a 400 response if that header is invalid.
+template <class Write>
+ParseResult with_session(const RouteRequest& input, Write write) {
+  auto session = parse_idempotency_key(input);
+  if (http::Response* error = std::get_if<http::Response>(&session)) {
+    return std::move(*error);
+  }
+  write.session = std::get<std::optional<kv::SessionKey>>(std::move(session));
+  return write;
+}
+
+}  // namespace graftd::rest

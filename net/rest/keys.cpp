@@ -1,0 +1,202 @@
+#include "net/rest/keys.hpp"
+
+#include "net/rest/body_parser.hpp"
+#include "net/rest/idempotency_key.hpp"
+#include "net/rest/leases.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace graftd::rest {
+
+namespace {
+
+std::optional<http::Response> validate_key(const std::string& key) {
+  if (key.empty()) {
+    return http::bad_request("the key is missing; put it after the last '/', as in /key/user");
+  }
+  return std::nullopt;
+}
+
+constexpr std::string_view invalid_revision_message =
+    "revision must be 1 or more, such as the X-Graftd-Revision of an earlier response";
+
+constexpr std::string_view if_match = "if-match";
+constexpr std::string_view if_none_match = "if-none-match";
+
+bool has_precondition(const RouteRequest& input) {
+  return input.http_request.header(if_match) != nullptr ||
+         input.http_request.header(if_none_match) != nullptr;
+}
+
+// Converts the conditional header into a comparison, or returns nullopt if it is invalid.
+// Requires: has_precondition(input).
+//   If-Match: "7"      the key's mod revision is 7
+//   If-Match: *        the key exists
+//   If-None-Match: *   the key does not exist
+std::optional<kv::Comparison> parse_precondition(const RouteRequest& input) {
+  const std::string* match = input.http_request.header(if_match);
+  const std::string* none_match = input.http_request.header(if_none_match);
+  kv::Comparison condition{.range = kv::single_key_range(input.path_param),
+                           .target = kv::CompareTarget::version,
+                           .value = {}};
+  if (match == nullptr) {
+    return *none_match == "*" ? std::optional(condition) : std::nullopt;
+  }
+  if (none_match != nullptr) {
+    return std::nullopt;
+  }
+  if (*match == "*") {
+    condition.relation = kv::Relation::greater;
+    return condition;
+  }
+  std::string_view etag = *match;
+  if (etag.size() < 2 || etag.front() != '"' || etag.back() != '"') {
+    return std::nullopt;
+  }
+  etag = etag.substr(1, etag.size() - 2);
+  condition.target = kv::CompareTarget::mod_revision;
+  return parse_number(etag, condition.number) ? std::optional(condition) : std::nullopt;
+}
+
+// Builds a transaction that executes `writes` if the request has no precondition or the
+// precondition is true. Otherwise it reads the key, so that the 412 response can report its
+// revision.
+ParseResult make_conditional_write(const RouteRequest& input, std::vector<kv::Operation> writes) {
+  const std::optional<kv::Comparison> condition =
+      has_precondition(input) ? parse_precondition(input) : std::nullopt;
+  if (has_precondition(input) && !condition) {
+    return http::bad_request(
+        "a condition must be If-Match with a quoted revision (like \"7\") or *, or If-None-Match: "
+        "*; nothing was written");
+  }
+  input.format.conditional = true;
+  kv::TxnRequest request;
+  if (condition) {
+    request.txn.comparisons.push_back(*condition);
+  }
+  request.txn.then_ops = std::move(writes);
+  request.txn.else_ops.push_back(kv::RangeOp{kv::single_key_range(input.path_param), 0});
+  return with_session(input, std::move(request));
+}
+
+}  // namespace
+
+ParseResult parse_put(const RouteRequest& input) {
+  auto pairs = parse_pairs(input.http_request.body, input.limits);
+  if (http::Response* error = std::get_if<http::Response>(&pairs)) {
+    return std::move(*error);
+  }
+  return with_session(input, kv::PutRequest{std::move(std::get<std::vector<kv::PutOp>>(pairs))});
+}
+
+ParseResult parse_put_raw(const RouteRequest& input) {
+  if (auto error = validate_key(input.path_param)) {
+    return *std::move(error);
+  }
+  if (input.path_param.size() + input.http_request.body.size() > input.limits.request_bytes_max) {
+    return pair_too_large_error(input.limits);
+  }
+  auto lease_option = parse_lease_option(input);
+  if (http::Response* error = std::get_if<http::Response>(&lease_option)) {
+    return std::move(*error);
+  }
+  auto& [writes, lease] = std::get<LeaseOption>(lease_option);
+  kv::PutOp op{input.path_param, std::move(input.http_request.body), lease};
+  input.format.prev_kv = find_parameter(input, "prev") != nullptr;
+  if (has_precondition(input) || lease != LeaseId{} || input.format.prev_kv) {
+    if (input.format.prev_kv) {
+      writes.emplace_back(kv::RangeOp{kv::single_key_range(input.path_param), 0});
+    }
+    writes.emplace_back(std::move(op));
+    return make_conditional_write(input, std::move(writes));
+  }
+  kv::PutRequest put;
+  put.pairs.push_back(std::move(op));
+  return with_session(input, std::move(put));
+}
+
+ParseResult parse_get(const RouteRequest& input) {
+  if (auto error = validate_key(input.path_param)) {
+    return *std::move(error);
+  }
+  const std::string* revision = find_parameter(input, "revision");
+  input.format.json = find_parameter(input, "json") != nullptr;
+  if (revision == nullptr && !input.format.json) {
+    return with_consistency(input, kv::GetRequest{.key = input.path_param});
+  }
+  kv::RangeRequest request{.range = kv::single_key_range(input.path_param)};
+  if (revision != nullptr && !parse_number(*revision, request.revision.value)) {
+    return http::bad_request(invalid_revision_message);
+  }
+  return with_consistency(input, std::move(request));
+}
+
+ParseResult parse_delete(const RouteRequest& input) {
+  if (auto error = validate_key(input.path_param)) {
+    return *std::move(error);
+  }
+  if (has_precondition(input)) {
+    std::vector<kv::Operation> writes;
+    writes.emplace_back(kv::DeleteRangeOp{kv::single_key_range(input.path_param)});
+    return make_conditional_write(input, std::move(writes));
+  }
+  return with_session(input, kv::DeleteRequest{input.path_param});
+}
+
+ParseResult parse_range(const RouteRequest& input) {
+  const std::string* prefix = find_parameter(input, "prefix");
+  kv::RangeRequest request{.range = kv::prefix_range(prefix == nullptr ? "" : *prefix),
+                           .paging = kv::Paging::truncated};
+  if (const std::string* after = find_parameter(input, "after")) {
+    request.range.from = std::max(request.range.from, *kv::single_key_range(*after).to);
+  }
+  if (const std::string* limit = find_parameter(input, "limit");
+      limit != nullptr && !parse_number(*limit, request.limit)) {
+    return http::bad_request("limit must be a number of keys, 1 or more");
+  }
+  if (const std::string* revision = find_parameter(input, "revision");
+      revision != nullptr && !parse_number(*revision, request.revision.value)) {
+    return http::bad_request(invalid_revision_message);
+  }
+  input.format.ndjson = accepts_ndjson(input.http_request);
+  input.format.keys_only = find_parameter(input, "keys") != nullptr;
+  input.format.count_only = find_parameter(input, "count") != nullptr;
+  request.keys_only = input.format.keys_only;
+  request.mode = input.format.count_only ? kv::RangeMode::count : kv::RangeMode::keys;
+  return with_consistency(input, std::move(request));
+}
+
+ParseResult parse_compact(const RouteRequest& input) {
+  kv::CompactRequest compaction;
+  if (const std::string* revision = find_parameter(input, "revision")) {
+    if (!parse_number(*revision, compaction.revision.emplace().value)) {
+      return http::bad_request(
+          "revision must be 1 or more: the oldest revision to keep (default: the current one)");
+    }
+  }
+  return compaction;
+}
+
+ParseResult parse_delete_prefix(const RouteRequest& input) {
+  const std::string* prefix = find_parameter(input, "prefix");
+  if (prefix == nullptr) {
+    return http::bad_request(
+        "prefix is required: /v1/kv?prefix=TEXT deletes the keys that begin with TEXT, and an "
+        "empty prefix= deletes all keys; nothing was deleted");
+  }
+  kv::DeleteRangeOp op{.range = kv::prefix_range(*prefix)};
+  if (const std::string* limit = find_parameter(input, "limit");
+      limit != nullptr && !parse_number(*limit, op.limit)) {
+    return http::bad_request("limit must be a number of keys, 1 or more; nothing was deleted");
+  }
+  kv::TxnRequest request;
+  request.txn.then_ops.emplace_back(std::move(op));
+  return with_session(input, std::move(request));
+}
+
+}  // namespace graftd::rest

@@ -1,0 +1,28 @@
+#include "net/rest/route_request.hpp"
+
+#include "core/duration.hpp"
+
+#include <charconv>
+
+namespace graftd::rest {
+
+bool parse_number(std::string_view text, std::uint64_t& number, std::uint64_t min) {
+  const char* const end = text.data() + text.size();
+  const auto [parsed_end, ec] = std::from_chars(text.data(), end, number);
+  return ec == std::errc{} && parsed_end == end && number >= min;
+}
+
+std::optional<Duration> parse_duration_param(std::string_view text) {
+  constexpr std::chrono::hours duration_max(24 * 365 * 100);
+  const auto parsed = parse_duration(text);
+  const auto* duration = std::get_if<std::chrono::nanoseconds>(&parsed);
+  const bool is_valid = duration != nullptr && *duration <= duration_max;
+  return is_valid ? std::optional(std::chrono::duration_cast<Duration>(*duration)) : std::nullopt;
+}
+
+bool accepts_ndjson(const http::Request& request) {
+  const std::string* accept = request.header("accept");
+  return accept != nullptr && accept->find("application/x-ndjson") != std::string::npos;
+}
+
+}  // namespace graftd::rest

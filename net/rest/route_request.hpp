@@ -1,0 +1,67 @@
+#pragma once
+
+#include "core/kv/request.hpp"
+#include "net/http/message.hpp"
+#include "net/rest/routes.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+// The input and result types of the route parsers, and helpers that the parsers share.
+
+namespace graftd::rest {
+
+// The input of a route's parser: an HTTP request that has been matched to the route. The references
+// are valid only during the parser's call.
+struct RouteRequest {
+  http::Request& http_request;  // The parser may move the body out.
+  const http::Headers& query;   // The percent-decoded query parameters.
+  std::string path_param;       // The percent-decoded text that matched the pattern's '*'.
+  const Limits& limits;
+  ResponseFormat& format;  // Output: the parser records how to render the response.
+};
+
+// The result of a route's parser: a request for the replica, an error response for the client, or
+// monostate if the route is served without a replica request.
+using ParseResult = std::variant<std::monostate, kv::Request, http::Response>;
+
+// Returns the value of the first query parameter called `name`, or null if there is none. A
+// parameter without a value yields an empty string.
+inline const std::string* find_parameter(const RouteRequest& input, std::string_view name) {
+  const auto found = std::find_if(input.query.begin(), input.query.end(), [name](const auto& pair) {
+    return pair.first == name;
+  });
+  return found == input.query.end() ? nullptr : &found->second;
+}
+
+// Parses all of `text` as an unsigned decimal number into `number`. Returns false if `text` is not
+// such a number or the number is less than `min`, so 0 is rejected by default. `number` may be
+// overwritten even on failure.
+bool parse_number(std::string_view text, std::uint64_t& number, std::uint64_t min = 1);
+
+// Parses a duration with units, such as "500ms" or "1m30s" (see parse_duration() in
+// core/duration.hpp). Returns nullopt if `text` is invalid or exceeds 100 years.
+std::optional<Duration> parse_duration_param(std::string_view text);
+
+// Returns true if the Accept header asks for newline-delimited JSON (application/x-ndjson).
+bool accepts_ndjson(const http::Request& request);
+
+// Returns the read `request` with its consistency set from the ?level parameter: "linearizable"
+// (the default) or "local". Returns a 400 response for any other level.
+template <class ReadRequest>
+ParseResult with_consistency(const RouteRequest& input, ReadRequest request) {
+  const std::string* level = find_parameter(input, "level");
+  const bool is_local = level != nullptr && *level == "local";
+  if (level != nullptr && !is_local && *level != "linearizable") {
+    return http::bad_request("level must be \"linearizable\" (the default) or \"local\"");
+  }
+  request.consistency = is_local ? kv::ReadConsistency::local : kv::ReadConsistency::linearizable;
+  return request;
+}
+
+}  // namespace graftd::rest

@@ -1,0 +1,461 @@
+#include "net/rest/routes.hpp"
+
+#include "core/json_writer.hpp"
+#include "net/rest/backup.hpp"
+#include "net/rest/body_parser.hpp"
+#include "net/rest/keys.hpp"
+#include "net/rest/leases.hpp"
+#include "net/rest/not_found_hints.hpp"
+#include "net/rest/responses.hpp"
+#include "net/rest/transaction.hpp"
+#include "net/rest/users.hpp"
+#include "net/rest/watch.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <limits>
+#include <string_view>
+
+namespace graftd::rest {
+
+namespace {
+
+ParseResult parse_nothing(const RouteRequest& /*request*/) { return std::monostate{}; }
+
+ParseResult parse_status(const RouteRequest& input) {
+  const std::string* entry = find_parameter(input, "entry");
+  kv::StatusRequest status;
+  if (entry != nullptr && !parse_number(*entry, status.entry_index.value)) {
+    return http::bad_request("entry must be a log index, 1 or more");
+  }
+  return status;
+}
+
+ParseResult parse_member_list(const RouteRequest& input) {
+  return with_consistency(input, kv::MembersRequest{});
+}
+
+ParseResult parse_join(const RouteRequest& input) {
+  auto join = parse_join_body(input.http_request.body, input.limits);
+  if (http::Response* error = std::get_if<http::Response>(&join)) {
+    return std::move(*error);
+  }
+  return std::move(std::get<kv::JoinRequest>(join));
+}
+
+ParseResult parse_member_add(const RouteRequest& input) {
+  auto member = parse_add_member_body(input.http_request.body, input.limits);
+  if (http::Response* error = std::get_if<http::Response>(&member)) {
+    return std::move(*error);
+  }
+  return std::move(std::get<kv::JoinRequest>(member));
+}
+
+// The rest of the path is "<id>/promote".
+ParseResult parse_member_promote(const RouteRequest& input) {
+  constexpr std::string_view suffix = "/promote";
+  const std::string_view path = input.path_param;
+  const std::string_view id = path.substr(0, path.size() - std::min(suffix.size(), path.size()));
+  if (!path.ends_with(suffix) || !is_valid_node_id(id, input.limits)) {
+    return http::bad_request("use POST /v1/members/<id>/promote, as in /v1/members/node2/promote");
+  }
+  return kv::PromoteRequest{{std::string(id)}};
+}
+
+ParseResult parse_member_remove(const RouteRequest& input) {
+  if (input.path_param.empty()) {
+    return http::bad_request(
+        "the member ID is missing; put it after the last '/', as in /v1/members/node2");
+  }
+  if (!is_valid_node_id(input.path_param, input.limits)) {
+    return http::bad_request(fmt::format(
+        "the member ID is invalid; it must be 1 to {} letters, digits, '.', '_' or '-', "
+        "and must not begin with '-'",
+        input.limits.node_id_bytes_max));
+  }
+  return kv::RemoveRequest{{input.path_param}};
+}
+
+ParseResult parse_transfer(const RouteRequest& input) {
+  const std::string* to = find_parameter(input, "to");
+  if (to == nullptr) {
+    return kv::TransferRequest{};
+  }
+  if (!is_valid_node_id(*to, input.limits)) {
+    return http::bad_request("\"to\" must be a member ID or be omitted");
+  }
+  return kv::TransferRequest{NodeId{*to}};
+}
+
+// A row of the route table. A pattern that ends in '*' matches any suffix, including slashes.
+struct Route {
+  std::string_view method;
+  std::string_view pattern;
+  auth::RequiredPermission required;
+  RouteKind kind;
+  ParseResult (*parse)(const RouteRequest&);
+  std::string_view parameters = {};  // Space-separated query parameters, other than `timeout`.
+  bool accepts_body = true;          // Relevant only for POST and PUT.
+  void (*auth_handler)(const AuthCall&) = nullptr;
+};
+
+constexpr Route auth_route(std::string_view method,
+                           std::string_view pattern,
+                           auth::RequiredPermission required,
+                           void (*auth_handler)(const AuthCall&)) {
+  return {method, pattern, required, RouteKind::auth, parse_nothing, {}, true, auth_handler};
+}
+
+constexpr Route probe_route(std::string_view path, std::string_view parameters = "verbose") {
+  return {"GET", path, auth::RequiredPermission::none, RouteKind::probe, parse_nothing, parameters};
+}
+
+constexpr std::array routes = {
+    Route{"POST", "/key", auth::RequiredPermission::keys, RouteKind::put, parse_put},
+    Route{"GET", "/key/*", auth::RequiredPermission::keys, RouteKind::get, parse_get, "level"},
+    Route{"DELETE", "/key/*", auth::RequiredPermission::keys, RouteKind::delete_key, parse_delete},
+    Route{"GET",
+          "/v1/kv/*",
+          auth::RequiredPermission::keys,
+          RouteKind::get_raw,
+          parse_get,
+          "level revision json"},
+    Route{"PUT",
+          "/v1/kv/*",
+          auth::RequiredPermission::keys,
+          RouteKind::put_raw,
+          parse_put_raw,
+          "ttl lease prev"},
+    Route{
+        "DELETE", "/v1/kv/*", auth::RequiredPermission::keys, RouteKind::delete_key, parse_delete},
+    Route{"GET",
+          "/v1/kv",
+          auth::RequiredPermission::keys,
+          RouteKind::range,
+          parse_range,
+          "prefix limit after keys count revision level"},
+    Route{"DELETE",
+          "/v1/kv",
+          auth::RequiredPermission::keys,
+          RouteKind::delete_prefix,
+          parse_delete_prefix,
+          "prefix limit"},
+    Route{"GET",
+          "/v1/watch",
+          auth::RequiredPermission::keys,
+          RouteKind::watch,
+          parse_watch,
+          "key prefix start_revision prev_kv progress_interval"},
+    Route{"POST", "/v1/txn", auth::RequiredPermission::keys, RouteKind::txn, parse_txn_request},
+    Route{"POST",
+          "/v1/compact",
+          auth::RequiredPermission::admin,
+          RouteKind::compact,
+          parse_compact,
+          "revision",
+          false},
+    Route{"GET", "/v1/snapshot", auth::RequiredPermission::admin, RouteKind::backup, parse_backup},
+    Route{"POST",
+          "/v1/leases",
+          auth::RequiredPermission::keys,
+          RouteKind::grant_lease,
+          parse_lease_grant,
+          "ttl id",
+          false},
+    Route{"GET",
+          "/v1/leases",
+          auth::RequiredPermission::observe,
+          RouteKind::leases,
+          parse_lease_list},
+    Route{"GET", "/v1/leases/*", auth::RequiredPermission::keys, RouteKind::lease, parse_lease_get},
+    Route{"DELETE",
+          "/v1/leases/*",
+          auth::RequiredPermission::keys,
+          RouteKind::revoke_lease,
+          parse_lease_revoke},
+    Route{"POST",
+          "/v1/leases/*",
+          auth::RequiredPermission::keys,
+          RouteKind::keep_alive,
+          parse_lease_keep_alive,
+          {},
+          false},
+    Route{"POST", "/join", auth::RequiredPermission::join, RouteKind::join, parse_join},
+    Route{"GET",
+          "/v1/status",
+          auth::RequiredPermission::observe,
+          RouteKind::status,
+          parse_status,
+          "entry"},
+    Route{"GET",
+          "/v1/members",
+          auth::RequiredPermission::observe,
+          RouteKind::members,
+          parse_member_list,
+          "level"},
+    Route{"POST",
+          "/v1/members",
+          auth::RequiredPermission::admin,
+          RouteKind::add_member,
+          parse_member_add},
+    Route{"DELETE",
+          "/v1/members/*",
+          auth::RequiredPermission::admin,
+          RouteKind::remove_member,
+          parse_member_remove},
+    Route{"POST",
+          "/v1/members/*",
+          auth::RequiredPermission::admin,
+          RouteKind::promote_member,
+          parse_member_promote,
+          {},
+          false},
+    Route{"GET", "/v1/leader", auth::RequiredPermission::observe, RouteKind::leader, parse_status},
+    Route{"POST",
+          "/v1/leader/transfer",
+          auth::RequiredPermission::admin,
+          RouteKind::transfer,
+          parse_transfer,
+          "to",
+          false},
+    probe_route("/livez", "verbose exclude"),
+    probe_route("/readyz", "verbose exclude"),
+    probe_route("/health", "serializable exclude"),
+    probe_route("/livez/serializable_read"),
+    probe_route("/readyz/data_corruption"),
+    probe_route("/readyz/serializable_read"),
+    probe_route("/readyz/linearizable_read"),
+    probe_route("/readyz/non_learner"),
+    Route{"GET", "/version", auth::RequiredPermission::none, RouteKind::version, parse_nothing},
+    Route{"GET", "/metrics", auth::RequiredPermission::observe, RouteKind::metrics, parse_nothing},
+    Route{
+        "GET", "/openapi.json", auth::RequiredPermission::none, RouteKind::openapi, parse_nothing},
+    auth_route("POST", "/v1/login", auth::RequiredPermission::none, handle_login),
+    auth_route("GET", "/v1/login", auth::RequiredPermission::authenticated, handle_whoami),
+    auth_route("DELETE", "/v1/login", auth::RequiredPermission::authenticated, handle_logout),
+    auth_route("GET", "/v1/users", auth::RequiredPermission::admin, handle_list_users),
+    auth_route("PUT", "/v1/users/*", auth::RequiredPermission::admin, handle_set_user),
+    auth_route("DELETE", "/v1/users/*", auth::RequiredPermission::admin, handle_remove_user),
+    auth_route("GET", "/v1/roles", auth::RequiredPermission::admin, handle_list_roles),
+    auth_route("PUT", "/v1/roles/*", auth::RequiredPermission::admin, handle_set_role),
+    auth_route("DELETE", "/v1/roles/*", auth::RequiredPermission::admin, handle_remove_role),
+    auth_route("GET", "/v1/tokens", auth::RequiredPermission::admin, handle_list_tokens),
+    auth_route("POST", "/v1/tokens", auth::RequiredPermission::admin, handle_create_token),
+    auth_route("DELETE", "/v1/tokens/*", auth::RequiredPermission::admin, handle_revoke_token),
+};
+
+// Returns the undecoded part of `path` that the pattern's '*' matches, an empty string for a match
+// without '*', or nullopt if `path` does not match.
+std::optional<std::string_view> match_path(std::string_view pattern, std::string_view path) {
+  if (!pattern.ends_with('*')) {
+    return pattern == path ? std::optional(std::string_view{}) : std::nullopt;
+  }
+  pattern.remove_suffix(1);
+  return path.starts_with(pattern) ? std::optional(path.substr(pattern.size())) : std::nullopt;
+}
+
+// Responds to a request that matches no route: with the allowed methods for OPTIONS, 405 if only
+// the method is wrong, and 404 otherwise.
+http::Response render_unmatched(const http::Request& request) {
+  std::string allowed;
+  for (const Route& route : routes) {
+    if (match_path(route.pattern, request.path)) {
+      allowed += allowed.empty() ? "" : ", ";
+      allowed += route.method == "GET" ? "GET, HEAD" : route.method;
+    }
+  }
+  const bool is_server_wide = request.path == "/" || request.path == "*";
+  if (request.method == "OPTIONS" && (is_server_wide || !allowed.empty())) {
+    return http::options_response(is_server_wide ? "GET, HEAD, POST, PUT, DELETE" : allowed);
+  }
+  if (allowed.empty()) {
+    return http::json_error(404, "not_found", not_found_message(request.path));
+  }
+  http::Response response =
+      http::json_error(405,
+                       "method_not_allowed",
+                       fmt::format("{} accepts {}, not {}", request.path, allowed, request.method));
+  response.headers.emplace_back("Allow", allowed);
+  return response;
+}
+
+const Route* find_route(const http::Request& request) {
+  const std::string_view method =
+      request.method == "HEAD" ? "GET" : std::string_view(request.method);
+  const auto* found = std::find_if(routes.begin(), routes.end(), [&](const Route& route) {
+    return route.method == method && match_path(route.pattern, request.path);
+  });
+  return found == routes.end() ? nullptr : found;
+}
+
+std::string format_seconds(Duration duration) {
+  return fmt::format("{}s", std::chrono::duration_cast<std::chrono::seconds>(duration).count());
+}
+
+// Converts "a b c" to "a, b, c".
+std::string join_with_commas(std::string_view list) {
+  std::string text;
+  for (const char c : list) {
+    text += c == ' ' ? ", " : std::string(1, c);
+  }
+  return text;
+}
+
+bool list_contains(std::string_view name, std::string_view list) {
+  return !name.empty() &&
+         (fmt::format(" {} ", list)).find(fmt::format(" {} ", name)) != std::string::npos;
+}
+
+// Returns nullopt if `text` is not a valid value of the parameter `timeout`.
+std::optional<Duration> parse_timeout(const std::string& text, const Limits& limits) {
+  const std::optional<Duration> timeout = parse_duration_param(text);
+  return timeout && *timeout > Duration::zero() && *timeout <= limits.timeout_max ? timeout
+                                                                                  : std::nullopt;
+}
+
+// Sets the timeout and trace ID of `call`. Returns a 400 response if one of them is invalid, or if
+// the query has a parameter other than `timeout` and those in `parameters`.
+std::optional<http::Response> parse_common_options(Call& call,
+                                                   const RouteRequest& input,
+                                                   std::string_view parameters) {
+  for (const auto& [name, value] : input.query) {
+    if (name != "timeout" && !list_contains(name, parameters)) {
+      return http::bad_request(
+          fmt::format("unknown parameter \"{}\"; valid parameters: {}",
+                      name,
+                      parameters.empty() ? "timeout" : "timeout, " + join_with_commas(parameters)));
+    }
+  }
+  call.timeout = input.limits.timeout_default;
+  if (const std::string* text = find_parameter(input, "timeout")) {
+    const std::optional<Duration> timeout = parse_timeout(*text, input.limits);
+    if (!timeout) {
+      return http::bad_request("timeout must be a duration like 500ms, 1.5s or 1m, and at most " +
+                               format_seconds(input.limits.timeout_max));
+    }
+    call.timeout = *timeout;
+  }
+  if (const std::string* op_id = input.http_request.header("x-graftd-trace")) {
+    if (op_id->size() > input.limits.op_id_bytes_max ||
+        !std::all_of(op_id->begin(), op_id->end(), [](char c) { return c > ' ' && c <= '~'; })) {
+      return http::bad_request(
+          fmt::format("X-Graftd-Trace must be at most {} visible ASCII characters without spaces",
+                      input.limits.op_id_bytes_max));
+    }
+    call.op_id = *op_id;
+  }
+  return std::nullopt;
+}
+
+// Returns the route's 1-based position in the table, for http::Response::route.
+std::size_t route_id(const Route& route) {
+  return static_cast<std::size_t>(&route - routes.data()) + 1;
+}
+
+std::variant<Call, http::Response> parse_call(const Route& route, const RouteRequest& input) {
+  if (std::optional<http::Response> error = check_content_encoding(input.http_request)) {
+    return *std::move(error);
+  }
+  Call call;
+  call.route.kind = route.kind;
+  call.route.id = route_id(route);
+  if (route.kind == RouteKind::probe) {
+    // As in etcd, an unknown parameter does not fail a probe.
+    call.route.key = route.pattern;
+    call.query = input.query;
+    return call;
+  }
+  if (std::optional<http::Response> error = parse_common_options(call, input, route.parameters)) {
+    return *std::move(error);
+  }
+  ParseResult parsed = route.parse(input);
+  if (http::Response* error = std::get_if<http::Response>(&parsed)) {
+    return std::move(*error);
+  }
+  if (kv::Request* request = std::get_if<kv::Request>(&parsed)) {
+    call.request = std::move(*request);
+  }
+  call.route.format = input.format;
+  if (route.kind == RouteKind::get) {
+    call.route.key = input.path_param;
+  } else if (route.kind == RouteKind::auth) {
+    call.route.key = input.path_param;
+    call.auth_handler = route.auth_handler;
+    call.body = std::move(input.http_request.body);
+  }
+  return call;
+}
+
+}  // namespace
+
+std::variant<Call, http::Response> parse_request(http::Request request, const Limits& limits) {
+  const Route* const route = find_route(request);
+  if (route == nullptr) {
+    return render_unmatched(request);
+  }
+  std::optional<std::string> path_param =
+      http::percent_decode(*match_path(route->pattern, request.path));
+  const std::optional<http::Headers> query = http::split_query(request.query);
+  if (!path_param || !query) {
+    return http::bad_request("a '%' in the URL must be followed by two hex digits");
+  }
+  ResponseFormat format;
+  auto parsed = parse_call(*route, {request, *query, *std::move(path_param), limits, format});
+  if (http::Response* error = std::get_if<http::Response>(&parsed)) {
+    error->route = route_id(*route);
+  }
+  return parsed;
+}
+
+auth::RequiredPermission required_permission_for(const http::Request& request) {
+  const Route* const route = find_route(request);
+  return route == nullptr ? auth::RequiredPermission::none : route->required;
+}
+
+Duration timeout_of(const http::Request& request, const Limits& limits) {
+  for (const auto& [name, value] : http::split_query(request.query).value_or(http::Headers())) {
+    if (name == "timeout") {
+      return parse_timeout(value, limits).value_or(limits.timeout_default);
+    }
+  }
+  return limits.timeout_default;
+}
+
+std::vector<RouteInfo> list_routes() {
+  std::vector<RouteInfo> infos;
+  infos.reserve(std::size(routes));
+  for (const Route& route : routes) {
+    infos.push_back({route.method, route.pattern, route.parameters, route.required});
+  }
+  return infos;
+}
+
+std::optional<std::size_t> body_limit_for(const std::string& path) {
+  const auto matches_bodyless = [&](const Route& route) {
+    return !route.accepts_body && match_path(route.pattern, path);
+  };
+  if (std::any_of(routes.begin(), routes.end(), matches_bodyless)) {
+    return 0;
+  }
+  return is_priority_path(path) ? std::optional(priority_body_bytes_max) : std::nullopt;
+}
+
+bool is_priority_path(const std::string& path) {
+  const auto* found = std::find_if(routes.begin(), routes.end(), [&](const Route& route) {
+    return match_path(route.pattern, path).has_value();
+  });
+  return found != routes.end() && found->kind > RouteKind::get_raw;
+}
+
+bool is_monitoring_path(std::string_view path) {
+  return std::ranges::any_of(routes, [path](const Route& route) {
+    return route.pattern == path &&
+           (route.kind == RouteKind::probe || route.kind == RouteKind::metrics ||
+            route.kind == RouteKind::version);
+  });
+}
+
+}  // namespace graftd::rest

@@ -1,0 +1,149 @@
+#include "net/rest/probes.hpp"
+
+#include "test/net/rest/fixture.hpp"
+
+#include <doctest/doctest.h>
+
+#include <functional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+// Tests /livez, /readyz and /health against a scripted replica.
+
+namespace graftd::test {
+
+namespace {
+
+// A healthy follower whose reads wait until the test completes them.
+struct ProbedNode {
+  ProbedNode() {
+    status.is_member = true;
+    status.is_voter = true;
+    status.caught_up = true;
+    status.leader = NodeId{"node2"};
+    status.leader_contact_ms = 10;
+  }
+
+  void start(const std::string& target) {
+    prober.handle(parse_call(make_request("GET", target)),
+                  loop_stall,
+                  [this](const http::Response& response) {
+                    responses.push_back(std::to_string(response.status) + " " + response.body);
+                  });
+  }
+
+  void complete_reads() {
+    for (const auto& done : std::exchange(reads, {})) {
+      done({.body = read_result});
+    }
+  }
+
+  // Returns the status and the body of the response.
+  std::string get(const std::string& target) {
+    start(target);
+    complete_reads();
+    return std::exchange(responses, {}).at(0);
+  }
+
+  using Done = std::function<void(const replica::ClientResponse&)>;
+
+  kv::StatusResponse status;
+  kv::Response read_result = kv::NotFound{};
+  Duration loop_stall{};
+  std::vector<Done> reads;
+  std::vector<std::string> responses;
+  rest::Prober prober{[this](const kv::Request& request, Duration, const Done& done) {
+    std::holds_alternative<kv::StatusRequest>(request) ? done({.body = status})
+                                                       : reads.push_back(done);
+  }};
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ProbedNode, "the probes of a healthy node have etcd's bodies") {
+  CHECK(get("/livez?unknown") == "200 ok\n");
+  CHECK(get("/readyz") == "200 ok\n");
+  CHECK(get("/health") == R"(200 {"health":"true","reason":""})");
+  CHECK(get("/livez?verbose") == "200 [+]serializable_read ok\nok\n");
+  CHECK(get("/readyz?verbose&exclude=data_corruption&exclude=non_learner&exclude=unknown") ==
+        "200 [+]serializable_read ok\n[+]linearizable_read ok\nok\n");
+  status.disk_space = DiskSpace::low;
+  CHECK(get("/readyz?verbose").ends_with("\nwarning: the disk is full\nok\n"));
+}
+
+TEST_CASE_FIXTURE(ProbedNode, "a node that cannot write is ready, but not healthy") {
+  SUBCASE("full disk") {
+    status.disk_space = DiskSpace::low;
+    CHECK(get("/health") == "503 {\"health\":\"false\",\"reason\":\"DISK FULL\"}\n");
+  }
+  SUBCASE("frozen disk") {
+    status.is_disk_stalled = true;
+    CHECK(get("/health") == "503 {\"health\":\"false\",\"reason\":\"DISK STALLED\"}\n");
+  }
+  CHECK(get("/readyz") == "200 ok\n");
+  CHECK(get("/health?exclude=NOSPACE&serializable=true").starts_with("200"));
+}
+
+TEST_CASE_FIXTURE(ProbedNode, "a recovering node is live, but passes no check of local reads") {
+  status.is_recovering = true;
+  CHECK(get("/livez") == "200 ok\n");
+  for (const char* target : {"/readyz", "/readyz/serializable_read", "/health?serializable=true"}) {
+    const std::string response = get(target);
+    CHECK(response.starts_with("503"));
+    CHECK(response.find("this member is recovering") != std::string::npos);
+  }
+}
+
+TEST_CASE_FIXTURE(ProbedNode, "/readyz needs a caught-up voter that is in contact with a leader") {
+  std::vector<kv::StatusResponse> unready(7, status);
+  unready[0].leader.reset();
+  unready[1].leader_contact_ms = -1;
+  unready[2].role = RaftRole::pre_candidate;
+  unready[3].is_voter = false;
+  unready[4].is_voter = unready[4].is_member = false;
+  unready[5].caught_up = unready[6].caught_up = false;
+  unready[6].recent_leader_commit = {9};
+  std::set<std::string> reasons;
+  for (const kv::StatusResponse& changed : unready) {
+    status = changed;
+    CHECK(reasons.insert(get("/readyz")).first->starts_with("503 "));
+    CHECK(get("/readyz?exclude=linearizable_read&exclude=non_learner") == "200 ok\n");
+    CHECK(get("/health?serializable=true").starts_with("200 "));
+    CHECK(get("/livez") == "200 ok\n");
+  }
+  CHECK(reasons.size() == 5);
+}
+
+TEST_CASE_FIXTURE(ProbedNode, "/health accepts a learner but needs a leader and a read") {
+  status.is_voter = false;
+  CHECK(get("/readyz/non_learner") == "503 [-]non_learner failed: not supported for learner\n\n");
+  CHECK(get("/health").starts_with("200 "));
+  read_result = kv::UnknownOutcome{};
+  CHECK(get("/health").starts_with(R"(503 {"health":"false","reason":"RANGE ERROR:)"));
+  CHECK(get("/readyz/linearizable_read").starts_with("503 "));
+  status.leader.reset();
+  CHECK(get("/health").starts_with(R"(503 {"health":"false","reason":"RAFT NO LEADER"})"));
+}
+
+TEST_CASE_FIXTURE(ProbedNode, "every probe fails if the event loop hangs") {
+  loop_stall = std::chrono::seconds(61);
+  for (const char* target : {"/livez", "/readyz", "/health?serializable=true"}) {
+    CHECK(get(target).starts_with("503 "));
+    CHECK(get(target).find("has made no progress for 61 s; restart it") != std::string::npos);
+  }
+}
+
+TEST_CASE_FIXTURE(ProbedNode, "concurrent probes share a read that began after they arrived") {
+  for (int count = 0; count < 100; ++count) {
+    start("/readyz");
+  }
+  complete_reads();
+  CHECK(responses.size() == 1);
+  CHECK(reads.size() == 1);
+  complete_reads();
+  CHECK(responses.size() == 100);
+}
+
+}  // namespace graftd::test
