@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/node/background_task.hpp"
-#include "cmd/node/http.hpp"
+#include "cmd/node/client_server.hpp"
 #include "cmd/node/membership.hpp"
 #include "cmd/node/options.hpp"
 #include "cmd/node/peer_query.hpp"

@@ -2,8 +2,8 @@
 
 #include "cmd/logging/log.hpp"
 #include "cmd/node/auth.hpp"
+#include "cmd/node/client_server.hpp"
 #include "cmd/node/clock.hpp"
-#include "cmd/node/http.hpp"
 #include "cmd/node/running_node.hpp"
 #include "cmd/node/sizing.hpp"
 

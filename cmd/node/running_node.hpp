@@ -18,10 +18,10 @@
 
 #include "cmd/node/auth.hpp"
 #include "cmd/node/bootstrap_driver.hpp"
+#include "cmd/node/client_server.hpp"
 #include "cmd/node/clock.hpp"
 #include "cmd/node/disk_threads.hpp"
 #include "cmd/node/heap_maintainer.hpp"
-#include "cmd/node/http.hpp"
 #include "cmd/node/local_member.hpp"
 #include "cmd/node/monitoring/health_reporter.hpp"
 #include "cmd/node/monitoring/stats.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/http.hpp"
+#include "cmd/node/client_server.hpp"
 #include "cmd/nodelog/operator_log.hpp"
 #include "cmd/nodelog/sd_notify.hpp"
 #include "core/replica/replica_loop.hpp"

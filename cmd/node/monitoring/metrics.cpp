@@ -1,6 +1,6 @@
 #include "cmd/node/monitoring/metrics.hpp"
 
-#include "cmd/node/http.hpp"
+#include "cmd/node/client_server.hpp"
 #include "cmd/node/node.hpp"
 #include "core/replica/write_throttle.hpp"
 #include "net/rest/routes.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/http.hpp"
+#include "cmd/node/client_server.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/options.hpp"
 #include "cmd/nodelog/operator_log.hpp"

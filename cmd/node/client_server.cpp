@@ -1,4 +1,4 @@
-#include "cmd/node/http.hpp"
+#include "cmd/node/client_server.hpp"
 
 #include "cmd/logging/log.hpp"
 #include "core/ensure.hpp"

@@ -1,4 +1,4 @@
-#include "cmd/node/http.hpp"
+#include "cmd/node/client_server.hpp"
 
 #include "test/net/http/fixture.hpp"
 
