@@ -623,7 +623,7 @@ HttpCallbacks ClientServer::make_cross_thread_callbacks(http::Mailbox& responses
                                         Instant deadline,
                                         auth::RequestOrigin origin,
                                         InFlightRequests::ResponseCallback done) {
-    RequestScheduler::Call call{
+    service::RequestScheduler::Call call{
         std::move(request), deadline, std::move(origin), std::move(done), &responses};
     requests_.post(
         [this, call = std::move(call)]() mutable { scheduler_.submit(std::move(call)); });

@@ -2,7 +2,6 @@
 
 #include "cmd/node/monitoring/request_stats.hpp"
 #include "cmd/node/options.hpp"
-#include "cmd/node/request_scheduler.hpp"
 #include "core/replica/effects.hpp"
 #include "net/auth/auth_context.hpp"
 #include "net/etcd/service_context.hpp"
@@ -12,6 +11,7 @@
 #include "net/rest/probes.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/routes.hpp"
+#include "net/service/request_scheduler.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -238,7 +238,7 @@ class ClientServer {
   auth::AuthService auth_service_;
   const std::shared_ptr<net::ClientBudget> budget_;
   http::Mailbox requests_;
-  RequestScheduler scheduler_;
+  service::RequestScheduler scheduler_;
   // One for each thread that serves connections.
   std::vector<std::unique_ptr<WorkerContext>> workers_;
   http::ServerPool server_pool_;

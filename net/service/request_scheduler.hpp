@@ -14,7 +14,7 @@
 #include <map>
 #include <string>
 
-namespace graftd::node {
+namespace graftd::service {
 
 // Decides when a client's request is passed to the replica, so that no client can occupy the
 // replica, the peer connections or memory at the expense of others.
@@ -151,4 +151,4 @@ class RequestScheduler {
   bool is_poll_scheduled_ = false;
 };
 
-}  // namespace graftd::node
+}  // namespace graftd::service

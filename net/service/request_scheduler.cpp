@@ -1,4 +1,4 @@
-#include "cmd/node/request_scheduler.hpp"
+#include "net/service/request_scheduler.hpp"
 
 #include "core/kv/read_view.hpp"
 #include "core/replica/request_traits.hpp"
@@ -9,7 +9,7 @@
 #include <utility>
 #include <variant>
 
-namespace graftd::node {
+namespace graftd::service {
 
 namespace {
 
@@ -339,4 +339,4 @@ void RequestScheduler::schedule_poll() {
   }
 }
 
-}  // namespace graftd::node
+}  // namespace graftd::service

@@ -1,4 +1,4 @@
-#include "cmd/node/request_scheduler.hpp"
+#include "net/service/request_scheduler.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <doctest/doctest.h>
@@ -11,7 +11,7 @@
 
 // Tests the order in which requests reach the replica, and how many do at a time.
 
-namespace graftd::node {
+namespace graftd::service {
 
 namespace {
 
@@ -258,4 +258,4 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a waiting request ends with its connection 
   CHECK(memory_used() == 0);
 }
 
-}  // namespace graftd::node
+}  // namespace graftd::service
