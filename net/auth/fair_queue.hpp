@@ -1,5 +1,7 @@
 #pragma once
 
+#include "net/round_robin.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -35,55 +37,35 @@ class FairQueue {
  public:
   explicit FairQueue(std::size_t capacity) : capacity_(capacity) {}
 
-  bool empty() const { return users_.children.empty(); }
+  bool empty() const { return users_.empty(); }
 
   // Adds `item`. If that exceeds the capacity, removes and returns the newest item of the largest
   // consumer, which may be `item` itself.
   std::optional<Item> push(const Requester& requester, Item item) {
-    User& user = find_or_add(users_, requester.user);
-    Address& address = find_or_add(user, requester.address);
-    Connection& connection = find_or_add(address, requester.connection);
-    connection.penalty = requester.penalty;
-    connection.items.push_back(std::move(item));
-    ++address.size;
+    User& user = users_[requester.user];
+    user.addresses[requester.address].push(requester, std::move(item));
     ++user.size;
-    if (++users_.size <= capacity_) {
-      return std::nullopt;
-    }
-    const auto size_of = [](const auto& entry) { return entry.second.size; };
-    const auto largest_user = std::ranges::max_element(users_.children, {}, size_of);
-    const auto largest_address =
-        std::ranges::max_element(largest_user->second.children, {}, size_of);
-    const auto largest = std::ranges::max_element(largest_address->second.children, {}, rank_of);
-    return remove(largest_user, largest_address, largest, std::prev(largest->second.items.end()));
+    return ++size_ <= capacity_ ? std::nullopt : std::optional(drop());
   }
 
   // Removes and returns the item whose turn it is. Requires: the queue is not empty.
   Item pop() {
-    const auto waiting_since = [](const auto& entry) { return entry.second.waiting_since; };
-    const auto user = std::ranges::min_element(users_.children, {}, waiting_since);
-    const auto address = std::ranges::min_element(user->second.children, {}, waiting_since);
-    auto& connections = address->second.children;
-    const auto connection = ++address->second.turns % oldest_first_interval == 0
-                                ? std::ranges::min_element(connections, {}, waiting_since)
-                                : std::ranges::min_element(connections, {}, rank_of);
-    user->second.waiting_since = ++clock_;
-    address->second.waiting_since = clock_;
-    connection->second.waiting_since = clock_;
-    return remove(user, address, connection, connection->second.items.begin());
+    --size_;
+    return users_.pop();
   }
 
   // Removes and returns all items. The items of one connection keep their order.
   std::vector<Item> pop_all() {
     std::vector<Item> items;
-    for (auto& user : users_.children) {
-      for (auto& address : user.second.children) {
-        for (auto& connection : address.second.children) {
+    for (auto& user : users_.queues()) {
+      for (auto& address : user.second.addresses.queues()) {
+        for (auto& connection : address.second.connections) {
           std::ranges::move(connection.second.items, std::back_inserter(items));
         }
       }
     }
     users_ = {};
+    size_ = 0;
     return items;
   }
 
@@ -93,19 +75,58 @@ class FairQueue {
   struct Connection {
     std::list<Item> items;
     std::size_t penalty = 0;
-    std::int64_t waiting_since = 0;  // The value of clock_ at its arrival or its last turn.
+    std::int64_t waiting_since = 0;  // Address::clock at its arrival or its last turn.
   };
 
-  template <class Child>
-  struct Group {
-    std::map<std::string, Child> children;  // Only those that have items.
-    std::size_t size = 0;                   // The number of items.
-    std::int64_t waiting_since = 0;
+  struct Address {
+    std::map<std::string, Connection> connections;  // Only those that have items.
+    std::size_t size = 0;                           // The number of items.
+    std::int64_t clock = 0;                         // Advances with every arrival and turn.
     std::uint64_t turns = 0;
+
+    bool empty() const { return size == 0; }
+
+    void push(const Requester& requester, Item item) {
+      const auto [connection, is_new] = connections.try_emplace(requester.connection);
+      if (is_new) {
+        connection->second.waiting_since = ++clock;
+      }
+      connection->second.penalty = requester.penalty;
+      connection->second.items.push_back(std::move(item));
+      ++size;
+    }
+
+    Item pop() {
+      const auto waiting_since = [](const auto& entry) { return entry.second.waiting_since; };
+      const auto connection = ++turns % oldest_first_interval == 0
+                                  ? std::ranges::min_element(connections, {}, waiting_since)
+                                  : std::ranges::min_element(connections, {}, rank_of);
+      connection->second.waiting_since = ++clock;
+      return remove(connection, connection->second.items.begin());
+    }
+
+    Item remove(auto connection, auto position) {
+      Item item = std::move(*position);
+      connection->second.items.erase(position);
+      if (connection->second.items.empty()) {
+        connections.erase(connection);
+      }
+      --size;
+      return item;
+    }
   };
 
-  using Address = Group<Connection>;
-  using User = Group<Address>;
+  struct User {
+    net::RoundRobin<std::string, Address> addresses;
+    std::size_t size = 0;  // The number of items.
+
+    bool empty() const { return size == 0; }
+
+    Item pop() {
+      --size;
+      return addresses.pop();
+    }
+  };
 
   // Orders connections by load, and then from the newest to the oldest.
   static std::pair<std::size_t, std::int64_t> rank_of(
@@ -113,34 +134,22 @@ class FairQueue {
     return {entry.second.items.size() + entry.second.penalty, -entry.second.waiting_since};
   }
 
-  template <class Child>
-  Child& find_or_add(Group<Child>& group, const std::string& name) {
-    const auto [entry, is_new] = group.children.try_emplace(name);
-    if (is_new) {
-      entry->second.waiting_since = ++clock_;
-    }
-    return entry->second;
-  }
-
-  Item remove(auto user, auto address, auto connection, auto position) {
-    Item item = std::move(*position);
-    connection->second.items.erase(position);
-    if (connection->second.items.empty()) {
-      address->second.children.erase(connection);
-    }
-    if (--address->second.size == 0) {
-      user->second.children.erase(address);
-    }
-    if (--user->second.size == 0) {
-      users_.children.erase(user);
-    }
-    --users_.size;
+  Item drop() {
+    const auto size_of = [](const auto& entry) { return entry.second.size; };
+    const auto user = std::ranges::max_element(users_.queues(), {}, size_of);
+    const auto address = std::ranges::max_element(user->second.addresses.queues(), {}, size_of);
+    const auto connection = std::ranges::max_element(address->second.connections, {}, rank_of);
+    Item item = address->second.remove(connection, std::prev(connection->second.items.end()));
+    --user->second.size;
+    --size_;
+    user->second.addresses.erase_if_empty(address);
+    users_.erase_if_empty(user);
     return item;
   }
 
   const std::size_t capacity_;
-  Group<User> users_;
-  std::int64_t clock_ = 0;  // Advances with every arrival and turn.
+  net::RoundRobin<std::string, User> users_;
+  std::size_t size_ = 0;
 };
 
 }  // namespace graftd::auth

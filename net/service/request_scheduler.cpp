@@ -5,9 +5,10 @@
 
 #include <algorithm>
 #include <memory>
-#include <type_traits>
+#include <optional>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace graftd::service {
 
@@ -109,28 +110,12 @@ RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
   }
 }
 
-template <class Key, class Child, class Visitor>
-bool RequestScheduler::visit_in_turn(Turns<Key, Child>& turns, const Visitor& visit) {
-  auto child = turns.children.upper_bound(turns.last_served);
-  for (std::size_t left = turns.children.size(); left > 0; --left) {
-    if (child == turns.children.end()) {
-      child = turns.children.begin();
-    }
-    bool is_served = false;
-    if constexpr (std::is_same_v<Child, Queue>) {
-      is_served = visit(child->second);
-    } else {
-      is_served = visit_in_turn(child->second, visit);
-    }
-    if (is_served) {
-      turns.last_served = child->first;
-    }
-    child = child->second.empty() ? turns.children.erase(child) : std::next(child);
-    if (is_served) {
-      return true;
-    }
-  }
-  return false;
+template <class Visitor>
+bool RequestScheduler::visit_in_turn(Users& users, const Visitor& visit) {
+  return users.visit_in_turn([&](Addresses& addresses) {
+    return addresses.visit_in_turn(
+        [&](Connections& connections) { return connections.visit_in_turn(visit); });
+  });
 }
 
 bool RequestScheduler::is_abandoned(const Lane& lane, Waiting& waiting, Instant now) {
@@ -203,15 +188,14 @@ void RequestScheduler::schedule(Call&& call, Size size) {
 
 void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
   net::ClientAccount& account = *call.origin.account;
-  Queue& queue =
-      lane.waiting.children[account.user()].children[account.address()].children[&account];
   net::Charge charge =
       account.charge(net::Resource::memory, waiting_copies * size.request + waiting_overhead_bytes);
   Duration timeout = call.deadline - callbacks_.now();
   if (replica::is_write(call.request)) {
     timeout = std::max(timeout, burst_stall_max);
   }
-  queue.push_back({std::move(call), size, timeout, std::move(charge)});
+  Queue& queue = lane.waiting[account.user()][account.address()][&account];
+  queue.push({std::move(call), size, timeout, std::move(charge)});
   schedule_poll();
 }
 
@@ -287,19 +271,19 @@ void RequestScheduler::start_waiting(Lane& lane) {
   if (std::exchange(lane.is_starting, true)) {
     return;
   }
-  Queue next;
+  std::optional<Waiting> next;
   const auto take_first = [&next](Queue& queue) {
-    if (queue.empty() || waits_for_memory(queue.front().call, queue.front().size)) {
+    if (waits_for_memory(queue.front().call, queue.front().size)) {
       return false;
     }
-    next.splice(next.end(), queue, queue.begin());
+    next = queue.pop();
     return true;
   };
   const Instant now = callbacks_.now();
   while (lane.has_room() && visit_in_turn(lane.waiting, take_first)) {
-    const bool is_too_late = is_abandoned(lane, next.front(), now);
-    Call call = std::move(next.front().call);
-    next.clear();
+    const bool is_too_late = is_abandoned(lane, *next, now);
+    Call call = std::move(next->call);
+    next.reset();
     if (is_too_late) {
       reject_abandoned(std::move(call));
       continue;
@@ -315,11 +299,11 @@ void RequestScheduler::start_waiting(Lane& lane) {
 void RequestScheduler::poll() {
   is_poll_scheduled_ = false;
   const Instant now = callbacks_.now();
-  Queue abandoned;
+  std::vector<Waiting> abandoned;
   for (Lane& lane : lanes_) {
     visit_in_turn(lane.waiting, [&](Queue& queue) {
       while (!queue.empty() && is_abandoned(lane, queue.front(), now)) {
-        abandoned.splice(abandoned.end(), queue, queue.begin());
+        abandoned.push_back(queue.pop());
       }
       return false;
     });

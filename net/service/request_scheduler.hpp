@@ -5,12 +5,12 @@
 #include "net/client_budget.hpp"
 #include "net/http/threads.hpp"
 #include "net/lazy_timer.hpp"
+#include "net/round_robin.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <map>
 #include <string>
 
@@ -90,16 +90,10 @@ class RequestScheduler {
     net::Charge charge;
   };
 
-  using Queue = std::list<Waiting>;
-
-  // Children that take turns, in the order of their keys.
-  template <class Key, class Child>
-  struct Turns {
-    std::map<Key, Child> children;
-    Key last_served{};
-
-    bool empty() const { return children.empty(); }
-  };
+  using Queue = net::Fifo<Waiting>;
+  using Connections = net::RoundRobin<const net::ClientAccount*, Queue>;
+  using Addresses = net::RoundRobin<std::string, Connections>;
+  using Users = net::RoundRobin<std::string, Addresses>;
 
   struct Lane {
     // The lane has room while both sums are below these limits.
@@ -110,16 +104,13 @@ class RequestScheduler {
     Instant succeeded_at{};    // When a request last succeeded while others waited.
     bool is_starting = false;  // start_waiting() is running.
     std::map<std::string, std::uint64_t> scans_by_user{};  // In progress.
-    // By user, address and connection.
-    Turns<std::string, Turns<std::string, Turns<const net::ClientAccount*, Queue>>> waiting{};
+    Users waiting{};
 
     bool has_room() const { return requests < requests_max && bytes < bytes_max; }
   };
 
-  // Calls `visit` for each queue below `turns`, beginning after the one served last, until it
-  // returns true. Removes empty queues. Returns true if `visit` did.
-  template <class Key, class Child, class Visitor>
-  static bool visit_in_turn(Turns<Key, Child>& turns, const Visitor& visit);
+  template <class Visitor>
+  static bool visit_in_turn(Users& users, const Visitor& visit);
 
   // Extends the deadline of `waiting` by the progress of `lane`, and returns true if it has passed
   // nonetheless or the client is gone.

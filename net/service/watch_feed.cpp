@@ -275,7 +275,7 @@ bool WatchFeed::dispatch_event(const kv::WatchEvent& event) {
 
 void WatchFeed::schedule(WatchSet& set) {
   if (!std::exchange(set.is_scheduled_, true)) {
-    runnable_.push(set.client_, set.weak_from_this());
+    runnable_[set.client_].push(set.weak_from_this());
     request_slice();
   }
 }

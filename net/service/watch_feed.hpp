@@ -3,9 +3,9 @@
 #include "core/replica/effects.hpp"
 #include "core/replica/watch_index.hpp"
 #include "net/auth/authorizer.hpp"
+#include "net/round_robin.hpp"
 #include "net/service/encoded_events.hpp"
 #include "net/service/revision_assembler.hpp"
-#include "net/service/round_robin_queue.hpp"
 #include "net/service/watch_cursor.hpp"
 
 #include <cstddef>
@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 // Serves the watches of all APIs on one thread.
@@ -69,6 +70,8 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
  private:
   friend class WatchSet;
+
+  using SetQueue = net::RoundRobin<std::string, net::Fifo<std::weak_ptr<WatchSet>>>;
 
   // ---- Watches ----
 
@@ -145,9 +148,8 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
   std::int64_t work_left_ = 0;  // In the current slice, in units of about 0.2 µs.
   bool is_slice_requested_ = false;
-  RoundRobinQueue<std::weak_ptr<WatchSet>> runnable_;
-  RoundRobinQueue<std::weak_ptr<WatchSet>>
-      readers_;  // The sets that wait to read from the replica.
+  SetQueue runnable_;
+  SetQueue readers_;  // The sets that wait to read from the replica.
   std::size_t reads_in_flight_ = 0;
   std::set<std::pair<Instant, WatchSet*>> timers_;
   std::set<Instant> alarms_;  // The pending calls of WatchFeedOptions::call_at.

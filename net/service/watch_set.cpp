@@ -414,7 +414,7 @@ bool WatchSet::try_pass_barrier() {
 
 void WatchSet::request_read() {
   if (!std::exchange(is_read_requested_, true)) {
-    feed_->readers_.push(client_, weak_from_this());
+    feed_->readers_[client_].push(weak_from_this());
     feed_->request_slice();
   }
 }

@@ -1,5 +1,6 @@
 #include "net/tls/socket.hpp"
 
+#include "net/round_robin.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/worker.hpp"
 
@@ -10,8 +11,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <deque>
-#include <map>
 #include <mutex>
 #include <optional>
 #include <tuple>
@@ -61,53 +60,40 @@ class HandshakeService : public asio::execution_context::service {
     }
     {
       const std::lock_guard lock(mutex_);
-      const auto [queue, is_new] = queues_.try_emplace(address);
-      if (is_new) {
-        turns_.push_back(queue);
-      }
-      (has_started ? queue->second.started : queue->second.waiting).push_back(std::move(task));
+      AddressQueue& queue = clients_[address];
+      (has_started ? queue.started : queue.waiting).push(std::move(task));
     }
     std::ignore = worker_->submit([this] { take_client_task()(); });
   }
 
  private:
+  // The two kinds of task alternate, so that clients that send their handshake in tiny pieces
+  // cannot keep new ones waiting.
   struct AddressQueue {
-    std::deque<net::Worker::Task> started;
-    std::deque<net::Worker::Task> waiting;
+    net::Fifo<net::Worker::Task> started;
+    net::Fifo<net::Worker::Task> waiting;
     bool last_was_started = false;
+
+    bool empty() const { return started.empty() && waiting.empty(); }
+
+    net::Worker::Task pop() {
+      last_was_started = waiting.empty() || (!started.empty() && !last_was_started);
+      return (last_was_started ? started : waiting).pop();
+    }
   };
 
-  using Queues = std::map<std::string, AddressQueue>;
-
-  // The two kinds of task alternate, so that clients that send their handshake in tiny pieces
-  // cannot keep new ones waiting. Requires: a client task is queued.
   net::Worker::Task take_client_task() {
     const std::lock_guard lock(mutex_);
-    const Queues::iterator turn = turns_.front();
-    turns_.pop_front();
-    AddressQueue& queue = turn->second;
-    queue.last_was_started =
-        queue.waiting.empty() || (!queue.started.empty() && !queue.last_was_started);
-    std::deque<net::Worker::Task>& tasks = queue.last_was_started ? queue.started : queue.waiting;
-    net::Worker::Task task = std::move(tasks.front());
-    tasks.pop_front();
-    if (queue.started.empty() && queue.waiting.empty()) {
-      queues_.erase(turn);
-    } else {
-      turns_.push_back(turn);
-    }
-    return task;
+    return clients_.pop();
   }
 
   void shutdown() override {
     worker_.reset();
-    turns_.clear();
-    queues_.clear();
+    clients_ = {};
   }
 
-  std::mutex mutex_;  // Guards queues_ and turns_.
-  Queues queues_;     // By client address. No entry is empty.
-  std::deque<Queues::iterator> turns_;
+  std::mutex mutex_;  // Guards clients_.
+  net::RoundRobin<std::string, AddressQueue> clients_;
   std::optional<net::Worker> worker_{net::Worker::Options{
       .thread_name = "graftd-tls", .scheduling = net::Worker::Scheduling::alternating}};
 };
