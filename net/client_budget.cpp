@@ -43,7 +43,7 @@ constexpr bool is_released_by_eviction(Resource resource) {
   return resource != Resource::requests && resource != Resource::request_bytes;
 }
 
-// Returns true if client_budget_for_memory() scales the limit of `resource`.
+// Returns true if ClientBudgetOptions::flag raises the limit of `resource`.
 constexpr bool grows_with_memory(Resource resource) {
   return is_released_by_eviction(resource) && resource != Resource::connections;
 }
@@ -125,17 +125,6 @@ std::size_t ResourceAmounts::operator[](Resource resource) const {
   return this->*resource_fields[counter_of(resource)];
 }
 
-ClientBudgetOptions client_budget_for_memory(std::size_t bytes) {
-  constexpr std::size_t anonymous_bytes_max = 64 << 20;
-  constexpr std::size_t bytes_per_stream = 2 << 10;
-  ClientBudgetOptions options;
-  options.anonymous_limits.memory = std::min(bytes / 8, anonymous_bytes_max);
-  options.limits.memory = bytes - options.anonymous_limits.memory;
-  options.limits.streams = options.limits.memory / bytes_per_stream;
-  options.limits.watches = options.limits.streams;
-  return options;
-}
-
 // ---- Charge ----
 
 Charge::Charge(Charge&& other) noexcept
@@ -188,6 +177,10 @@ ClientAccount::~ClientAccount() {
   close();
   const std::lock_guard lock(budget_->mutex_);
   budget_->unlink(*this);
+}
+
+const ConnectionShares& ClientAccount::shares() const {
+  return budget_->options_.connection_shares;
 }
 
 std::int64_t ClientAccount::add(std::size_t counter, std::int64_t delta) {
@@ -463,10 +456,10 @@ bool ClientBudget::admit(ClientAccount& account, Resource resource, std::size_t 
   }
   // Each level has a reserve of its own, so that a user's new connections cannot use up the reserve
   // for other users.
-  constexpr std::array<std::size_t, 4> reserve_sixteenths = {0, 1, 2, 4};
-  const std::size_t sixteenths =
-      resource == Resource::memory ? 0 : reserve_sixteenths.at(static_cast<std::size_t>(rival));
-  const std::size_t ceiling = maximum + maximum * sixteenths / 16;
+  constexpr std::array<std::size_t, 4> reserve_quarters = {0, 1, 2, 4};
+  const std::size_t quarters =
+      resource == Resource::memory ? 0 : reserve_quarters.at(static_cast<std::size_t>(rival));
+  const std::size_t ceiling = maximum + maximum * quarters / (4 * reserve_divisor);
   bool is_admitted = rival != Rival::none && wanted <= ceiling;
   if (rival != Rival::none && !is_admitted && amount <= maximum) {
     is_admitted =
@@ -499,7 +492,8 @@ void ClientBudget::enforce(Sum sum, Resource resource) {
   // Evicted connections are also about to release the shared output that they reference.
   const auto leaving =
       static_cast<std::size_t>(std::max<std::int64_t>(sums_[evicted_sum][shared_counter], 0));
-  const std::size_t ceiling = maximum + (resource == Resource::memory ? leaving : maximum / 4);
+  const std::size_t ceiling =
+      maximum + (resource == Resource::memory ? leaving : maximum / reserve_divisor);
   if (const std::size_t total = used(sum, resource); total > ceiling) {
     evict_rivals(sum, nullptr, Rival::user, resource, total - ceiling + maximum / 64);
   }

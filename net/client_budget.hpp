@@ -77,7 +77,26 @@ struct ResourceAmounts {
 // every client is a `user`.
 enum class Trust : std::uint8_t { anonymous, user, admin };
 
-// The settings of a ClientBudget.
+// The parts of the budget's memory that one connection may fill with each kind of work, in bytes.
+// A client that is merely fast reaches them first, and is slowed instead of evicted.
+struct ConnectionShares {
+  // While unary responses of this size wait for the client to read, no new unary call starts.
+  std::size_t unsent_bytes = 8 << 20;
+  // The large messages that are being received or queued. Further ones wait.
+  std::size_t reserved_bytes = 16 << 20;
+  // A small or a large unary call waits while the active calls may need more than this. Large calls
+  // have the lower limit, so that they leave room for small ones.
+  std::size_t small_call_bytes = 224 << 20;
+  std::size_t large_call_bytes = 56 << 20;
+  // The watches with long keys on one stream. Further ones are rejected.
+  std::size_t large_watch_bytes = 28 << 20;
+  // One watch response that may not be fragmented. A larger one cancels its watch.
+  std::size_t watch_response_bytes = 224 << 20;
+
+  bool operator==(const ConnectionShares&) const = default;
+};
+
+// The settings of a ClientBudget. A node derives its limits in net/service/overload.hpp.
 struct ClientBudgetOptions {
   // The limits for all authenticated connections together.
   ResourceAmounts limits{.memory = 448 << 20,
@@ -93,6 +112,7 @@ struct ClientBudgetOptions {
                                    .watches = 0,
                                    .requests = 512,
                                    .request_bytes = 2 << 20};
+  ConnectionShares connection_shares{};
   // Optional. Returns true while the server requires credentials. New connections then start as
   // Trust::anonymous; otherwise they start as Trust::user. Must be thread-safe.
   std::function<bool()> requires_credentials{};
@@ -105,10 +125,6 @@ struct ClientBudgetOptions {
   // The flag that raises the limits, for error messages. Empty if there is none.
   std::string flag{};
 };
-
-// Returns the default limits, scaled so that authenticated and anonymous connections together hold
-// at most `bytes` of memory.
-ClientBudgetOptions client_budget_for_memory(std::size_t bytes);
 
 // A snapshot of the metrics of a ClientBudget.
 struct ClientBudgetStats {
@@ -200,6 +216,8 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   ClientAccount& operator=(const ClientAccount&) = delete;
 
   ClientBudget& budget() const { return *budget_; }
+
+  const ConnectionShares& shares() const;
 
   // Returns the client's IPv4 address, or the /64 prefix of its IPv6 address, without the port.
   const std::string& address() const { return address_; }
@@ -322,6 +340,9 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 // The limits that all connections of one server share. Thread-safe. Must be owned by a shared_ptr.
 class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
  public:
+  // The reserve for smaller consumers is at most the limit divided by this number.
+  static constexpr std::size_t reserve_divisor = 4;
+
   explicit ClientBudget(ClientBudgetOptions options = {}) : options_(std::move(options)) {}
 
   // Creates the account for a new connection from `remote` ("ip:port"), and counts the connection

@@ -6,7 +6,6 @@
 #include "net/etcd/grpc_calls.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/grpc/connection.hpp"
-#include "net/http/fd_limit.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/json_size.hpp"
 #include "net/rest/backup.hpp"
@@ -31,9 +30,6 @@ namespace graftd::node {
 namespace asio = boost::asio;
 
 namespace {
-
-constexpr std::size_t monitoring_memory_bytes = 32 << 20;
-constexpr std::size_t monitoring_connections_max = 32;
 
 void log_selected_port(const char* listener, const net::ListenAddress& listen, std::uint16_t port) {
   if (port != listen.address.port) {
@@ -205,12 +201,9 @@ rest::Limits make_api_limits(const Options& options) {
 }
 
 net::ClientBudgetOptions make_budget_options(const Options& options) {
-  net::ClientBudgetOptions budget = net::client_budget_for_memory(options.client_memory_bytes);
+  net::ClientBudgetOptions budget = service::client_port_budget(
+      options.replica, options.client_memory_bytes, options.open_files_max);
   budget.flag = "-client-memory";
-  // The replica's limits leave room for the budget's reserve and for the node's own requests.
-  budget.limits.requests = options.replica.pending_requests_max * 3 / 4 + 1;
-  budget.limits.request_bytes = options.replica.pending_bytes_max * 3 / 4 + 1;
-  http::fit_to_fd_limit(budget, options.open_files_max);
   return budget;
 }
 
@@ -476,7 +469,7 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
       requests_(loop),
       scheduler_(loop,
                  requests_,
-                 options.replica,
+                 service::lane_limits(options.replica),
                  {callbacks_.now, callbacks_.estimate_response_bytes, callbacks_.submit}),
       server_pool_(
           loop,
@@ -511,14 +504,9 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
   }
 }
 
-// The server has a small budget of its own, so that its unauthenticated callers take nothing from
-// the clients, and so that probes succeed while the clients are at their limits.
 void ClientServer::listen_for_monitoring(asio::io_context& loop, const Options& options) {
-  net::ClientBudgetOptions budget = net::client_budget_for_memory(monitoring_memory_bytes);
-  budget.requires_credentials = [] { return true; };  // The oldest connection yields to a new one.
-  budget.anonymous_limits.connections = monitoring_connections_max;
   http::ServerOptions settings = make_http_options(options);
-  settings.budget = std::make_shared<net::ClientBudget>(std::move(budget));
+  settings.budget = std::make_shared<net::ClientBudget>(service::metrics_port_budget());
   if (options.http_threads > 0) {
     add_worker(loop, loop, options);
   }

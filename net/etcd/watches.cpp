@@ -273,7 +273,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     for (const service::SharedEvent& event : output.events) {
       bytes += service::event_size(*event, output.prev_kv);
     }
-    const std::size_t bytes_max = account().budget().options().limits.memory / 2;
+    const std::size_t bytes_max = account().shares().watch_response_bytes;
     if (!output.allows_fragments && bytes > bytes_max) {
       watches_->remove(output.id);
       return queue_cancel(

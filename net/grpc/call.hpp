@@ -124,7 +124,7 @@ struct MethodCounters;
 struct AcceptedCall {
   std::shared_ptr<Call> call;
   // True if the call may receive or send several messages, or may block indefinitely. Such a call
-  // starts immediately and does not count toward Limits::active_calls_max. Other calls receive
+  // starts immediately and does not count as a request in progress. Other calls receive
   // exactly one message.
   bool is_streaming = false;
   // True if the method needs no credentials. Its messages are limited to

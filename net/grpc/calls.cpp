@@ -1,5 +1,6 @@
 #include "net/grpc/connection_state.hpp"
 #include "net/grpc/gzip.hpp"
+#include "net/request_cost.hpp"
 
 #include <boost/asio/post.hpp>
 #include <fmt/core.h>
@@ -16,11 +17,6 @@ namespace {
 
 // An estimate of the memory of a handler and its authentication state, without what it buffers.
 constexpr std::size_t handler_bytes = 1024;
-// A started call is charged for up to this many copies of its request, and for this much state: the
-// connection charges two copies, and the node's scheduler the rest while the request waits there.
-constexpr std::size_t request_copies_max = 6;
-constexpr std::size_t call_overhead_bytes = 4 << 10;
-constexpr std::size_t small_message_bytes_max = 4 << 10;
 // The number of waiting calls that run, or of closed streams that are destroyed, in one turn on the
 // event loop.
 constexpr std::size_t streams_per_turn = 256;
@@ -374,7 +370,7 @@ bool Connection::try_reserve(Stream& stream, std::size_t bytes) {
     return true;
   }
   const bool is_next = unreserved_calls_.empty() || *unreserved_calls_.begin() >= stream.id;
-  const std::size_t bytes_max = std::min(limits_.reserved_bytes_max, budget_bytes() / 8);
+  const std::size_t bytes_max = account_->shares().reserved_bytes;
   const bool has_room =
       reserved_bytes_ == 0 || (!is_throttled_ && reserved_bytes_ + bytes <= bytes_max);
   if (!is_next || !has_room || !account_->try_charge(net::Resource::memory, bytes)) {
@@ -400,15 +396,16 @@ bool Connection::try_start_call(Stream& stream, std::size_t message_bytes) {
     finish_call(stream, {StatusCode::deadline_exceeded, "context deadline exceeded"});
     return false;
   }
-  // Large requests get a smaller share, so that they leave room for small ones. The last call
-  // that starts may exceed the share, so a request of any size can run.
-  const bool is_large = message_bytes > small_message_bytes_max;
-  const std::size_t call_bytes = call_overhead_bytes + request_copies_max * message_bytes;
-  const bool has_room = call_bytes_ <= budget_bytes() / (is_large ? 8 : 2);
+  // The last call that starts may exceed the share, so a request of any size can run.
+  const net::ConnectionShares& shares = account_->shares();
+  const bool is_large = message_bytes > net::small_request_bytes_max;
+  const std::size_t call_bytes =
+      net::request_overhead_bytes_max + net::request_copies_max * message_bytes;
+  const bool has_room =
+      call_bytes_ <= (is_large ? shares.large_call_bytes : shares.small_call_bytes);
   std::set<std::int32_t>& queue = is_large ? queued_large_calls_ : queued_calls_;
   const bool is_next = queue.empty() || *queue.begin() >= stream.id;
-  if (!is_next || !has_room || active_calls_ >= limits_.active_calls_max ||
-      has_too_much_unsent_output()) {
+  if (!is_next || !has_room || has_too_much_unsent_output()) {
     queue.insert(stream.id);
     return false;
   }
@@ -431,7 +428,7 @@ bool Connection::try_charge_request(CallCharges& charges, std::size_t message_by
   if (active_calls_ > 0 &&
       (account_->holds_too_much_memory() ||
        (message_bytes > handler_bytes &&
-        !account_->try_charge(net::Resource::memory, request_copies_max * message_bytes)))) {
+        !account_->try_charge(net::Resource::memory, net::request_copies_max * message_bytes)))) {
     return false;
   }
   net::Charge request = account_->try_charge(net::Resource::requests);
@@ -444,14 +441,14 @@ bool Connection::try_charge_request(CallCharges& charges, std::size_t message_by
   }
   charges.request = std::move(request);
   if (message_bytes > handler_bytes) {
-    // The replica has one copy of the request, and the authorizer keeps another for retries.
-    charges.request_memory = account_->charge(net::Resource::memory, 2 * message_bytes);
+    charges.request_memory =
+        account_->charge(net::Resource::memory, net::started_request_copies * message_bytes);
   }
   return true;
 }
 
 bool Connection::has_too_much_unsent_output() const {
-  return usage_.unary_output >= std::min(limits_.unsent_bytes_high_water, budget_bytes() / 8);
+  return usage_.unary_output >= account_->shares().unsent_bytes;
 }
 
 void Connection::stop_waiting(const Stream& stream) {

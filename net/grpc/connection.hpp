@@ -6,7 +6,6 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
-#include <limits>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -26,8 +25,8 @@
 // Output is pulled, not pushed: the connection asks a call for its next message only after the
 // previous one has been passed to nghttp2. A slow client therefore slows down its calls instead of
 // filling a queue. Unary calls wait while the active ones may need too much of the budget or too
-// much output is unsent (see Limits). Large and small requests wait in separate queues, each in
-// arrival order. A connection and its calls run on one thread.
+// much output is unsent (see net::ConnectionShares). Large and small requests wait in separate
+// queues, each in arrival order. A connection and its calls run on one thread.
 //
 // Input is pulled too. A stream receives flow control credit only while its call accepts messages,
 // which it does once the client is authenticated. A message that is larger than the initial window
@@ -64,14 +63,6 @@ struct Limits {
   // Maximum size of a call's headers, as in SETTINGS_MAX_HEADER_LIST_SIZE. Larger ones fail the
   // call.
   std::size_t header_bytes_max = 16 << 10;
-  // Maximum number of unary calls that run at once. Further unary calls wait in a queue. By default
-  // only the budget limits them, so that calls that wait for a quorum do not block the others.
-  std::size_t active_calls_max = std::numeric_limits<std::size_t>::max();
-  // The next two limits are lowered to an eighth of the budget's memory if that is less.
-  // While unary responses of this size wait for the client to read, no new unary call is started.
-  std::size_t unsent_bytes_high_water = 8 << 20;
-  // Maximum total size of the large messages that are being received or queued. Further ones wait.
-  std::size_t reserved_bytes_max = 16 << 20;
 
   // The time between two checks of grpc-timeout and of the following timeouts.
   Duration check_interval = std::chrono::seconds(2);

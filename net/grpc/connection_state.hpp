@@ -51,13 +51,13 @@ struct Stream {
 
   const std::int32_t id;
   bool is_authenticating = false;  // The call has neither accepted messages nor ended.
-  bool is_active = false;  // A unary call that has started; counts toward Limits::active_calls_max.
-  bool is_input_ended = false;  // The client has sent END_STREAM.
-  bool is_half_closed = false;  // The call has seen the end of its input, or needs no more.
-  bool pull_pending = false;    // Call::pull() has not delivered its output yet.
-  bool headers_sent = false;    // The response headers have been submitted to nghttp2.
-  bool is_deferred = false;     // nghttp2 requests no data until the stream is resumed.
-  bool is_reset = false;        // RST_STREAM has been submitted to nghttp2.
+  bool is_active = false;          // A unary call that has started.
+  bool is_input_ended = false;     // The client has sent END_STREAM.
+  bool is_half_closed = false;     // The call has seen the end of its input, or needs no more.
+  bool pull_pending = false;       // Call::pull() has not delivered its output yet.
+  bool headers_sent = false;       // The response headers have been submitted to nghttp2.
+  bool is_deferred = false;        // nghttp2 requests no data until the stream is resumed.
+  bool is_reset = false;           // RST_STREAM has been submitted to nghttp2.
 
   AcceptedCall handler;  // Has no call if the RPC was rejected, in which case final_status is set.
   std::shared_ptr<http::Http2Request> http_request;  // Replaces the call for an HTTP request.
@@ -207,9 +207,6 @@ class Connection : public http::UpgradedConnection,
   void record_sent(std::size_t bytes);
 
   bool is_anonymous() const { return account_->trust() == net::Trust::anonymous; }
-
-  // Returns the budget's memory limit for all authenticated connections, in bytes.
-  std::size_t budget_bytes() const { return account_->budget().options().limits.memory; }
 
   // Returns the stream `id`, or null if it is closed. The pointer stays valid until control returns
   // to the event loop.

@@ -29,12 +29,7 @@ constexpr std::size_t keep_alive_lane = 7;
 constexpr std::uint64_t scans_reserved_per_user = 2;
 constexpr std::uint64_t scan_overload_factor = 4;
 
-constexpr std::uint64_t small_request_bytes_max = 4 << 10;
 constexpr std::uint64_t medium_request_bytes_max = 128 << 10;
-
-// While a request waits, its handler and its AuthContext hold further copies and their own state.
-constexpr std::size_t waiting_copies = 4;
-constexpr std::size_t waiting_overhead_bytes = 2 << 10;
 
 // How long the writes of a burst wait after the last success. Slow disks pause for many fsyncs when
 // they save a snapshot.
@@ -94,20 +89,14 @@ void reject_abandoned(RequestScheduler::Call&& call) {
 
 RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
                                    http::Mailbox& mailbox,
-                                   const replica::Options& options,
+                                   const LaneLimits& limits,
                                    Callbacks callbacks)
     : mailbox_(mailbox), callbacks_(std::move(callbacks)), poll_timer_(loop, [this] { poll(); }) {
-  // With limits below the defaults, the replica rejects requests before a lane is full.
-  const replica::Options defaults;
-  const std::uint64_t requests =
-      std::max(options.pending_requests_max, defaults.pending_requests_max);
-  const std::uint64_t bytes = std::max(options.pending_bytes_max, defaults.pending_bytes_max);
-  // By default 2, 3 and 5 MiB. A lane for scans holds 20 pages, or two unpaged results.
-  lanes_[small_lane] = {.requests_max = requests / 8, .bytes_max = bytes / 64 * 2};
-  lanes_[medium_lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 3};
-  for (std::size_t lane = large_lane; lane < lanes_.size(); ++lane) {
-    lanes_[lane] = {.requests_max = requests / 16, .bytes_max = bytes / 64 * 5};
+  for (Lane& lane : lanes_) {
+    lane.limit = limits.other;
   }
+  lanes_[small_lane].limit = limits.small;
+  lanes_[medium_lane].limit = limits.medium;
 }
 
 template <class Visitor>
@@ -129,8 +118,7 @@ bool RequestScheduler::is_abandoned(const Lane& lane, Waiting& waiting, Instant 
 // A read that has begun continues, since it holds one page at a time and releases it only by
 // making progress.
 bool RequestScheduler::waits_for_memory(const Call& call, Size size) {
-  return size.response > std::max(small_request_bytes_max, size.request) &&
-         call.origin.purpose == auth::RequestPurpose::ordinary &&
+  return size.has_large_response() && call.origin.purpose == auth::RequestPurpose::ordinary &&
          call.origin.account->holds_too_much_memory();
 }
 
@@ -154,7 +142,7 @@ RequestScheduler::Lane* RequestScheduler::lane_for(const Call& call, Size size) 
   if (size.is_scan) {
     return &lanes_[replica::is_local_read(request) ? local_scan_lane : scan_lane];
   }
-  const bool is_small = size.total() <= small_request_bytes_max;
+  const bool is_small = size.total() <= net::small_request_bytes_max;
   if (replica::is_local_read(request)) {
     return is_small ? nullptr : &lanes_[local_read_lane];
   }
@@ -164,7 +152,7 @@ RequestScheduler::Lane* RequestScheduler::lane_for(const Call& call, Size size) 
 }
 
 bool RequestScheduler::has_reserved_room(Lane& lane, const Call& call, Size size) {
-  return size.is_scan && lane.bytes < scan_overload_factor * lane.bytes_max &&
+  return size.is_scan && lane.bytes < scan_overload_factor * lane.limit.bytes &&
          lane.scans_by_user[call.origin.account->user()] < scans_reserved_per_user;
 }
 
@@ -188,8 +176,9 @@ void RequestScheduler::schedule(Call&& call, Size size) {
 
 void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
   net::ClientAccount& account = *call.origin.account;
-  net::Charge charge =
-      account.charge(net::Resource::memory, waiting_copies * size.request + waiting_overhead_bytes);
+  net::Charge charge = account.charge(
+      net::Resource::memory,
+      net::waiting_request_copies * size.request + net::waiting_request_overhead_bytes);
   Duration timeout = call.deadline - callbacks_.now();
   if (replica::is_write(call.request)) {
     timeout = std::max(timeout, burst_stall_max);
@@ -217,8 +206,7 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
     }
   }
   std::shared_ptr<net::Charge> reservation;
-  if (size.response > std::max(small_request_bytes_max, size.request) &&
-      call.origin.purpose == auth::RequestPurpose::ordinary) {
+  if (size.has_large_response() && call.origin.purpose == auth::RequestPurpose::ordinary) {
     // measure() counts one page, but a page exceeds its budget if a single value does.
     const bool is_capped = size.response == kv::page_budget.bytes && !size.is_scan;
     reservation = reserve_response(
@@ -231,7 +219,7 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
         if (lane != nullptr && !lane->waiting.empty() && is_success(response.body)) {
           lane->succeeded_at = callbacks_.now();
         }
-        if (size.response <= small_request_bytes_max) {
+        if (size.response <= net::small_request_bytes_max) {
           deliver_response(responses, std::move(done), response);
           return release(lane, size);
         }

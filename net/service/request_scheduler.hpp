@@ -1,11 +1,12 @@
 #pragma once
 
-#include "core/replica/options.hpp"
 #include "net/auth/authorizer.hpp"
 #include "net/client_budget.hpp"
 #include "net/http/threads.hpp"
 #include "net/lazy_timer.hpp"
+#include "net/request_cost.hpp"
 #include "net/round_robin.hpp"
+#include "net/service/overload.hpp"
 
 #include <array>
 #include <cstddef>
@@ -22,8 +23,7 @@ namespace graftd::service {
 // The size of a request includes its response, which is estimated from this member's state before
 // any work is done. Requests are divided into lanes by size, and each lane limits the requests and
 // bytes in progress. This bounds the work of one event loop iteration, the responses that wait for
-// an HTTP thread, and what a follower forwards: the lanes of five members together stay below the
-// leader's admission limits. A small request never waits for a large one.
+// an HTTP thread, and what a follower forwards. A small request never waits for a large one.
 //
 // A read that is too long to estimate is a scan, which the replica executes in slices. Scans have
 // lanes of their own, and so have the further pages of reads, so that neither delays a write.
@@ -61,10 +61,10 @@ class RequestScheduler {
   };
 
   // `loop` is the replica's event loop, and `mailbox` runs tasks on it. Both must outlive this
-  // object. The lanes grow with the admission limits in `options`.
+  // object.
   RequestScheduler(boost::asio::io_context& loop,
                    http::Mailbox& mailbox,
-                   const replica::Options& options,
+                   const LaneLimits& limits,
                    Callbacks callbacks);
   RequestScheduler(const RequestScheduler&) = delete;
   RequestScheduler& operator=(const RequestScheduler&) = delete;
@@ -81,6 +81,10 @@ class RequestScheduler {
     std::uint64_t* user_scans = nullptr;  // While a scan is in progress, its Lane::scans_by_user.
 
     std::uint64_t total() const { return request + response; }
+
+    bool has_large_response() const {
+      return response > net::small_request_bytes_max && response > request;
+    }
   };
 
   struct Waiting {
@@ -96,9 +100,7 @@ class RequestScheduler {
   using Users = net::RoundRobin<std::string, Addresses>;
 
   struct Lane {
-    // The lane has room while both sums are below these limits.
-    std::uint64_t requests_max = 0;
-    std::uint64_t bytes_max = 0;
+    LaneLimit limit;
     std::uint64_t requests = 0;
     std::uint64_t bytes = 0;
     Instant succeeded_at{};    // When a request last succeeded while others waited.
@@ -106,7 +108,7 @@ class RequestScheduler {
     std::map<std::string, std::uint64_t> scans_by_user{};  // In progress.
     Users waiting{};
 
-    bool has_room() const { return requests < requests_max && bytes < bytes_max; }
+    bool has_room() const { return requests < limit.requests && bytes < limit.bytes; }
   };
 
   template <class Visitor>

@@ -19,9 +19,8 @@ constexpr std::size_t set_overhead = 2048;
 constexpr std::size_t watch_overhead = 640;
 constexpr std::size_t held_event_overhead = 256;
 
-// The larger watches of one stream may together take this part of the memory for clients.
+// Larger watches count toward ConnectionShares::large_watch_bytes.
 constexpr std::size_t small_watch_bytes_max = 8 << 10;
-constexpr std::size_t large_watch_share = 16;
 
 // The cost of one step and of one event in an output, in the units of WatchFeed::work_left_.
 constexpr std::int64_t step_work = 16;
@@ -61,7 +60,7 @@ WatchSet::~WatchSet() {
 // ---- Adding and removing watches ----
 
 std::optional<kv::Error> WatchSet::check_size(std::size_t bytes) const {
-  const std::size_t limit = account_->budget().options().limits.memory / large_watch_share;
+  const std::size_t limit = account_->shares().large_watch_bytes;
   if (bytes <= small_watch_bytes_max || large_watch_bytes_ == 0 ||
       large_watch_bytes_ + bytes <= limit) {
     return std::nullopt;

@@ -214,7 +214,10 @@ TEST_CASE_FIXTURE(SmallBudget, "an address is an IPv4 address or an IPv6 /64") {
 }
 
 TEST_CASE("the sums return to zero after threads have charged, moved and evicted accounts") {
-  ClientBudgetOptions options = client_budget_for_memory(8 * mib);
+  ClientBudgetOptions options;
+  options.limits.memory = 7 * mib;
+  options.limits.streams = options.limits.watches = 3584;
+  options.anonymous_limits.memory = mib;
   options.requires_credentials = [] { return true; };
   const auto budget = std::make_shared<ClientBudget>(options);
   std::vector<std::jthread> threads;

@@ -4,6 +4,7 @@
 #include "net/base64.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
+#include "net/service/overload.hpp"
 
 #include <doctest/doctest.h>
 
@@ -40,7 +41,7 @@ std::string wire_field(std::uint64_t number, const std::string& content) {
 }
 
 std::shared_ptr<net::ClientAccount> make_account(std::size_t memory_bytes = 1 << 30) {
-  return std::make_shared<net::ClientBudget>(net::client_budget_for_memory(memory_bytes))
+  return std::make_shared<net::ClientBudget>(service::budget_for_memory(memory_bytes))
       ->open_account("127.0.0.1:1", {});
 }
 

@@ -236,7 +236,7 @@ TEST_CASE("invalid HTTP/2 closes its own connection and no other") {
 }
 
 TEST_CASE("a queued call that is canceled leaves the queue, and the next call starts") {
-  GrpcServer server({.active_calls_max = 1});
+  GrpcServer server({}, {.connection_shares = {.unsent_bytes = 1}});
   GrpcClient client(server.port());
   client.call("/large", frame_message("x"));
   const std::int32_t canceled = client.call("/echo", frame_message("never"));
@@ -251,7 +251,7 @@ TEST_CASE("a queued call that is canceled leaves the queue, and the next call st
 }
 
 TEST_CASE("a client that does not read its responses gets backpressure") {
-  GrpcServer server({.active_calls_max = 4, .unsent_bytes_high_water = 3'000'000});
+  GrpcServer server({}, {.connection_shares = {.unsent_bytes = 3'000'000}});
   GrpcClient client(server.port());
   REQUIRE(client.await(client.call("/echo", frame_message("how many?"))));
   const std::int32_t first = client.call("/large", frame_message("x"));
@@ -295,7 +295,7 @@ TEST_CASE("a call that accepts no messages gets no credit and does not block oth
 }
 
 TEST_CASE("large messages beyond the reservation limit wait for their turn") {
-  GrpcServer server({.reserved_bytes_max = 200'000});
+  GrpcServer server({}, {.connection_shares = {.reserved_bytes = 200'000}});
   GrpcClient client(server.port());
   const std::string large = frame_message(std::string(150'000, 'b'));
   std::vector<std::int32_t> calls;

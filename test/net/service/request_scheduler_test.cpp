@@ -100,7 +100,7 @@ class SchedulerFixture {
 
   std::shared_ptr<net::ClientBudget> budget_ = std::make_shared<net::ClientBudget>();
   http::Mailbox mailbox_{loop};
-  RequestScheduler scheduler_{loop, mailbox_, {}, callbacks()};
+  RequestScheduler scheduler_{loop, mailbox_, lane_limits({}), callbacks()};
 };
 
 }  // namespace
