@@ -243,13 +243,14 @@ HttpRouter::HttpRouter(const Options& options,
       started_at_(callbacks_.now()),
       prober_(
           [this](kv::Request request, Duration timeout, InFlightRequests::ResponseCallback done) {
-            callbacks_.submit(std::move(request), callbacks_.now() + timeout, {}, std::move(done));
+            callbacks_.send_to_replica(
+                std::move(request), callbacks_.now() + timeout, {}, std::move(done));
           }),
       authorizer_(
           auth_service,
           {.now = callbacks_.now,
            .wall_now = wall_now,
-           .submit = callbacks_.submit,
+           .send_to_replica = callbacks_.send_to_replica,
            .post = [&mailbox](http::Mailbox::Task task) { mailbox.post(std::move(task)); }}),
       etcd_(std::make_shared<etcd::ServiceContext>(
           authorizer_,
@@ -288,7 +289,7 @@ void HttpRouter::authenticate(const http::Request& request, const http::Admissio
 }
 
 // The client may have lost its access while it was sending the body. For key requests,
-// AuthContext::submit() checks that.
+// AuthContext::authorize_and_send() checks that.
 void HttpRouter::handle(http::Request&& request, http::Responder&& respond) {
   if (etcd::is_gateway_path(request.path)) {
     return etcd::handle_gateway_request(etcd_, request, respond);
@@ -394,10 +395,10 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     const auto submit = [this, auth_context, account](kv::Request backup_request,
                                                       Duration timeout,
                                                       InFlightRequests::ResponseCallback done) {
-      auth_context->submit(std::move(backup_request),
-                           callbacks_.now() + timeout,
-                           {.op_id = {}, .account = account},
-                           std::move(done));
+      auth_context->authorize_and_send(std::move(backup_request),
+                                       callbacks_.now() + timeout,
+                                       {.op_id = {}, .account = account},
+                                       std::move(done));
     };
     return rest::handle_backup(call.route, node_info_, submit, respond);
   }
@@ -419,7 +420,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
     return service::read_lease_pages(
         auth_context, *leases, call.timeout, std::move(origin), std::move(done));
   }
-  auth_context->submit(
+  auth_context->authorize_and_send(
       *std::move(call.request), now + call.timeout, std::move(origin), std::move(done));
 }
 
@@ -433,7 +434,7 @@ void HttpRouter::start_watch(const AuthContextPtr& auth_context,
   const auto& watch = std::get<kv::WatchRequest>(*call.request);
   const auto stream =
       std::make_shared<rest::WatchStream>(etcd_->watch_feed(), account, call.route.format);
-  auth_context->submit(
+  auth_context->authorize_and_send(
       kv::WatchRequest{
           .range = watch.range, .is_continuation = true, .keep_from = watch.start_revision},
       callbacks_.now() + call.timeout,
@@ -470,7 +471,7 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
       scheduler_(loop,
                  requests_,
                  service::lane_limits(options.replica),
-                 {callbacks_.now, callbacks_.estimate_response_bytes, callbacks_.submit}),
+                 {callbacks_.now, callbacks_.estimate_response_bytes, callbacks_.send_to_replica}),
       server_pool_(
           loop,
           with_access_control(make_http_options(options), budget_, auth_service_),
@@ -564,8 +565,8 @@ http::Handler ClientServer::add_worker(asio::io_context& loop,
                                        asio::io_context& worker_loop,
                                        const Options& options) {
   WorkerContext& worker = *workers_.emplace_back(std::make_unique<WorkerContext>(worker_loop));
-  HttpCallbacks callbacks = &worker_loop == &loop ? make_same_thread_callbacks()
-                                                  : make_cross_thread_callbacks(worker.responses);
+  HttpCallbacks callbacks =
+      make_worker_callbacks(&worker_loop == &loop ? nullptr : &worker.responses);
   callbacks.call_at = [&worker_loop](Instant time, std::function<void()> task) {
     const auto timer = std::make_shared<asio::steady_timer>(
         worker_loop, std::chrono::steady_clock::time_point(time.time_since_epoch()));
@@ -578,43 +579,29 @@ http::Handler ClientServer::add_worker(asio::io_context& loop,
   };
 }
 
-HttpCallbacks ClientServer::make_same_thread_callbacks() {
+// Requests travel to the event loop through requests_, and responses return through `responses`,
+// which is null for the loop itself. A worker is woken once for all responses of one iteration.
+HttpCallbacks ClientServer::make_worker_callbacks(http::Mailbox* responses) {
   HttpCallbacks callbacks = callbacks_;
-  callbacks.submit = [this](kv::Request&& request,
-                            Instant deadline,
-                            auth::RequestOrigin&& origin,
-                            InFlightRequests::ResponseCallback&& done) {
-    scheduler_.submit({std::move(request), deadline, std::move(origin), std::move(done)});
-  };
-  return callbacks;
-}
-
-// Wraps callbacks_ for a worker thread: requests travel to the event loop through requests_, and
-// responses return through `responses`. The worker is woken once for all responses of one loop
-// iteration.
-HttpCallbacks ClientServer::make_cross_thread_callbacks(http::Mailbox& responses) {
-  const auto make_cross_thread_responder =
-      [&responses](http::Responder respond) -> http::Responder {
-    return [&responses, respond = std::move(respond)](http::Response response) {
-      responses.post([respond, response = std::move(response)] { respond(response); });
-    };
-  };
-  HttpCallbacks callbacks{.now = callbacks_.now,
-                          .last_tick = callbacks_.last_tick,
-                          .submit = {},
-                          .chaos = {},
-                          .metrics = {}};
-  callbacks.leader_contact = callbacks_.leader_contact;
-  callbacks.member = callbacks_.member;
-  callbacks.health = callbacks_.health;
-  callbacks.submit = [this, &responses](kv::Request request,
-                                        Instant deadline,
-                                        auth::RequestOrigin origin,
-                                        InFlightRequests::ResponseCallback done) {
+  callbacks.send_to_replica = [this, responses](kv::Request&& request,
+                                                Instant deadline,
+                                                auth::RequestOrigin&& origin,
+                                                InFlightRequests::ResponseCallback&& done) {
     service::RequestScheduler::Call call{
-        std::move(request), deadline, std::move(origin), std::move(done), &responses};
+        std::move(request), deadline, std::move(origin), std::move(done), responses};
+    if (responses == nullptr) {
+      return scheduler_.schedule(std::move(call));
+    }
     requests_.post(
-        [this, call = std::move(call)]() mutable { scheduler_.submit(std::move(call)); });
+        [this, call = std::move(call)]() mutable { scheduler_.schedule(std::move(call)); });
+  };
+  if (responses == nullptr) {
+    return callbacks;
+  }
+  const auto make_cross_thread_responder = [responses](http::Responder respond) -> http::Responder {
+    return [responses, respond = std::move(respond)](http::Response response) {
+      responses->post([respond, response = std::move(response)] { respond(response); });
+    };
   };
   if (callbacks_.chaos) {
     callbacks.chaos = [this, make_cross_thread_responder](http::Request request,

@@ -81,10 +81,7 @@ struct HttpCallbacks {
   // Returns the time of the event loop's latest periodic tick, which reveals a stalled loop. Must
   // be thread-safe.
   std::function<Instant()> last_tick;
-  // Submits a request to the replica. The last argument receives the response.
-  std::function<void(
-      kv::Request&&, Instant deadline, auth::RequestOrigin&&, InFlightRequests::ResponseCallback&&)>
-      submit;
+  auth::SendFunction send_to_replica;
   // Handles a fault injection request to /chaos. Empty if the node was started without -chaos.
   std::function<void(http::Request, http::Responder)> chaos;
   // Responds with the node's Prometheus metrics.
@@ -231,8 +228,7 @@ class ClientServer {
   make_grpc_handler(boost::asio::io_context& worker_loop);
   void listen_for_monitoring(boost::asio::io_context& loop, const Options& options);
   HttpRouter& router_of(const boost::asio::io_context& worker_loop);
-  HttpCallbacks make_same_thread_callbacks();
-  HttpCallbacks make_cross_thread_callbacks(http::Mailbox& responses);
+  HttpCallbacks make_worker_callbacks(http::Mailbox* responses);
 
   HttpCallbacks callbacks_;
   auth::AuthService auth_service_;

@@ -159,10 +159,10 @@ void Process::Impl::wait_for_node(EarlyRequest request) {
       std::min<Duration>(early->deadline - instant_now(), auth::Authorizer::startup_timeout));
   early->timer.async_wait([this, early](boost::system::error_code /*canceled*/) {
     if (node_ && instant_now() < early->deadline) {
-      node_->submit(std::move(early->request),
-                    early->deadline,
-                    std::move(early->origin),
-                    std::move(early->done));
+      node_->start_request(std::move(early->request),
+                           early->deadline,
+                           std::move(early->origin),
+                           std::move(early->done));
     } else {
       early->done({{}, starting_error(), {}, {}, {}});
     }
@@ -174,13 +174,13 @@ HttpCallbacks Process::Impl::http_callbacks() {
   HttpCallbacks callbacks{
       .now = instant_now,
       .last_tick = [this] { return opening_ ? instant_now() : liveness_.last_tick.load(); },
-      .submit =
+      .send_to_replica =
           [this](kv::Request&& request,
                  Instant deadline,
                  auth::RequestOrigin&& origin,
                  InFlightRequests::ResponseCallback&& done) {
             if (node_) {
-              return node_->submit(
+              return node_->start_request(
                   std::move(request), deadline, std::move(origin), std::move(done));
             }
             // Scripts for etcd write as soon as the port is open, and do not retry.

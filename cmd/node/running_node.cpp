@@ -177,10 +177,10 @@ void RunningNode::start(OpenedStore& opened) {
   log_node_start(options_, identity_, start_mode(is_new && bootstraps, is_new && opened.must_join));
 }
 
-void RunningNode::submit(kv::Request&& request,
-                         Instant deadline,
-                         auth::RequestOrigin&& origin,
-                         InFlightRequests::ResponseCallback&& done) {
+void RunningNode::start_request(kv::Request&& request,
+                                Instant deadline,
+                                auth::RequestOrigin&& origin,
+                                InFlightRequests::ResponseCallback&& done) {
   if (const std::optional<replica::ClientResponse> response = bootstrap_.intercept(request)) {
     return done(*response);
   }
@@ -308,7 +308,7 @@ peers::Callbacks RunningNode::peer_callbacks() {
 
 SubmitFunction RunningNode::internal_submit() {
   return [this](kv::Request request, Instant deadline, InFlightRequests::ResponseCallback done) {
-    submit(std::move(request), deadline, {}, std::move(done));
+    start_request(std::move(request), deadline, {}, std::move(done));
   };
 }
 

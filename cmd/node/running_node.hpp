@@ -74,10 +74,10 @@ class RunningNode {
   // `origin` has its tracing and authorization metadata. If the request is rejected because a new
   // -peers cluster has no majority yet or the node is leaving its cluster, `done` runs before this
   // call returns.
-  void submit(kv::Request&& request,
-              Instant deadline,
-              auth::RequestOrigin&& origin,
-              InFlightRequests::ResponseCallback&& done);
+  void start_request(kv::Request&& request,
+                     Instant deadline,
+                     auth::RequestOrigin&& origin,
+                     InFlightRequests::ResponseCallback&& done);
 
   // Returns the approximate size of the response to `request`, without executing it.
   std::uint64_t estimate_response_bytes(const kv::Request& request) const {

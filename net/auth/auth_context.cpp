@@ -372,10 +372,10 @@ AuthResult AuthContext::authorize_watch(const kv::KeyRange& range) {
   return error ? AuthResult(audit_denial(*error)) : std::nullopt;
 }
 
-void AuthContext::submit(kv::Request&& request,
-                         Instant deadline,
-                         RequestOrigin&& origin,
-                         ResponseCallback&& done) {
+void AuthContext::authorize_and_send(kv::Request&& request,
+                                     Instant deadline,
+                                     RequestOrigin&& origin,
+                                     ResponseCallback&& done) {
   ensure(is_authenticated_, "a client is authenticated before its requests are submitted");
   if (!exclude_empty_key(request)) {
     return authorizer_.post_error(
@@ -452,7 +452,7 @@ void AuthContext::forward(PendingRequest&& pending, KeyAccess access) {
   }
   kv::Request request = pending.request;
   const Instant deadline = pending.deadline;
-  authorizer_.callbacks_.submit(
+  authorizer_.callbacks_.send_to_replica(
       std::move(request),
       deadline,
       std::move(origin),

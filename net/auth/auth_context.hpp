@@ -67,7 +67,7 @@ struct Credentials {
 // on its behalf. Both APIs use this class, so a permission means the same in each.
 //
 // Access is checked in two steps: authenticate() identifies the client and checks the permission
-// that the route requires, then submit() checks the keys and leases of each request.
+// that the route requires, then authorize_and_send() checks the keys and leases of each request.
 //
 // A token identifies the user; without a token, the name in the certificate does. While
 // authentication is disabled, a node that requires TLS serves only clients with a certificate, and
@@ -89,7 +89,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
               std::string action);
 
   // Authenticates the client by its token or certificate, and also authorizes the route: the client
-  // must have required_permission(). Key access is checked later, by submit(), so call
+  // must have required_permission(). Key access is checked later, by authorize_and_send(), so call
   // this first.
   //
   // `done` receives nullopt on success, `unauthenticated` or `forbidden` on denial, or another
@@ -101,10 +101,10 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Authorizes `request` for this client and passes it to the replica. `done` runs later with the
   // response; a denied request gets a kv::Error and has no effect. A lease that the request grants
   // without an ID gets a random one. Requires: authenticate() has succeeded.
-  void submit(kv::Request&& request,
-              Instant deadline,
-              RequestOrigin&& origin,
-              ResponseCallback&& done);
+  void authorize_and_send(kv::Request&& request,
+                          Instant deadline,
+                          RequestOrigin&& origin,
+                          ResponseCallback&& done);
 
   // For a route that needs no credentials: passes true to `done` if the client would be allowed on
   // a route that requires a user. Unlike is_trusted(), it may query the leader about a new token.

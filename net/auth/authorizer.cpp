@@ -54,15 +54,15 @@ const ActiveAuthState& Authorizer::current_state() {
 }
 
 void Authorizer::read_header(Instant deadline, ResponseCallback done) {
-  callbacks_.submit(kv::MembersRequest{kv::ReadConsistency::local},
-                    deadline,
-                    {},
-                    [done = std::move(done)](replica::ClientResponse response) {
-                      if (!std::holds_alternative<kv::Error>(response.body)) {
-                        response.body = kv::NotFound{};
-                      }
-                      done(response);
-                    });
+  callbacks_.send_to_replica(kv::MembersRequest{kv::ReadConsistency::local},
+                             deadline,
+                             {},
+                             [done = std::move(done)](replica::ClientResponse response) {
+                               if (!std::holds_alternative<kv::Error>(response.body)) {
+                                 response.body = kv::NotFound{};
+                               }
+                               done(response);
+                             });
 }
 
 void Authorizer::post_error(kv::Error error, ResponseCallback done) {
@@ -81,7 +81,7 @@ void Authorizer::refresh_state(Instant deadline, AuthCallback done) {
     }
     done(std::nullopt);
   };
-  callbacks_.submit(kv::GetAuthRequest{}, deadline, {}, std::move(on_response));
+  callbacks_.send_to_replica(kv::GetAuthRequest{}, deadline, {}, std::move(on_response));
 }
 
 // A call cannot join the read that is in flight, because that read may have begun before the
@@ -123,7 +123,7 @@ void Authorizer::write_state(const ActiveAuthState& before,
         }
         done(response);
       };
-  callbacks_.submit(kv::SetAuthRequest{record}, deadline, {}, std::move(on_response));
+  callbacks_.send_to_replica(kv::SetAuthRequest{record}, deadline, {}, std::move(on_response));
 }
 
 bool Authorizer::verify_secret(std::string_view secret, const AccessToken& token) {

@@ -45,6 +45,10 @@ struct RequestOrigin {
 // Receives the response to a replica request, which may be an error. Called once per request.
 using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
 
+// Passes a request on toward the replica. The last argument receives the response.
+using SendFunction =
+    std::function<void(kv::Request&&, Instant deadline, RequestOrigin&&, ResponseCallback&&)>;
+
 // The outcome of an authentication or authorization step: nullopt on success, otherwise the error
 // for the client.
 using AuthResult = std::optional<kv::Error>;
@@ -57,7 +61,7 @@ struct Callbacks {
   std::function<WallInstant()> wall_now;  // The wall clock, for token expiry.
   // Passes a request to the replica. The response callback must run later, on the Authorizer's
   // thread.
-  std::function<void(kv::Request&&, Instant deadline, RequestOrigin&&, ResponseCallback&&)> submit;
+  SendFunction send_to_replica;
   // Schedules a task on the Authorizer's thread. Must be callable from any thread.
   std::function<void(std::function<void()>)> post;
 };
@@ -71,10 +75,10 @@ struct IssuedToken {
 };
 
 // One server thread's only path to the replica. A client's request takes it through
-// AuthContext::submit(), and so never without an authorization decision. The requests that the node
-// makes for itself each have a method here. This class also holds what the AuthContexts of its
-// thread share: a snapshot of the auth state, a cache of verified secrets, the login tokens to
-// issue and to extend, and the open streams.
+// AuthContext::authorize_and_send(), and so never without an authorization decision. The requests
+// that the node makes for itself each have a method here. This class also holds what the
+// AuthContexts of its thread share: a snapshot of the auth state, a cache of verified secrets, the
+// login tokens to issue and to extend, and the open streams.
 //
 // Not thread-safe: only its own thread may call it, and its `done` callbacks run on that thread.
 // Call HashQueue::stop() before destroying it, because hash jobs refer to it.
@@ -115,7 +119,7 @@ class Authorizer {
 
   // Reads changes for the watch feed, which serves all users and checks their permissions itself.
   void read_changes(kv::WatchRequest request, Duration timeout, ResponseCallback done) {
-    callbacks_.submit(std::move(request), now() + timeout, {}, std::move(done));
+    callbacks_.send_to_replica(std::move(request), now() + timeout, {}, std::move(done));
   }
 
   // Passes `done` a response that has only this member's term and revisions, or an error. It needs

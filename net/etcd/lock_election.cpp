@@ -56,8 +56,8 @@ void withdraw_key(ServiceContext& context, const std::string& key, Revision revi
   txn.then_ops.emplace_back(kv::DeleteRangeOp{.range = kv::single_key_range(key)});
   context.submit(
       kv::TxnRequest{std::move(txn)},
-      ServiceContext::request_timeout,
       [](const replica::ClientResponse& /*response*/) {},
+      ServiceContext::request_timeout,
       auth::RequestPurpose::cleanup);
 }
 
@@ -125,8 +125,8 @@ void read_contenders(ServiceContext& context,
         : done(contenders);
   };
   context.submit(std::move(request),
-                 ServiceContext::request_timeout,
                  std::move(on_page),
+                 ServiceContext::request_timeout,
                  is_first ? auth::RequestPurpose::ordinary : auth::RequestPurpose::next_page);
 }
 

@@ -236,7 +236,7 @@ void handle_hash_kv(ServiceContext& context,
                               .paging = kv::Paging::pinned};
   if_recovered(
       context, respond, [=, self = context.shared_from_this()](const replica::ClientResponse&) {
-        self->submit(scan, scan_timeout, on_read);
+        self->submit(scan, on_read, scan_timeout);
       });
 }
 

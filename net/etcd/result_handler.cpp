@@ -61,7 +61,7 @@ void ResultHandler::read_page(kv::RangeRequest request, PageCallback on_page) {
     }
   };
   context().submit(
-      std::move(request), page_timeout, if_alive(on_response), auth::RequestPurpose::next_page);
+      std::move(request), if_alive(on_response), page_timeout, auth::RequestPurpose::next_page);
 }
 
 void ResultHandler::measure_response() {

@@ -33,10 +33,10 @@ std::shared_ptr<ServiceContext> ServiceContext::for_client(
 }
 
 void ServiceContext::submit(kv::Request request,
-                            Duration timeout,
                             ResponseCallback done,
+                            Duration timeout,
                             auth::RequestPurpose purpose) {
-  auth_context_->submit(
+  auth_context_->authorize_and_send(
       std::move(request),
       authorizer_.now() + timeout,
       {.op_id = {}, .account = account(), .purpose = purpose, .client_deadline = client_deadline_},

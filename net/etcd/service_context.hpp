@@ -83,17 +83,11 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // Returns the Authorizer through which this context submits requests to the replica.
   auth::Authorizer& authorizer() { return authorizer_; }
 
-  // Authorizes `request` and submits it to the replica with the default request_timeout. `done`
-  // receives the result or the error.
-  void submit(kv::Request request, ResponseCallback done) {
-    submit(std::move(request), request_timeout, std::move(done));
-  }
-
   // Authorizes `request` and submits it to the replica with a deadline of `timeout` from now.
   // `done` receives the result or the error, on this context's thread.
   void submit(kv::Request request,
-              Duration timeout,
               ResponseCallback done,
+              Duration timeout = request_timeout,
               auth::RequestPurpose purpose = auth::RequestPurpose::ordinary);
 
   // Returns the feed that serves all watches on this context's thread.

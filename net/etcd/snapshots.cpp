@@ -55,7 +55,7 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
     const auto submit =
         [shared_context = context().shared_from_this()](
             kv::Request request, Duration timeout, ServiceContext::ResponseCallback done) {
-          shared_context->submit(std::move(request), timeout, std::move(done));
+          shared_context->submit(std::move(request), std::move(done), timeout);
         };
     const WallInstant now = context().auth_context()->authorizer().wall_now();
     backup_ = std::make_shared<service::BackupStream>(submit, now.time_since_epoch().count());

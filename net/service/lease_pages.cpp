@@ -12,12 +12,13 @@ namespace {
 // One call of read_lease_pages(). The callback of the pending page owns it.
 struct LeasePageReader : std::enable_shared_from_this<LeasePageReader> {
   void read_page() {
-    auth_context->submit(kv::Request(request),
-                         auth_context->authorizer().now() + timeout,
-                         auth::RequestOrigin(origin),
-                         [self = shared_from_this()](const replica::ClientResponse& result) {
-                           self->on_page(result);
-                         });
+    auth_context->authorize_and_send(
+        kv::Request(request),
+        auth_context->authorizer().now() + timeout,
+        auth::RequestOrigin(origin),
+        [self = shared_from_this()](const replica::ClientResponse& result) {
+          self->on_page(result);
+        });
   }
 
   void on_page(const replica::ClientResponse& result) {

@@ -156,16 +156,16 @@ bool RequestScheduler::has_reserved_room(Lane& lane, const Call& call, Size size
          lane.scans_by_user[call.origin.account->user()] < scans_reserved_per_user;
 }
 
-void RequestScheduler::submit(Call&& call) {
+void RequestScheduler::schedule(Call&& call) {
   if (call.origin.account == nullptr || !is_scheduled(call.request)) {
     return start(nullptr, std::move(call), {});
   }
   const Size size = measure(call.request);
-  schedule(std::move(call), size);
+  start_or_enqueue(std::move(call), size);
 }
 
 // If a lane has room, its waiting requests all wait for memory, so a new one may overtake them.
-void RequestScheduler::schedule(Call&& call, Size size) {
+void RequestScheduler::start_or_enqueue(Call&& call, Size size) {
   Lane* lane = lane_for(call, size);
   if (lane == nullptr || ((lane->has_room() || has_reserved_room(*lane, call, size)) &&
                           !waits_for_memory(call, size))) {
@@ -194,7 +194,7 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
 // read, and all waiting reads would be encoded before Raft runs or an evicted connection is closed.
 void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   if (lane == nullptr && call.responses == nullptr) {
-    return callbacks_.submit(
+    return callbacks_.send_to_replica(
         std::move(call.request), call.deadline, std::move(call.origin), std::move(call.done));
   }
   if (lane != nullptr) {
@@ -235,7 +235,7 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
             },
             response);
       };
-  callbacks_.submit(
+  callbacks_.send_to_replica(
       std::move(call.request), call.deadline, std::move(call.origin), std::move(on_response));
 }
 
@@ -254,7 +254,7 @@ void RequestScheduler::release(Lane* lane, Size size) {
   }
 }
 
-// Callbacks may submit requests, so a request is taken out of the queues before it is handled.
+// Callbacks may schedule requests, so a request is taken out of the queues before it is handled.
 void RequestScheduler::start_waiting(Lane& lane) {
   if (std::exchange(lane.is_starting, true)) {
     return;
@@ -278,7 +278,8 @@ void RequestScheduler::start_waiting(Lane& lane) {
     }
     const Size size = measure(call.request);  // The keys may have grown in the meantime.
     Lane* current_lane = lane_for(call, size);
-    current_lane == &lane ? start(&lane, std::move(call), size) : schedule(std::move(call), size);
+    current_lane == &lane ? start(&lane, std::move(call), size)
+                          : start_or_enqueue(std::move(call), size);
   }
   lane.is_starting = false;
 }

@@ -46,8 +46,7 @@ class RequestScheduler {
     // Returns the approximate size of the response to a request; see estimate_response_bytes().
     std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes;
     // Passes a request to the replica, which calls the last argument exactly once.
-    std::function<void(kv::Request&&, Instant, auth::RequestOrigin&&, auth::ResponseCallback&&)>
-        submit;
+    auth::SendFunction send_to_replica;
   };
 
   // A request with its destination for the response.
@@ -70,7 +69,7 @@ class RequestScheduler {
   RequestScheduler& operator=(const RequestScheduler&) = delete;
 
   // Passes the request to the replica now or later, or rejects it. `call.done` runs exactly once.
-  void submit(Call&& call);
+  void schedule(Call&& call);
 
  private:
   // The approximate size of a request and of its response, in bytes.
@@ -127,7 +126,7 @@ class RequestScheduler {
   Size measure(const kv::Request& request) const;
   // Returns null if the request is passed on directly.
   Lane* lane_for(const Call& call, Size size);
-  void schedule(Call&& call, Size size);
+  void start_or_enqueue(Call&& call, Size size);
   void enqueue(Lane& lane, Call&& call, Size size);
   // `lane` may be null.
   void start(Lane* lane, Call&& call, Size size);

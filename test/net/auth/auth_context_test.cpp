@@ -89,7 +89,7 @@ struct AuthFixture : AuthNode {
     const auto context = authenticate(credentials, required);
     std::optional<kv::Response> response = auth_error;
     if (!response) {
-      context->submit(
+      context->authorize_and_send(
           std::move(request),
           far_deadline,
           {},
@@ -260,7 +260,7 @@ TEST_CASE_FIXTURE(AuthFixture,
     const kv::Txn grant{.then_ops = {kv::GrantLeaseOp{id, 1min}, kv::PutOp{"bank", "1", id}}};
     submit_directly(kv::TxnRequest{grant}, [](const replica::ClientResponse&) {});
     kv::Response response;
-    till->submit(
+    till->authorize_and_send(
         kv::Request(request),
         far_deadline,
         {},
@@ -360,7 +360,7 @@ TEST_CASE_FIXTURE(AuthFixture,
       std::get<kv::RangeResponse>(submit(with_certificate("ann"), kv::RangeRequest{})).revision;
   const auto watcher = authenticate(with_certificate("till"), RequiredPermission::keys);
   kv::Response response;
-  watcher->submit(
+  watcher->authorize_and_send(
       kv::WatchRequest{kv::single_key_range("config/a"), now.next()},
       far_deadline,
       {},
@@ -514,10 +514,11 @@ TEST_CASE_FIXTURE(AuthFixture, "a recovering node's own users authorize only its
   CHECK_FALSE(auth_error);
   CHECK(requests.empty());
   kv::Response response;
-  observer->submit(kv::LeasesRequest{.consistency = kv::ReadConsistency::local},
-                   far_deadline,
-                   {},
-                   [&](const replica::ClientResponse& result) { response = result.body; });
+  observer->authorize_and_send(
+      kv::LeasesRequest{.consistency = kv::ReadConsistency::local},
+      far_deadline,
+      {},
+      [&](const replica::ClientResponse& result) { response = result.body; });
   run_pending();
   CHECK(has_error(response, kv::ErrorCode::forbidden));
 }

@@ -28,7 +28,7 @@ class AuthNode {
             auth_service,
             {.now = [this] { return start().mono + elapsed; },
              .wall_now = [this] { return start().wall + elapsed; },
-             .submit =
+             .send_to_replica =
                  [this](kv::Request request,
                         Instant deadline,
                         const auth::RequestOrigin& origin,

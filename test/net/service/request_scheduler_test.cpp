@@ -31,7 +31,7 @@ class SchedulerFixture {
             const std::string& key,
             auth::RequestPurpose purpose = auth::RequestPurpose::ordinary,
             http::Mailbox* responses = nullptr) {
-    scheduler_.submit(
+    scheduler_.schedule(
         {key.starts_with("large scan")
              ? kv::Request(kv::RangeRequest{.range = kv::prefix_range(key)})
          : key == "write"      ? kv::Request(kv::PutRequest{{{key, "v"}}})
@@ -88,7 +88,7 @@ class SchedulerFixture {
             .estimate_response_bytes = [](const kv::Request& request) -> std::uint64_t {
               return key_of(request).starts_with("large") ? 4 << 20 : 0;
             },
-            .submit =
+            .send_to_replica =
                 [this](kv::Request&& request,
                        Instant,
                        auth::RequestOrigin&&,
