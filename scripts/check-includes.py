@@ -52,10 +52,10 @@ def read_dependencies():
         for number, line in enumerate(lines, 1):
             if not line.strip() or line.startswith("#"):
                 continue
-            if not re.fullmatch(r"[a-z]+/[a-z]+:( [a-z]+/[a-z]+)*\n", line):
+            if not re.fullmatch(r"[a-z]+/[a-z0-9]+:( [a-z]+/[a-z0-9]+)*\n", line):
                 report(DEPENDENCY_FILE, number,
                        'malformed line; expected a module, a colon and its dependencies, as in "net/grpc: net/http". '
-                       "Names consist of lowercase letters")
+                       "Names consist of lowercase letters and digits")
                 continue
             module, listed = line.split(":")
             dependencies[module] = [other for other in listed.split() if other in dependencies]

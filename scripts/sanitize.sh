@@ -48,7 +48,7 @@ build() {
 test_programs() {
   local top
   for top in "$@"; do
-    sed -nE "s|^graftd_test_module\(($top(/[a-z]+)?).*|\1_test|p" test/CMakeLists.txt | tr / _
+    sed -nE "s|^graftd_test_module\(($top(/[a-z0-9]+)?).*|\1_test|p" test/CMakeLists.txt | tr / _
   done
 }
 

@@ -536,7 +536,7 @@ http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_lo
     grpc::Limits limits;
     limits.message_bytes_max = etcd::message_bytes_max(router.etcd()->options().request_bytes_max);
     limits.message_size_flag = "-request-bytes-max";
-    limits.logger = logging::detail_logger(logging::Level::warn, "gRPC server problem");
+    limits.connection.logger = logging::detail_logger(logging::Level::warn, "gRPC server problem");
     return grpc::serve(std::move(connection), limits, etcd::make_call_factory(router.etcd()));
   };
 }

@@ -49,7 +49,7 @@ void Http2Request::admit(std::shared_ptr<Exchange> exchange, std::shared_ptr<voi
   }
   request_deadline_ = SteadyClock::now() + server_->options.request_timeout;
   enter(Phase::admitted);
-  transport_.resume_request(stream_id_);
+  transport_.resume_request();
 }
 
 void Http2Request::start_body() {
@@ -58,7 +58,7 @@ void Http2Request::start_body() {
   }
   enter(Phase::body);
   if (header_.expects_continue) {
-    transport_.send_continue(stream_id_);
+    transport_.send_continue();
   }
 }
 
@@ -142,8 +142,8 @@ void Http2Request::send(Response response) {
   status_ = response.status;
   const bool has_body = !is_head_request_ && status_ != 204 && status_ != 304 &&
                         (response.next_chunk || !response.body.empty());
-  transport_.send_header(
-      stream_id_, http2_response_fields(response, server_->options.response_headers), has_body);
+  transport_.send_header(http2_response_fields(response, server_->options.response_headers),
+                         has_body);
   if (!has_body) {
     return on_sent();
   }
@@ -159,7 +159,7 @@ void Http2Request::send_chunk(Chunk chunk) {
   if (chunk.parts.size() == 0 && !chunk.last) {
     return on_sent();
   }
-  transport_.send_body(stream_id_, std::move(chunk.parts), chunk.last);
+  transport_.send_body(std::move(chunk.parts), chunk.last);
 }
 
 void Http2Request::on_sent() {
@@ -174,7 +174,7 @@ void Http2Request::on_sent() {
     return enter(Phase::done);
   }
   enter(Phase::chunk_sent);
-  transport_.resume_request(stream_id_);
+  transport_.resume_request();
 }
 
 void Http2Request::request_next_chunk() {
@@ -237,7 +237,7 @@ void Http2Request::drain() {
 void Http2Request::close() {
   if (phase_ != Phase::done) {
     enter(Phase::done);
-    transport_.abort_response(stream_id_);
+    transport_.abort_response();
   }
 }
 

@@ -18,23 +18,23 @@
 
 namespace graftd::http {
 
-// The HTTP/2 connection through which an Http2Request responds. The methods do nothing if the
-// stream `id` has closed, and never call the request before they return.
+// The HTTP/2 stream through which an Http2Request responds. The methods do nothing if the
+// stream has closed, and never call the request before they return.
 class Http2Transport {
  public:
   virtual ~Http2Transport() = default;
 
   // Reports that the request has entered a phase in which it waits for the connection.
-  virtual void resume_request(std::int32_t id) = 0;
+  virtual void resume_request() = 0;
   // Sends the interim response "100 Continue".
-  virtual void send_continue(std::int32_t id) = 0;
+  virtual void send_continue() = 0;
   // Sends the response header, which ends the stream unless `has_body` is set.
-  virtual void send_header(std::int32_t id, const Headers& fields, bool has_body) = 0;
+  virtual void send_header(const Headers& fields, bool has_body) = 0;
   // Sends a part of the body, and then calls Http2Request::on_sent(). Only the last part may be
   // empty.
-  virtual void send_body(std::int32_t id, net::OutputParts part, bool is_last) = 0;
+  virtual void send_body(net::OutputParts part, bool is_last) = 0;
   // Resets the stream.
-  virtual void abort_response(std::int32_t id) = 0;
+  virtual void abort_response() = 0;
 };
 
 // One request on an HTTP/2 stream. It is the counterpart of Session: it calls the same
@@ -56,15 +56,11 @@ class Http2Request final : public ExchangeOwner, public std::enable_shared_from_
     done,
   };
 
-  // Creates the request on the stream `stream_id` of `transport`, which must outlive it.
+  // Creates the request on `transport`, which must outlive it.
   Http2Request(std::shared_ptr<Server::State> server,
                std::shared_ptr<net::ClientAccount> account,
-               Http2Transport& transport,
-               std::int32_t stream_id)
-      : server_(std::move(server)),
-        account_(std::move(account)),
-        transport_(transport),
-        stream_id_(stream_id) {}
+               Http2Transport& transport)
+      : server_(std::move(server)), account_(std::move(account)), transport_(transport) {}
 
   Phase phase() const { return phase_; }
 
@@ -107,7 +103,6 @@ class Http2Request final : public ExchangeOwner, public std::enable_shared_from_
   const std::shared_ptr<Server::State> server_;
   const std::shared_ptr<net::ClientAccount> account_;
   Http2Transport& transport_;
-  const std::int32_t stream_id_;
 
   Phase phase_ = Phase::authenticating;
   const SteadyClock::time_point started_at_ = SteadyClock::now();

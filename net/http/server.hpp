@@ -35,7 +35,7 @@
 // writes the Response. A response may be complete, streamed in chunks with backpressure, or
 // deferred for a long poll. One periodic sweep checks the deadlines of all sessions, so there is no
 // timer per connection. A connection can leave its Session to become a WebSocket, or an HTTP/2
-// connection for net/grpc, which passes ordinary requests back to the same Handler.
+// connection for net/http2, which passes ordinary requests back to the same Handler.
 //
 // Main files:
 //   message.hpp           Request, Response and the JSON error format

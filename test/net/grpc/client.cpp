@@ -1,12 +1,10 @@
 #include "test/net/grpc/client.hpp"
 
-#include "net/grpc/connection_state.hpp"
+#include "net/http2/session.hpp"
 
 #include <algorithm>
 #include <cstring>
 #include <utility>
-
-using namespace graftd::grpc;
 
 namespace graftd::test {
 
@@ -100,7 +98,7 @@ std::int32_t GrpcClient::call(const std::string& path, std::string body, bool en
 std::int32_t GrpcClient::request(const http::Headers& headers, std::string body, bool end_stream) {
   std::vector<nghttp2_nv> fields;
   for (const auto& [name, value] : headers) {
-    fields.push_back(http2_field(name, value));
+    fields.push_back(http2::make_field(name, value));
   }
   const std::int32_t stream_id =
       nghttp2_session_get_next_stream_id(session_) > 0

@@ -108,13 +108,13 @@ class EchoCall : public Call {
 // other method is an EchoCall.
 class GrpcServer {
  public:
-  explicit GrpcServer(const Limits& limits = {}, net::ClientBudgetOptions options = {})
+  explicit GrpcServer(const http2::Limits& limits = {}, net::ClientBudgetOptions options = {})
       : budget(std::make_shared<net::ClientBudget>(std::move(options))), http(server_options()) {
     http.run_on_loop([this, limits] {
       http.server().on_http2([this, limits](http::ConnectionHandoff handoff) {
-        return serve(std::move(handoff), limits, [this](const CallMetadata& metadata) {
-          return accept(metadata);
-        });
+        return serve(std::move(handoff),
+                     {.connection = limits},
+                     [this](const CallMetadata& metadata) { return accept(metadata); });
       });
     });
   }
@@ -350,7 +350,7 @@ TEST_CASE("the budget limits the streams of a connection, and a refused stream f
 }
 
 TEST_CASE("an anonymous client may send only small messages on few streams") {
-  GrpcServer server({.anonymous_calls_max = 4}, requiring_credentials());
+  GrpcServer server({.anonymous_streams_max = 4}, requiring_credentials());
   GrpcClient client(server.port());
   const std::int32_t large = client.call("/echo", frame_message(std::string(1'000'000, 'x')));
   REQUIRE(client.await(large));
@@ -425,7 +425,7 @@ TEST_CASE("headers that expand beyond the limit fail only their call") {
 }
 
 TEST_CASE("silent, idle and dead gRPC connections time out") {
-  const auto expect_timeout = [](Limits limits, const std::string& input) {
+  const auto expect_timeout = [](http2::Limits limits, const std::string& input) {
     limits.check_interval = short_timeout / 5;
     GrpcServer server(limits);
     RawClient client(server.port());

@@ -1,6 +1,7 @@
 #include "net/grpc/headers.hpp"
 
 #include "net/grpc/message_framing.hpp"
+#include "net/http2/buffers.hpp"
 #include "test/net/grpc/client.hpp"
 
 #include <doctest/doctest.h>
@@ -29,7 +30,7 @@ TEST_CASE("a status message is percent-encoded for the grpc-message header") {
 }
 
 TEST_CASE("messages that arrive byte by byte are reassembled") {
-  InputBuffer input;
+  graftd::http2::InputBuffer input;
   std::string decoded;
   for (const char c : frame_message("one") + frame_message("")) {
     input.append({&c, 1});
@@ -54,9 +55,9 @@ TEST_CASE("an oversized or invalid message is rejected from its length prefix") 
 
 TEST_CASE("a message can be sent in pieces, and its shared parts are released afterward") {
   const auto shared = std::make_shared<const std::string>("shared");
-  OutputBuffer output;
+  graftd::http2::OutputBuffer output;
   std::string sent;
-  output.begin_message(16);
+  output.begin_message(encode_prefix(16));
   for (int piece = 0; piece < 2; ++piece) {
     output.set_piece({.prefix = "<", .shared = {shared}, .suffix = ">"});
     CHECK(output.shared_bytes() == 6);

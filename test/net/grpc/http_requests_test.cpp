@@ -23,7 +23,7 @@ class Http2Server : public ServerThread {
     run_on_loop([this] {
       server().on_http2([](http::ConnectionHandoff handoff) {
         return grpc::serve(std::move(handoff),
-                           {.check_interval = std::chrono::milliseconds(10)},
+                           {.connection = {.check_interval = std::chrono::milliseconds(10)}},
                            [](const grpc::CallMetadata&) {
                              return grpc::Status{grpc::StatusCode::unimplemented, ""};
                            });

@@ -1,0 +1,87 @@
+#pragma once
+
+#include "net/grpc/call_gate.hpp"
+#include "net/grpc/call_stats.hpp"
+#include "net/grpc/connection.hpp"
+#include "net/grpc/headers.hpp"
+#include "net/http2/stream.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+namespace graftd::grpc {
+
+// The HTTP/2 stream of one RPC. It passes request messages to the Call and pulls its responses. A
+// stream that has no incomplete message and no unsent output, such as a quiet watch, never times
+// out once its client is authenticated.
+class CallStream final : public http2::Stream {
+ public:
+  // `limits` and `gate` must outlive this object.
+  CallStream(http2::Connection& connection,
+             std::int32_t id,
+             Encoding encoding,
+             const Limits& limits,
+             CallGate& gate);
+
+  // Creates the handler, or fails the call. Returns true if there is a handler.
+  bool open(CallMetadata metadata, const CallFactory& factory);
+  // Ends the call with `status`, which is sent after the queued output. Only the first one counts.
+  void finish(Status status);
+
+  bool needs_input() const override { return !status_ && call_bytes_ == 0 && !is_half_closed_; }
+
+  void on_data(std::string_view bytes) override;
+  void resume() override;
+  void drain() override;
+  void on_close() override;
+
+ private:
+  void advance() override;
+  DataFrame fill_data_frame(std::span<std::uint8_t> buffer) override;
+  void check_deadlines() override;
+  std::size_t own_bytes() const override;
+
+  void discard_request() override { reset(NGHTTP2_NO_ERROR); }
+
+  bool is_finished() const override { return status_.has_value(); }
+
+  bool is_streaming() const override { return handler_.is_streaming; }
+
+  std::optional<Status> accept(CallMetadata metadata, const CallFactory& factory);
+
+  std::size_t message_bytes_max() const;
+  std::size_t deliver_messages(std::string_view bytes);
+  bool deliver_compressed(std::string_view message);
+  void pass_message(std::string_view message);
+  void request_input();
+  bool try_reserve(std::size_t bytes);
+  bool try_start(std::size_t message_bytes);
+
+  void pull_output();
+  void on_output(Output&& result);
+  void submit_response();
+
+  const Limits& limits_;
+  CallGate& gate_;
+  const Encoding encoding_;
+  bool is_half_closed_ = false;   // The call has seen the end of its input.
+  bool is_pull_pending_ = false;  // Call::pull() has not delivered its output yet.
+  bool may_inflate_ = false;      // See deliver_compressed().
+
+  AcceptedCall handler_;  // Has no call if the RPC was rejected, in which case status_ is set.
+  std::optional<CallRecorder> recorder_;
+  std::shared_ptr<CallCharges> charges_;
+  std::optional<Status> status_;
+  std::size_t metadata_bytes_ = 0;  // The metadata that the handler may keep.
+  std::size_t reserved_bytes_ = 0;  // The size of the large message that input() has room for.
+  std::size_t call_bytes_ = 0;      // From CallGate::try_start(); 0 until a unary call starts.
+
+  const http2::TimePoint opened_at_;
+  http2::TimePoint deadline_ = http2::TimePoint::max();  // From grpc-timeout.
+  http2::TimePoint input_progress_at_;
+};
+
+}  // namespace graftd::grpc
