@@ -19,19 +19,11 @@ namespace graftd::http {
 
 namespace {
 
-constexpr std::size_t body_step_bytes_min = 64 << 10;
-constexpr std::string_view http2_line = "PRI * HTTP/2.0\r\n";
 constexpr std::string_view continue_line = "HTTP/1.1 100 Continue\r\n\r\n";
 
 // An estimate of the heap memory that cannot be measured: Asio's descriptor state, the account and
 // list nodes.
 constexpr std::size_t connection_overhead_bytes = 1 << 10;
-
-constexpr std::size_t read_bytes_min = 4096;
-
-// A body up to this size is appended to the header's buffer, because writing one buffer is cheaper
-// for the kernel than writing two.
-constexpr std::size_t coalesce_bytes_max = 1024;
 
 }  // namespace
 
@@ -39,7 +31,7 @@ Session::Session(std::shared_ptr<Server::State> state, Socket socket, std::strin
     : state_(std::move(state)),
       socket_(std::move(socket)),
       remote_(std::move(remote)),
-      buffer_(state_->options.header_bytes_max) {}
+      reader_(state_->options) {}
 
 void Session::start(const net::ListenAddress& listener) {
   allows_http2_ = state_->http2_handler && !listener.http1_only;
@@ -124,16 +116,8 @@ void Session::report_rejection(std::string subject, std::string reason) const {
 
 // Starts the next buffered request, or reads more input if its header is incomplete.
 void Session::serve() {
-  if (!process_header() && (phase_ == Phase::idle || phase_ == Phase::header)) {
-    read();
-  }
-}
-
-// Processes one buffered request header. Returns false if more input is needed, or if the request
-// was rejected as invalid or handed off to HTTP/2.
-bool Session::process_header() {
-  if (buffer_.size() == 0 || !skip_blank_line()) {
-    return false;
+  if (!reader_.find_request()) {
+    return read();
   }
   if (!request_start_) {
     request_start_ = state_->loop_clock.iteration_start() - state_->queue_delay;
@@ -143,57 +127,19 @@ bool Session::process_header() {
     deadline_ = state_->loop_clock.iteration_start() + state_->options.header_timeout;
     request_deadline_ = state_->loop_clock.iteration_start() + state_->options.request_timeout;
   }
-  const std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
-  const HeaderScanner::Status status = header_scanner_.scan(bytes);
-  if (status == HeaderScanner::Status::malformed) {
-    reject(json_error(
-        400,
-        "bad_request",
-        "invalid HTTP request: it must begin with a method, and lines must end with CRLF"));
-    return false;
-  }
-  if (status == HeaderScanner::Status::incomplete) {
-    if (bytes.size() == buffer_.max_size()) {
-      reject(header_scanner_.has_request_line()
-                 ? json_error(431, "headers_too_large", "the header is too long")
-                 : json_error(414, "uri_too_long", "the request line is too long"));
-    }
-    return false;
-  }
-  if (allows_http2_ && bytes.starts_with(http2_line)) {
-    is_over_limit_ ? reject_connection() : upgrade_to_http2();
-    return false;
-  }
-  is_head_request_ = bytes.starts_with("HEAD ");
-  const std::size_t header_bytes = header_scanner_.size();
-  std::variant<RequestHeader, Response> parsed =
-      parse_request_header(bytes.substr(0, header_bytes), state_->options);
-  buffer_.consume(header_bytes);
-  header_scanner_.reset();
-  blank_line_skipped_ = false;
-  if (Response* rejection = std::get_if<Response>(&parsed)) {
+  RequestReader::HeaderResult result = reader_.read_header(allows_http2_);
+  if (auto* parsed = std::get_if<RequestReader::Header>(&result)) {
+    on_header(std::move(parsed->header), parsed->bytes);
+  } else if (auto* rejection = std::get_if<Response>(&result)) {
     if (const std::optional<std::string> reason = origin_rejection_reason(*rejection)) {
       report_rejection("a request", *reason);
     }
     reject(std::move(*rejection));
-    return false;
+  } else if (std::holds_alternative<RequestReader::Http2Preface>(result)) {
+    is_over_limit_ ? reject_connection() : upgrade_to_http2();
+  } else {
+    read();
   }
-  on_header(std::move(std::get<RequestHeader>(parsed)), header_bytes);
-  return true;
-}
-
-// Skips the one empty line that some clients send after a body (RFC 9112 §2.2); a second one is an
-// error. Returns false if more input is needed.
-bool Session::skip_blank_line() {
-  const std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
-  if (blank_line_skipped_ || bytes.front() != '\r') {
-    return true;
-  }
-  if (bytes.size() > 1 && bytes[1] == '\n') {
-    blank_line_skipped_ = true;
-    buffer_.consume(2);
-  }
-  return bytes.size() > 2;
 }
 
 void Session::on_header(RequestHeader&& header, std::size_t header_bytes) {
@@ -259,16 +205,26 @@ void Session::start_body() {
   set_phase(Phase::body);
   transfer_start_ = state_->loop_clock.iteration_start();
   extend_body_deadline();
-  body_received_ = 0;
-  chunked_decoder_ = ChunkedDecoder(header_.body_bytes_max);
-  if (header_.expects_continue && buffer_.size() == 0) {
+  if (header_.expects_continue && reader_.buffered().empty()) {
     send_continue();
   }
   if (phase_ == Phase::body) {
-    header_.chunked ? decode_chunks() : consume_buffered_body();
+    on_body(reader_.start_body(header_, *exchange_));
   }
-  if (phase_ == Phase::body) {
-    read();
+}
+
+void Session::on_body(RequestReader::BodyStatus status) {
+  switch (status) {
+    case RequestReader::BodyStatus::incomplete:
+      return read();
+    case RequestReader::BodyStatus::complete:
+      return dispatch();
+    case RequestReader::BodyStatus::malformed:
+      return reject(bad_request("the body has invalid chunked encoding"));
+    case RequestReader::BodyStatus::too_large:
+      return reject(body_too_large(header_, state_->options));
+    case RequestReader::BodyStatus::refused:
+      return reject(busy_response(net::Resource::memory));
   }
 }
 
@@ -285,24 +241,14 @@ void Session::retry_later(void (Session::*resume)()) {
   });
 }
 
-// Charges `growth` more bytes of the body. Responds with 429 and returns false if that is refused.
-bool Session::charge_body(std::size_t growth) {
-  if (!exchange_->charge_body(header_.request, growth, state_->options)) {
-    reject(busy_response(net::Resource::memory));
-    return false;
-  }
-  return true;
-}
-
 Response Session::busy_response(net::Resource scarce) { return refuse(*state_, *account_, scarce); }
 
 // Rejects a request whose body has not been read. Keeps the connection open if the whole body is in
 // the buffer, so that the client can retry without reconnecting.
 void Session::reject_request(Response response) {
-  if (header_.chunked || header_.body_bytes > buffer_.size()) {
+  if (!reader_.skip_body(header_)) {
     return reject(std::move(response));
   }
-  buffer_.consume(static_cast<std::size_t>(header_.body_bytes));
   drop_request();
   send(std::move(response));
 }
@@ -329,53 +275,6 @@ void Session::send_continue() {
   }
 }
 
-void Session::consume_buffered_body() {
-  if (!grow_body()) {
-    return;
-  }
-  std::string& body = header_.request.body;
-  body_received_ = std::min(buffer_.size(), static_cast<std::size_t>(header_.body_bytes));
-  std::copy_n(static_cast<const char*>(buffer_.data().data()), body_received_, body.data());
-  buffer_.consume(body_received_);
-  if (body_received_ == header_.body_bytes) {
-    dispatch();
-  }
-}
-
-void Session::decode_chunks() {
-  const std::size_t capacity_before = header_.request.body.capacity();
-  std::string_view bytes(static_cast<const char*>(buffer_.data().data()), buffer_.size());
-  const ChunkedDecoder::Status status = chunked_decoder_.decode(bytes, header_.request.body);
-  buffer_.consume(buffer_.size() - bytes.size());
-  const std::size_t growth = header_.request.body.capacity() - capacity_before;
-  if (growth > 0 && !charge_body(growth)) {
-    return;
-  }
-  switch (status) {
-    case ChunkedDecoder::Status::incomplete:
-      return;
-    case ChunkedDecoder::Status::complete:
-      return dispatch();
-    case ChunkedDecoder::Status::malformed:
-      return reject(bad_request("the body has invalid chunked encoding"));
-    case ChunkedDecoder::Status::too_large:
-      return reject(body_too_large(header_, state_->options));
-  }
-}
-
-// Doubles the body buffer, so that memory use follows the bytes received rather than the announced
-// length. Responds with 429 and returns false if the budget refuses the memory.
-bool Session::grow_body() {
-  std::string& body = header_.request.body;
-  const auto total = static_cast<std::size_t>(header_.body_bytes);
-  const std::size_t size = std::min(total, std::max(body_step_bytes_min, body.size() * 2));
-  if (!charge_body(size - body.size())) {
-    return false;
-  }
-  body.resize(size);
-  return true;
-}
-
 void Session::dispatch() {
   if (account_->is_evicted()) {
     return close();
@@ -392,10 +291,6 @@ void Session::dispatch() {
   call_handler(*state_, std::move(header_.request), exchange);
 }
 
-Responder Session::make_responder() {
-  return to_responder(std::make_shared<Exchange>(weak_from_this(), ++request_id_));
-}
-
 void Session::upgrade() {
   if (!header_.wants_websocket) {
     Response response =
@@ -403,7 +298,7 @@ void Session::upgrade() {
     response.headers.emplace_back("Upgrade", "websocket");
     return reject(std::move(response));
   }
-  if (header_.body_bytes > 0 || header_.chunked || buffer_.size() > 0) {
+  if (header_.body_bytes > 0 || header_.chunked || !reader_.buffered().empty()) {
     return reject(
         json_error(400, "bad_request", "received data before the WebSocket upgrade completed"));
   }
@@ -418,14 +313,13 @@ void Session::upgrade() {
 void Session::upgrade_to_http2() {
   const std::shared_ptr<Session> self = shared_from_this();
   set_phase(Phase::closed);
-  state_->hand_off_to_http2(
-      {.socket = std::move(socket_),
-       .received = {static_cast<const char*>(buffer_.data().data()), buffer_.size()},
-       .remote = remote_,
-       .slot = std::move(slot_),
-       .peer_identity = peer_identity_,
-       .account = account_,
-       .server = state_});
+  state_->hand_off_to_http2({.socket = std::move(socket_),
+                             .received = std::string(reader_.buffered()),
+                             .remote = remote_,
+                             .slot = std::move(slot_),
+                             .peer_identity = peer_identity_,
+                             .account = account_,
+                             .server = state_});
   state_->remove_session(self);
 }
 
@@ -460,7 +354,7 @@ void Session::schedule_read() {
 }
 
 bool Session::is_awaiting_request() const {
-  return (phase_ == Phase::idle || phase_ == Phase::header) && buffer_.size() == 0;
+  return (phase_ == Phase::idle || phase_ == Phase::header) && reader_.buffered().empty();
 }
 
 void Session::sample_queue_delay() {
@@ -494,10 +388,9 @@ void Session::on_sample(boost::system::error_code ec) {
 
 boost::asio::mutable_buffer Session::read_target() {
   if (phase_ == Phase::body && !header_.chunked) {
-    return boost::asio::buffer(header_.request.body) + body_received_;
+    return reader_.body_space(header_);
   }
-  const boost::asio::mutable_buffer space = buffer_.prepare(
-      std::min(buffer_.max_size() - buffer_.size(), std::max(read_bytes_min, buffer_.size())));
+  const boost::asio::mutable_buffer space = reader_.space();
   charge_buffers();
   return space;
 }
@@ -513,27 +406,15 @@ void Session::on_read(boost::system::error_code ec, std::size_t size) {
     }
     return;
   }
-  if (phase_ == Phase::body && header_.chunked) {
-    buffer_.commit(size);
-    extend_body_deadline();
-    decode_chunks();
-    return phase_ == Phase::body ? read() : void();
-  }
   if (phase_ == Phase::body) {
-    body_received_ += size;
     extend_body_deadline();
-    if (body_received_ == header_.body_bytes) {
-      dispatch();
-    } else if (body_received_ < header_.request.body.size() || grow_body()) {
-      read();
-    }
-    return;
+    return on_body(reader_.continue_body(size, header_, *exchange_));
   }
   if (discards_input_ || phase_ == Phase::lingering) {
     return discard_input(size);
   }
   if (phase_ == Phase::idle || phase_ == Phase::header) {
-    buffer_.commit(size);
+    reader_.commit(size);
     serve();
   }
 }
@@ -591,107 +472,53 @@ void Session::defer_response(Response response) {
   close_after_response_ = true;
   deferred_ = std::move(response.deferred);
   watch_for_disconnect();
-  deferred_(make_responder());
+  deferred_(to_responder(std::make_shared<Exchange>(weak_from_this(), ++request_id_)));
 }
 
 void Session::watch_for_disconnect() {
   if (!std::exchange(discards_input_, true)) {
     linger_bytes_ = 0;
-    buffer_.clear();
+    reader_.clear();
   }
   read();
 }
 
 void Session::send(Response response) {
   close_after_response_ = close_after_response_ || state_->stopping || response.next_chunk;
-  const bool bodiless = is_head_request_ || response.status == 204 || response.status == 304;
-  write_response_header(out_header_,
+  const bool bodiless =
+      reader_.is_head_request() || response.status == 204 || response.status == 304;
+  write_response_header(writer_.header(),
                         response,
                         state_->options.response_headers,
                         {.close = close_after_response_, .http10 = header_.http10});
   route_ = response.route;
   status_ = response.status;
-  next_chunk_ = bodiless ? nullptr : std::move(response.next_chunk);
-  is_finite_ = response.is_finite;
-  if (next_chunk_) {
-    set_chunk_output({.bytes = std::move(response.body)});
+  chunks_ = bodiless ? ChunkSource() : ChunkSource(response);
+  if (chunks_.has_more()) {
+    writer_.set_chunk({.bytes = std::move(response.body)}, header_.http10);
   } else if (!bodiless) {
-    out_body_ = std::move(response.body);
+    writer_.set_body(std::move(response.body));
   }
   write();
 }
 
-// Makes `chunk` the output after out_header_, in the chunked transfer coding (RFC 9112 §7.1) unless
-// the client uses HTTP/1.0. Empty data produces no chunk, because a zero-length chunk would end the
-// body.
-void Session::set_chunk_output(Chunk chunk) {
-  const std::size_t size = chunk.bytes.size() + chunk.parts.size();
-  out_body_ = std::move(chunk.bytes);
-  out_body_ += chunk.parts.prefix;
-  if (size <= coalesce_bytes_max) {
-    for (const net::SharedOutput& part : chunk.parts.shared) {
-      out_body_ += *part;
-    }
-  } else {
-    out_parts_.shared = std::move(chunk.parts.shared);
-  }
-  std::string& tail = out_parts_.shared.empty() ? out_body_ : out_parts_.suffix;
-  tail += chunk.parts.suffix;
-  if (!header_.http10 && size > 0) {
-    out_header_ += fmt::format("{:x}\r\n", size);
-    tail += "\r\n";
-  }
-  if (!header_.http10 && chunk.last) {
-    tail += "0\r\n\r\n";
-  }
-}
-
-// Writes out_header_, out_body_ and out_parts_. Tries a non-blocking write first, since the kernel
-// almost always accepts the whole response, and writes any remainder asynchronously.
 void Session::write() {
   set_phase(Phase::writing);
-  if (out_body_.size() <= coalesce_bytes_max) {
-    out_header_ += out_body_;
-    out_body_.clear();
-  }
-  const auto add = [this](const std::string& bytes) {
-    if (!bytes.empty()) {
-      out_.push_back(boost::asio::buffer(bytes));
-    }
-  };
-  add(out_header_);
-  add(out_body_);
-  for (const net::SharedOutput& part : out_parts_.shared) {
-    add(*part);
-  }
-  add(out_parts_.suffix);
-  boost::system::error_code ec;
-  const std::size_t size =
-      out_.size() == 1 ? socket_.write_some(out_[0], ec) : socket_.write_some(unwritten(), ec);
-  if (ec && ec != boost::asio::error::would_block) {
+  if (!writer_.write_some(socket_)) {
     return close();
   }
-  consume_output(size);
-  if (unwritten().empty()) {
+  if (writer_.unwritten().empty()) {
     return on_written();
   }
   transfer_start_ = SteadyClock::now();
   deadline_ = transfer_start_ + state_->options.write_timeout;
-  output_memory_ = account_->charge(net::Resource::memory, 0);
-  if (!out_parts_.shared.empty()) {
-    shared_output_ = account_->charge_shared(out_parts_.shared_size());
-  }
   write_async();
 }
 
-std::span<const boost::asio::const_buffer> Session::unwritten() const {
-  return std::span(out_).subspan(out_next_);
-}
-
 void Session::write_async() {
-  charge_output();
+  writer_.charge(*account_);
   socket_.async_write_some(
-      unwritten(),
+      writer_.unwritten(),
       [self = shared_from_this()](boost::system::error_code write_error, std::size_t size) {
         self->on_write(write_error, size);
       });
@@ -704,53 +531,18 @@ void Session::on_write(boost::system::error_code ec, std::size_t size) {
   if (ec) {
     return close();
   }
-  consume_output(size);
-  unwritten().empty() ? on_written() : write_async();
-}
-
-// Advances past `size` written bytes. Once more than half of the body is written, copies the
-// remainder to a smaller buffer, so that a slow reader does not pin the whole body.
-void Session::consume_output(std::size_t size) {
-  while (out_next_ < out_.size() && size >= out_[out_next_].size()) {
-    size -= out_[out_next_++].size();
-  }
-  if (out_next_ == out_.size()) {
-    return;
-  }
-  boost::asio::const_buffer& next = out_[out_next_];
-  next += size;
-  const bool is_body = out_parts_.shared.empty() && out_next_ + 1 == out_.size();
-  if (is_body && next.size() < out_body_.size() / 2) {
-    std::string(static_cast<const char*>(next.data()), next.size()).swap(out_body_);
-    next = boost::asio::buffer(out_body_);
-  }
-}
-
-// Includes the kernel's send buffer, which is full while a write is blocked.
-void Session::charge_output() {
-  output_memory_.resize(out_body_.capacity() + out_parts_.suffix.capacity() +
-                        out_parts_.shared.capacity() * sizeof(net::SharedOutput) +
-                        out_.capacity() * sizeof(boost::asio::const_buffer) +
-                        kernel_unsent_bytes_max);
+  writer_.consume(size);
+  writer_.unwritten().empty() ? on_written() : write_async();
 }
 
 void Session::on_written() {
-  // Free the buffers, so that an idle connection does not retain the memory of its last response.
-  std::string().swap(out_body_);
-  out_.clear();
-  out_next_ = 0;
-  if (!out_parts_.shared.empty()) {
-    std::ignore = std::exchange(out_parts_, {});
-    out_.shrink_to_fit();
-  }
-  output_memory_.reset();
-  shared_output_.reset();
+  writer_.release();
   const SteadyClock::time_point now = SteadyClock::now();
   if (!is_streaming_) {
     const auto elapsed = now - std::exchange(request_start_, std::nullopt).value_or(now);
     state_->latencies.observe(route_, status_, std::chrono::duration_cast<Duration>(elapsed));
   }
-  if (next_chunk_ && !sent_last_chunk_) {
+  if (chunks_.has_more()) {
     return request_next_chunk();
   }
   if (close_after_response_ || state_->stopping) {
@@ -761,7 +553,7 @@ void Session::on_written() {
   deadline_ = now + state_->options.idle_timeout;
   socket_.shrink_buffers();
   // A pipelined request waits for the next loop iteration, so that other connections get a turn.
-  state_->handling_sessions > 0 || buffer_.size() > 0 ? schedule_read() : read();
+  state_->handling_sessions > 0 || !reader_.buffered().empty() ? schedule_read() : read();
 }
 
 void Session::request_next_chunk() {
@@ -770,34 +562,31 @@ void Session::request_next_chunk() {
   account_->set_idle(false);
   deadline_ = SteadyClock::time_point::max();
   ++request_id_;
-  if (state_->stopping && !is_finite_) {
+  if (state_->stopping && !chunks_.is_finite()) {
     return write_chunk(request_id_, {.bytes = {}, .last = true});
   }
   watch_for_disconnect();
   if (account_->is_throttled()) {
     return retry_later(&Session::request_next_chunk);
   }
-  if (is_in_next_chunk_) {
+  // The writer is made only when it is used, because dropping one closes the connection.
+  if (!chunks_.try_pull([this] { return make_chunk_writer(weak_from_this(), request_id_); })) {
     // A handler that always has a chunk ready must not occupy the loop or overflow the stack.
-    return boost::asio::post(state_->loop, [self = shared_from_this()] {
+    boost::asio::post(state_->loop, [self = shared_from_this()] {
       if (self->phase_ == Phase::awaiting_chunk) {
         self->request_next_chunk();
       }
     });
   }
-  is_in_next_chunk_ = true;
-  next_chunk_(make_chunk_writer(weak_from_this(), request_id_));
-  is_in_next_chunk_ = false;
 }
 
 void Session::write_chunk(std::uint64_t request_id, Chunk chunk) {
   if (phase_ != Phase::awaiting_chunk || request_id != request_id_) {
     return;
   }
-  // Do not reset next_chunk_ here: it may be the caller of this function.
-  sent_last_chunk_ = chunk.last;
-  out_header_.clear();
-  set_chunk_output(std::move(chunk));
+  chunks_.on_chunk(chunk);
+  writer_.header().clear();
+  writer_.set_chunk(std::move(chunk), header_.http10);
   write();
 }
 
@@ -810,7 +599,7 @@ void Session::linger() {
   account_->set_idle(true);
   set_timeout(linger_time);
   request_deadline_ = SteadyClock::now() + state_->options.request_timeout;
-  buffer_.clear();
+  reader_.clear();
   linger_bytes_ = 0;
   read();
 }
@@ -827,7 +616,7 @@ void Session::check_deadline(SteadyClock::time_point now) {
     return reject_request(busy_response(net::Resource::memory));
   }
   const bool request_started =
-      phase_ == Phase::body || (phase_ == Phase::header && buffer_.size() > 0);
+      phase_ == Phase::body || (phase_ == Phase::header && !reader_.buffered().empty());
   if (!request_started) {
     return close();
   }
@@ -835,13 +624,13 @@ void Session::check_deadline(SteadyClock::time_point now) {
 }
 
 void Session::close_when_idle() {
-  if (phase_ == Phase::awaiting_chunk && !is_finite_) {
+  if (phase_ == Phase::awaiting_chunk && !chunks_.is_finite()) {
     return write_chunk(request_id_, {.bytes = {}, .last = true});
   }
   if (phase_ == Phase::handling && deferred_) {
     return reject(shutdown_response());
   }
-  if (phase_ == Phase::idle || (phase_ == Phase::header && buffer_.size() == 0)) {
+  if (phase_ == Phase::idle || (phase_ == Phase::header && reader_.buffered().empty())) {
     close();
   }
 }
@@ -864,8 +653,8 @@ void Session::set_phase(Phase phase) {
 }
 
 void Session::charge_buffers() {
-  const std::size_t bytes =
-      sizeof(Session) + connection_overhead_bytes + buffer_.capacity() + out_header_.capacity();
+  const std::size_t bytes = sizeof(Session) + connection_overhead_bytes +
+                            reader_.allocated_bytes() + writer_.retained_bytes();
   if (bytes != buffer_memory_.amount()) {
     buffer_memory_.resize(bytes);
   }

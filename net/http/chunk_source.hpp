@@ -1,0 +1,47 @@
+#pragma once
+
+#include "net/http/message.hpp"
+
+#include <functional>
+#include <utility>
+
+namespace graftd::http {
+
+// The handler's side of a streamed HTTP/1.x response. The connection closes after such a response,
+// so it has at most one.
+class ChunkSource {
+ public:
+  ChunkSource() = default;
+
+  // Takes Response::next_chunk, which may be empty, out of `response`.
+  explicit ChunkSource(Response& response)
+      : next_chunk_(std::move(response.next_chunk)), is_finite_(response.is_finite) {}
+
+  // Returns true if the response is streamed and its last chunk has not arrived.
+  bool has_more() const { return next_chunk_ && !has_ended_; }
+
+  // See Response::is_finite.
+  bool is_finite() const { return is_finite_; }
+
+  // Asks the handler for a chunk. Returns false and does nothing if the handler is on the stack.
+  template <class MakeWriter>
+  bool try_pull(const MakeWriter& make_writer) {
+    if (std::exchange(is_pulling_, true)) {
+      return false;
+    }
+    next_chunk_(make_writer());
+    is_pulling_ = false;
+    return true;
+  }
+
+  // Records that `chunk` has arrived. The handler is kept, because it may be the caller.
+  void on_chunk(const Chunk& chunk) { has_ended_ = chunk.last; }
+
+ private:
+  std::function<void(ChunkWriter)> next_chunk_;
+  bool is_finite_ = false;
+  bool has_ended_ = false;
+  bool is_pulling_ = false;
+};
+
+}  // namespace graftd::http
