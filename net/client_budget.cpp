@@ -1,5 +1,7 @@
 #include "net/client_budget.hpp"
 
+#include "core/ensure.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -175,6 +177,9 @@ ClientAccount::ClientAccount(std::shared_ptr<ClientBudget> budget, std::string a
 
 ClientAccount::~ClientAccount() {
   close();
+  for (const std::atomic<std::int64_t>& counter : held_) {
+    ensure(counter >> sum_bits == 0, "an account holds nothing once its charges are gone");
+  }
   const std::lock_guard lock(budget_->mutex_);
   budget_->unlink(*this);
 }
@@ -186,6 +191,7 @@ const ConnectionShares& ClientAccount::shares() const {
 std::int64_t ClientAccount::add(std::size_t counter, std::int64_t delta) {
   const std::int64_t previous =
       held_[counter].fetch_add(delta * (sum_mask + 1), std::memory_order_relaxed);
+  ensure((previous >> sum_bits) + delta >= 0, "an account releases no more than it holds");
   const auto sum = static_cast<std::size_t>(previous & sum_mask);
   return budget_->sums_[sum][counter].fetch_add(delta, std::memory_order_relaxed) + delta;
 }
@@ -555,6 +561,8 @@ ClientBudget::Rival ClientBudget::find_rival(const ClientAccount& account,
 
 bool ClientBudget::evict_rivals(
     Sum sum, const ClientAccount* requester, Rival rival, Resource resource, std::size_t needed) {
+  ensure(is_released_by_eviction(resource), "an eviction releases the scarce resource");
+  ensure(requester != nullptr || rival == Rival::user, "only a requester has closer rivals");
   budget_tree::Pool& pool = pools_[sum];
   if (pool.users.empty() || Clock::now() < pool.next_eviction_at) {
     return false;
@@ -622,6 +630,7 @@ std::size_t ClientBudget::evict_from(budget_tree::Address& address,
 }
 
 void ClientBudget::evict(ClientAccount& account, Resource scarce) {
+  ensure(!account.is_evicted_, "a connection is evicted at most once");
   account.is_evicted_ = true;
   for (std::size_t counter = 0; counter < ClientAccount::counter_count; ++counter) {
     if (counter == shared_counter || is_released_by_eviction(static_cast<Resource>(counter))) {

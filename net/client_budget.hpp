@@ -309,7 +309,6 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   // Adds `delta` to a counter and to the budget's sum. Returns the new sum. Thread-safe.
   std::int64_t add(std::size_t counter, std::int64_t delta);
-  // Like add(), but evicts connections if the sum exceeds its limit.
   void grow(std::size_t counter, std::size_t amount);
   // Returns the amount by which this account is compared with others.
   std::size_t held(Resource resource) const;
@@ -383,14 +382,12 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   // Decides a try_charge() that exceeds the uncontended amount.
   bool admit(ClientAccount& account, Resource resource, std::size_t amount);
   bool is_among_largest(const ClientAccount& account);
-  // Evicts the largest consumers of `resource` if `sum` exceeds its limit.
   void enforce(Sum sum, Resource resource);
 
   // The remaining functions require the mutex.
   void link(ClientAccount& account);
   void unlink(ClientAccount& account);
   void move_counter(ClientAccount& account, std::size_t counter, Sum to);
-  // Recomputes the tallies of a pool. Unless `force` is set, recent tallies are kept.
   void tally(Sum sum, bool force);
   Rival find_rival(const ClientAccount& account, Resource resource, std::size_t amount);
   // Makes room for `account`, which has just been counted. Returns false if it has to give way.

@@ -560,7 +560,6 @@ void ClientServer::end_leader_bound_streams() {
 
 ClientServer::~ClientServer() { auth_service_.hash_queue().stop(); }
 
-// Creates the router for the thread that runs `worker_loop` and returns its request handler.
 http::Handler ClientServer::add_worker(asio::io_context& loop,
                                        asio::io_context& worker_loop,
                                        const Options& options) {

@@ -117,10 +117,8 @@ class RequestScheduler {
   // nonetheless or the client is gone.
   static bool is_abandoned(const Lane& lane, Waiting& waiting, Instant now);
 
-  // Returns true if the request must wait until its connection holds less memory.
   static bool waits_for_memory(const Call& call, Size size);
 
-  // Returns true if the request is a scan that may start although `lane` is full.
   static bool has_reserved_room(Lane& lane, const Call& call, Size size);
 
   Size measure(const kv::Request& request) const;
@@ -132,7 +130,6 @@ class RequestScheduler {
   void start(Lane* lane, Call&& call, Size size);
   void release(Lane* lane, Size size);
   void start_waiting(Lane& lane);
-  // Rejects the requests that are no longer wanted, and starts those that waited for memory.
   void poll();
   void schedule_poll();
 

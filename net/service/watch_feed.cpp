@@ -1,5 +1,6 @@
 #include "net/service/watch_feed.hpp"
 
+#include "core/ensure.hpp"
 #include "net/service/watch_set.hpp"
 
 #include <algorithm>
@@ -72,6 +73,8 @@ Revision WatchFeed::dispatched_revision() const {
 }
 
 void WatchFeed::park(WatchCursor& watch) {
+  ensure(is_running_, "a watch waits only while the feed follows the changes");
+  ensure(watch.next_revision >= end_revision_, "a watch waits only when it has caught up");
   if (undispatched_ == 0 && watch.next_revision == end_revision_) {
     return add_to_index(watch);
   }
@@ -82,15 +85,18 @@ void WatchFeed::park(WatchCursor& watch) {
 void WatchFeed::add_to_index(WatchCursor& watch) {
   watch.state = WatchCursor::State::indexed;
   index_.add(watch.serial, watch.options.range);
-  indexed_.emplace(watch.serial, &watch);
+  const bool is_new = indexed_.emplace(watch.serial, &watch).second;
+  ensure(is_new, "a watch is in the index at most once");
 }
 
 void WatchFeed::unpark(WatchCursor& watch) {
   if (watch.state == WatchCursor::State::indexed) {
     index_.remove(watch.serial, watch.options.range);
-    indexed_.erase(watch.serial);
+    const std::size_t erased = indexed_.erase(watch.serial);
+    ensure(erased == 1, "an indexed watch is in the index");
   } else if (watch.state == WatchCursor::State::upcoming) {
-    upcoming_.erase({watch.next_revision, watch.serial});
+    const std::size_t erased = upcoming_.erase({watch.next_revision, watch.serial});
+    ensure(erased == 1, "the cursor of an upcoming watch does not move");
   }
   watch.state = WatchCursor::State::behind;
 }
@@ -152,6 +158,8 @@ void WatchFeed::poll() {
 }
 
 void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
+  ensure(is_polling_, "each poll has one result");
+  ensure(undispatched_ == 0, "the feed polls only when it has dispatched all events");
   is_polling_ = false;
   update_header(result);
   request_slice();
@@ -182,6 +190,7 @@ void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
 }
 
 void WatchFeed::add_recent(SharedEvent event) {
+  ensure(event->revision >= end_revision_, "the feed receives each revision once");
   recent_bytes_ += event_size(*event, true);
   recent_.push_back(std::move(event));
   ++undispatched_;
@@ -259,6 +268,7 @@ bool WatchFeed::dispatch_event(const kv::WatchEvent& event) {
   --work_left_;
   for (const std::uint64_t serial : matches) {
     WatchCursor& watch = *indexed_.at(serial);
+    ensure(watch.next_revision <= event.revision, "a watch is not woken for a delivered event");
     unpark(watch);
     watch.next_revision = event.revision;
     // A watch that skips this kind of event searches for its next one, even if it cannot send.

@@ -76,14 +76,11 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   // ---- Watches ----
 
   void update_header(const replica::ClientResponse& response);
-  // Starts to follow the changes after the revision in header(), unless the feed is running.
   void start();
   // Returns the first revision whose events have not all been matched with the waiting watches.
   Revision dispatched_revision() const;
-  // Makes `watch` wait for its next event. Requires: its cursor is not before end_revision_.
   void park(WatchCursor& watch);
   void add_to_index(WatchCursor& watch);
-  // Ends the wait of `watch`, if it is waiting.
   void unpark(WatchCursor& watch);
   // Returns about `bytes_max` of the events of `watch`, or nullopt if they must be read from the
   // replica. Never ends within a revision.
@@ -93,15 +90,12 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
   void poll();
   void on_poll_result(const replica::ClientResponse& result);
-  // Appends an event to recent_.
   void add_recent(SharedEvent event);
-  // Advances start_revision_ until the recent events are within their limits.
   void trim_recent();
   // Frees a bounded number of events that are before start_revision_. Returns true if none remain.
   bool free_dropped();
   // Stops polling, and makes the waiting watches search the history themselves.
   void stop();
-  // Wakes the watches that match new events, for at most half a slice, and polls again when done.
   void dispatch();
   // Does a bounded part of the work for `event`. Returns true if none remains.
   bool dispatch_event(const kv::WatchEvent& event);
@@ -110,7 +104,6 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
   void schedule(WatchSet& set);
   void schedule_all();
-  // Schedules `set` at `time`, unless it is already due to run earlier.
   void schedule_at(WatchSet& set, Instant time);
   void cancel_timer(WatchSet& set);
   void request_slice();

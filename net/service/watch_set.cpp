@@ -210,6 +210,8 @@ void WatchSet::enqueue(WatchCursor& watch, WatchCursor::State state) {
 }
 
 void WatchSet::advance(WatchCursor& watch, Revision revision) {
+  ensure(!watch.is_waiting(), "the feed does not hold a watch that its set advances");
+  ensure(revision >= watch.next_revision, "a cursor never moves backward");
   watch.next_revision = revision;
   feed_->start();
   if (revision < feed_->end_revision_) {
@@ -397,10 +399,11 @@ bool WatchSet::has_watch_starting_after(Revision current) const {
 }
 
 bool WatchSet::try_pass_barrier() {
+  ensure(barrier_.has_value(), "only a barrier that was set is passed");
   if (!behind_.empty() || !ready_.empty() || !failed_.empty()) {
     return false;
   }
-  if (feed_->is_running_ && feed_->dispatched_revision() <= barrier_.value()) {
+  if (feed_->is_running_ && feed_->dispatched_revision() <= *barrier_) {
     feed_->awaiting_dispatch_.insert(this);
     return false;
   }

@@ -124,7 +124,6 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
                                   WatchOptions options,
                                   const replica::ClientResponse& state,
                                   net::Charge count_charge);
-  // Returns a `bad_request` error if there is no room for a watch that takes `bytes` of memory.
   std::optional<kv::Error> check_size(std::size_t bytes) const;
   // Authorizes one watch again if the users or roles have changed, or a token may have expired.
   // Returns true if there was a watch to check.
@@ -132,9 +131,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
 
   // Moves `watch` to the end of the queue for `state`. Requires: the feed does not hold the watch.
   void enqueue(WatchCursor& watch, WatchCursor::State state);
-  // Moves the cursor of a queued watch to `revision`, at which no event is known.
   void advance(WatchCursor& watch, Revision revision);
-  // Moves the cursor of a queued watch to the first event of `batch`, or past an empty batch.
   void skip_to_event(WatchCursor& watch, const SharedBatch& batch);
   void fail(WatchCursor& watch, kv::Error error);
   void set_progress_time(WatchCursor& watch, std::optional<Instant> time);
