@@ -1,5 +1,7 @@
 #include "net/client_budget.hpp"
 
+#include "core/ensure.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -43,7 +45,7 @@ constexpr bool is_released_by_eviction(Resource resource) {
   return resource != Resource::requests && resource != Resource::request_bytes;
 }
 
-// Returns true if client_budget_for_memory() scales the limit of `resource`.
+// Returns true if ClientBudgetOptions::flag raises the limit of `resource`.
 constexpr bool grows_with_memory(Resource resource) {
   return is_released_by_eviction(resource) && resource != Resource::connections;
 }
@@ -125,17 +127,6 @@ std::size_t ResourceAmounts::operator[](Resource resource) const {
   return this->*resource_fields[counter_of(resource)];
 }
 
-ClientBudgetOptions client_budget_for_memory(std::size_t bytes) {
-  constexpr std::size_t anonymous_bytes_max = 64 << 20;
-  constexpr std::size_t bytes_per_stream = 2 << 10;
-  ClientBudgetOptions options;
-  options.anonymous_limits.memory = std::min(bytes / 8, anonymous_bytes_max);
-  options.limits.memory = bytes - options.anonymous_limits.memory;
-  options.limits.streams = options.limits.memory / bytes_per_stream;
-  options.limits.watches = options.limits.streams;
-  return options;
-}
-
 // ---- Charge ----
 
 Charge::Charge(Charge&& other) noexcept
@@ -186,13 +177,21 @@ ClientAccount::ClientAccount(std::shared_ptr<ClientBudget> budget, std::string a
 
 ClientAccount::~ClientAccount() {
   close();
+  for (const std::atomic<std::int64_t>& counter : held_) {
+    ensure(counter >> sum_bits == 0, "an account holds nothing once its charges are gone");
+  }
   const std::lock_guard lock(budget_->mutex_);
   budget_->unlink(*this);
+}
+
+const ConnectionShares& ClientAccount::shares() const {
+  return budget_->options_.connection_shares;
 }
 
 std::int64_t ClientAccount::add(std::size_t counter, std::int64_t delta) {
   const std::int64_t previous =
       held_[counter].fetch_add(delta * (sum_mask + 1), std::memory_order_relaxed);
+  ensure((previous >> sum_bits) + delta >= 0, "an account releases no more than it holds");
   const auto sum = static_cast<std::size_t>(previous & sum_mask);
   return budget_->sums_[sum][counter].fetch_add(delta, std::memory_order_relaxed) + delta;
 }
@@ -463,10 +462,10 @@ bool ClientBudget::admit(ClientAccount& account, Resource resource, std::size_t 
   }
   // Each level has a reserve of its own, so that a user's new connections cannot use up the reserve
   // for other users.
-  constexpr std::array<std::size_t, 4> reserve_sixteenths = {0, 1, 2, 4};
-  const std::size_t sixteenths =
-      resource == Resource::memory ? 0 : reserve_sixteenths.at(static_cast<std::size_t>(rival));
-  const std::size_t ceiling = maximum + maximum * sixteenths / 16;
+  constexpr std::array<std::size_t, 4> reserve_quarters = {0, 1, 2, 4};
+  const std::size_t quarters =
+      resource == Resource::memory ? 0 : reserve_quarters.at(static_cast<std::size_t>(rival));
+  const std::size_t ceiling = maximum + maximum * quarters / (4 * reserve_divisor);
   bool is_admitted = rival != Rival::none && wanted <= ceiling;
   if (rival != Rival::none && !is_admitted && amount <= maximum) {
     is_admitted =
@@ -499,7 +498,8 @@ void ClientBudget::enforce(Sum sum, Resource resource) {
   // Evicted connections are also about to release the shared output that they reference.
   const auto leaving =
       static_cast<std::size_t>(std::max<std::int64_t>(sums_[evicted_sum][shared_counter], 0));
-  const std::size_t ceiling = maximum + (resource == Resource::memory ? leaving : maximum / 4);
+  const std::size_t ceiling =
+      maximum + (resource == Resource::memory ? leaving : maximum / reserve_divisor);
   if (const std::size_t total = used(sum, resource); total > ceiling) {
     evict_rivals(sum, nullptr, Rival::user, resource, total - ceiling + maximum / 64);
   }
@@ -561,6 +561,8 @@ ClientBudget::Rival ClientBudget::find_rival(const ClientAccount& account,
 
 bool ClientBudget::evict_rivals(
     Sum sum, const ClientAccount* requester, Rival rival, Resource resource, std::size_t needed) {
+  ensure(is_released_by_eviction(resource), "an eviction releases the scarce resource");
+  ensure(requester != nullptr || rival == Rival::user, "only a requester has closer rivals");
   budget_tree::Pool& pool = pools_[sum];
   if (pool.users.empty() || Clock::now() < pool.next_eviction_at) {
     return false;
@@ -628,6 +630,7 @@ std::size_t ClientBudget::evict_from(budget_tree::Address& address,
 }
 
 void ClientBudget::evict(ClientAccount& account, Resource scarce) {
+  ensure(!account.is_evicted_, "a connection is evicted at most once");
   account.is_evicted_ = true;
   for (std::size_t counter = 0; counter < ClientAccount::counter_count; ++counter) {
     if (counter == shared_counter || is_released_by_eviction(static_cast<Resource>(counter))) {

@@ -6,7 +6,7 @@
 #include "cmd/node/certificates.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/sizing.hpp"
-#include "net/api/chaos.hpp"
+#include "net/rest/chaos.hpp"
 #include "viz/diagnosis/member_report.hpp"
 
 #include <boost/asio/post.hpp>
@@ -164,10 +164,10 @@ void RunningNode::start(OpenedStore& opened) {
   log_node_start(options_, identity_, opened.mode);
 }
 
-void RunningNode::submit(kv::Request&& request,
-                         Instant deadline,
-                         auth::RequestOrigin&& origin,
-                         InFlightRequests::ResponseCallback&& done) {
+void RunningNode::start_request(kv::Request&& request,
+                                Instant deadline,
+                                auth::RequestOrigin&& origin,
+                                InFlightRequests::ResponseCallback&& done) {
   const RequestKind kind = classify_request(request);
   replica_loop_.step(replica::ClientRequest{requests_.next_id(),
                                             std::move(request),
@@ -182,7 +182,7 @@ void RunningNode::submit(kv::Request&& request,
 }
 
 http::Response RunningNode::chaos(const http::Request& request) {
-  return api::handle_chaos(request, peers_.faults(), instant_now());
+  return rest::handle_chaos(request, peers_.faults(), instant_now());
 }
 
 LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
@@ -282,7 +282,7 @@ peers::Callbacks RunningNode::peer_callbacks() {
 
 SubmitFunction RunningNode::internal_submit() {
   return [this](kv::Request request, Instant deadline, InFlightRequests::ResponseCallback done) {
-    submit(std::move(request), deadline, {}, std::move(done));
+    start_request(std::move(request), deadline, {}, std::move(done));
   };
 }
 

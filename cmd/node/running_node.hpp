@@ -16,10 +16,10 @@
 //   Shutdown               the order in which the node stops
 
 #include "cmd/node/auth.hpp"
+#include "cmd/node/client_server.hpp"
 #include "cmd/node/clock.hpp"
 #include "cmd/node/disk_threads.hpp"
 #include "cmd/node/heap_maintainer.hpp"
-#include "cmd/node/http.hpp"
 #include "cmd/node/local_member.hpp"
 #include "cmd/node/monitoring/health_reporter.hpp"
 #include "cmd/node/monitoring/stats.hpp"
@@ -71,10 +71,10 @@ class RunningNode {
 
   // Passes a client request to the replica; `done` receives the response on the event loop.
   // `origin` has its tracing and authorization metadata.
-  void submit(kv::Request&& request,
-              Instant deadline,
-              auth::RequestOrigin&& origin,
-              InFlightRequests::ResponseCallback&& done);
+  void start_request(kv::Request&& request,
+                     Instant deadline,
+                     auth::RequestOrigin&& origin,
+                     InFlightRequests::ResponseCallback&& done);
 
   // Returns the approximate size of the response to `request`, without executing it.
   std::uint64_t estimate_response_bytes(const kv::Request& request) const {

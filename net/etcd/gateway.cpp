@@ -1,10 +1,10 @@
 #include "net/etcd/gateway.hpp"
 
-#include "net/api/users.hpp"
 #include "net/etcd/handler.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/grpc/call_stats.hpp"
+#include "net/service/credentials.hpp"
 
 #include <array>
 #include <utility>
@@ -14,7 +14,7 @@ namespace graftd::etcd {
 namespace {
 
 auth::Credentials gateway_credentials(ServiceContext& context, const http::Request& request) {
-  auth::Credentials credentials = api::credentials_of(request);
+  auth::Credentials credentials = service::credentials_of(request);
   if (!context.authorizer().service().rules().gateway_accepts_certificates) {
     credentials.certificate = nullptr;
   }

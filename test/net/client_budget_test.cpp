@@ -208,13 +208,16 @@ TEST_CASE_FIXTURE(SmallBudget, "an administrator gets in when all users hold equ
 }
 
 TEST_CASE_FIXTURE(SmallBudget, "an address is an IPv4 address or an IPv6 /64") {
-  CHECK(connect("", "[2001:db8:0:1:a:b:c:d]").account->address() == "2001:db8:0:1::/64");
+  CHECK(connect("", "[2001:db8:0:1:aaaa:b:c:d]").account->address() == "2001:db8:0:1::/64");
   CHECK(connect("", "[::ffff:10.1.2.3]").account->address() == "10.1.2.3");
   CHECK(connect("", "10.1.2.3").account->address() == "10.1.2.3");
 }
 
 TEST_CASE("the sums return to zero after threads have charged, moved and evicted accounts") {
-  ClientBudgetOptions options = client_budget_for_memory(8 * mib);
+  ClientBudgetOptions options;
+  options.limits.memory = 7 * mib;
+  options.limits.streams = options.limits.watches = 3584;
+  options.anonymous_limits.memory = mib;
   options.requires_credentials = [] { return true; };
   const auto budget = std::make_shared<ClientBudget>(options);
   std::vector<std::jthread> threads;

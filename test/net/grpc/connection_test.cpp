@@ -108,13 +108,13 @@ class EchoCall : public Call {
 // other method is an EchoCall.
 class GrpcServer {
  public:
-  explicit GrpcServer(const Limits& limits = {}, net::ClientBudgetOptions options = {})
+  explicit GrpcServer(const http2::Limits& limits = {}, net::ClientBudgetOptions options = {})
       : budget(std::make_shared<net::ClientBudget>(std::move(options))), http(server_options()) {
     http.run_on_loop([this, limits] {
       http.server().on_http2([this, limits](http::ConnectionHandoff handoff) {
-        return serve(std::move(handoff), limits, [this](const CallMetadata& metadata) {
-          return accept(metadata);
-        });
+        return serve(std::move(handoff),
+                     {.connection = limits},
+                     [this](const CallMetadata& metadata) { return accept(metadata); });
       });
     });
   }
@@ -236,7 +236,7 @@ TEST_CASE("invalid HTTP/2 closes its own connection and no other") {
 }
 
 TEST_CASE("a queued call that is canceled leaves the queue, and the next call starts") {
-  GrpcServer server({.active_calls_max = 1});
+  GrpcServer server({}, {.connection_shares = {.unsent_bytes = 1}});
   GrpcClient client(server.port());
   client.call("/large", frame_message("x"));
   const std::int32_t canceled = client.call("/echo", frame_message("never"));
@@ -251,7 +251,7 @@ TEST_CASE("a queued call that is canceled leaves the queue, and the next call st
 }
 
 TEST_CASE("a client that does not read its responses gets backpressure") {
-  GrpcServer server({.active_calls_max = 4, .unsent_bytes_high_water = 3'000'000});
+  GrpcServer server({}, {.connection_shares = {.unsent_bytes = 3'000'000}});
   GrpcClient client(server.port());
   REQUIRE(client.await(client.call("/echo", frame_message("how many?"))));
   const std::int32_t first = client.call("/large", frame_message("x"));
@@ -295,7 +295,7 @@ TEST_CASE("a call that accepts no messages gets no credit and does not block oth
 }
 
 TEST_CASE("large messages beyond the reservation limit wait for their turn") {
-  GrpcServer server({.reserved_bytes_max = 200'000});
+  GrpcServer server({}, {.connection_shares = {.reserved_bytes = 200'000}});
   GrpcClient client(server.port());
   const std::string large = frame_message(std::string(150'000, 'b'));
   std::vector<std::int32_t> calls;
@@ -350,7 +350,7 @@ TEST_CASE("the budget limits the streams of a connection, and a refused stream f
 }
 
 TEST_CASE("an anonymous client may send only small messages on few streams") {
-  GrpcServer server({.anonymous_calls_max = 4}, requiring_credentials());
+  GrpcServer server({.anonymous_streams_max = 4}, requiring_credentials());
   GrpcClient client(server.port());
   const std::int32_t large = client.call("/echo", frame_message(std::string(1'000'000, 'x')));
   REQUIRE(client.await(large));
@@ -425,7 +425,7 @@ TEST_CASE("headers that expand beyond the limit fail only their call") {
 }
 
 TEST_CASE("silent, idle and dead gRPC connections time out") {
-  const auto expect_timeout = [](Limits limits, const std::string& input) {
+  const auto expect_timeout = [](http2::Limits limits, const std::string& input) {
     limits.check_interval = short_timeout / 5;
     GrpcServer server(limits);
     RawClient client(server.port());

@@ -1,0 +1,143 @@
+#pragma once
+
+#include "net/auth/authorizer.hpp"
+#include "net/client_budget.hpp"
+#include "net/http/threads.hpp"
+#include "net/lazy_timer.hpp"
+#include "net/request_cost.hpp"
+#include "net/round_robin.hpp"
+#include "net/service/overload.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+namespace graftd::service {
+
+// Decides when a client's request is passed to the replica, so that no client can occupy the
+// replica, the peer connections or memory at the expense of others.
+//
+// The size of a request includes its response, which is estimated from this member's state before
+// any work is done. Requests are divided into lanes by size, and each lane limits the requests and
+// bytes in progress. This bounds the work of one event loop iteration, the responses that wait for
+// an HTTP thread, and what a follower forwards. A small request never waits for a large one.
+//
+// A read that is too long to estimate is a scan, which the replica executes in slices. Scans have
+// lanes of their own, and so have the further pages of reads, so that neither delays a write.
+// Keep-alives need no disk, and have their own lane so that they do not wait for writes.
+//
+// A request starts at once if its lane has room. Otherwise it waits and is charged to its
+// connection. Users take turns, then the addresses of a user, then the connections of an address. A
+// read that is not small also waits while its connection holds too much memory. A request fails
+// with `busy` if its deadline passes or its connection closes while it waits. Each success in its
+// lane restarts its timeout, up to RequestOrigin::client_deadline, so a burst is slowed but not
+// failed.
+//
+// Watches, status requests, membership changes, small local reads, and requests without an account
+// are passed on directly. Use this class only on the replica's thread.
+class RequestScheduler {
+ public:
+  // The functions through which the scheduler reaches the clock and the replica.
+  struct Callbacks {
+    std::function<Instant()> now;
+    // Returns the approximate size of the response to a request; see estimate_response_bytes().
+    std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes;
+    // Passes a request to the replica, which calls the last argument exactly once.
+    auth::SendFunction send_to_replica;
+  };
+
+  // A request with its destination for the response.
+  struct Call {
+    kv::Request request;
+    Instant deadline;
+    auth::RequestOrigin origin;
+    auth::ResponseCallback done;
+    // Runs `done` on the client's thread. Null if that is the replica's thread.
+    http::Mailbox* responses = nullptr;
+  };
+
+  // `loop` is the replica's event loop, and `mailbox` runs tasks on it. Both must outlive this
+  // object.
+  RequestScheduler(boost::asio::io_context& loop,
+                   http::Mailbox& mailbox,
+                   const LaneLimits& limits,
+                   Callbacks callbacks);
+  RequestScheduler(const RequestScheduler&) = delete;
+  RequestScheduler& operator=(const RequestScheduler&) = delete;
+
+  // Passes the request to the replica now or later, or rejects it. `call.done` runs exactly once.
+  void schedule(Call&& call);
+
+ private:
+  // The approximate size of a request and of its response, in bytes.
+  struct Size {
+    std::uint64_t request = 0;
+    std::uint64_t response = 0;
+    bool is_scan = false;
+    std::uint64_t* user_scans = nullptr;  // While a scan is in progress, its Lane::scans_by_user.
+
+    std::uint64_t total() const { return request + response; }
+
+    bool has_large_response() const {
+      return response > net::small_request_bytes_max && response > request;
+    }
+  };
+
+  struct Waiting {
+    Call call;
+    Size size;
+    Duration timeout;  // The time that the call had left when it began to wait.
+    net::Charge charge;
+  };
+
+  using Queue = net::Fifo<Waiting>;
+  using Connections = net::RoundRobin<const net::ClientAccount*, Queue>;
+  using Addresses = net::RoundRobin<std::string, Connections>;
+  using Users = net::RoundRobin<std::string, Addresses>;
+
+  struct Lane {
+    LaneLimit limit;
+    std::uint64_t requests = 0;
+    std::uint64_t bytes = 0;
+    Instant succeeded_at{};    // When a request last succeeded while others waited.
+    bool is_starting = false;  // start_waiting() is running.
+    std::map<std::string, std::uint64_t> scans_by_user{};  // In progress.
+    Users waiting{};
+
+    bool has_room() const { return requests < limit.requests && bytes < limit.bytes; }
+  };
+
+  template <class Visitor>
+  static bool visit_in_turn(Users& users, const Visitor& visit);
+
+  // Extends the deadline of `waiting` by the progress of `lane`, and returns true if it has passed
+  // nonetheless or the client is gone.
+  static bool is_abandoned(const Lane& lane, Waiting& waiting, Instant now);
+
+  static bool waits_for_memory(const Call& call, Size size);
+
+  static bool has_reserved_room(Lane& lane, const Call& call, Size size);
+
+  Size measure(const kv::Request& request) const;
+  // Returns null if the request is passed on directly.
+  Lane* lane_for(const Call& call, Size size);
+  void start_or_enqueue(Call&& call, Size size);
+  void enqueue(Lane& lane, Call&& call, Size size);
+  // `lane` may be null.
+  void start(Lane* lane, Call&& call, Size size);
+  void release(Lane* lane, Size size);
+  void start_waiting(Lane& lane);
+  void poll();
+  void schedule_poll();
+
+  http::Mailbox& mailbox_;
+  const Callbacks callbacks_;
+  std::array<Lane, 8> lanes_;
+  net::LazyTimer poll_timer_;
+  bool is_poll_scheduled_ = false;
+};
+
+}  // namespace graftd::service

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "core/replica/effects.hpp"
+#include "core/types.hpp"
+
+#include <functional>
+
+namespace graftd::service {
+
+// Submits `request` to the replica with the given timeout. `done` receives the response, which may
+// be an error, later and on the calling thread.
+using SubmitFunction =
+    std::function<void(kv::Request request,
+                       Duration timeout,
+                       std::function<void(const replica::ClientResponse&)> done)>;
+
+}  // namespace graftd::service
