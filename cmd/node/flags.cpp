@@ -3,7 +3,6 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/node/limits.hpp"
-#include "cmd/node/open_store.hpp"
 #include "cmd/node/sizing.hpp"
 #include "core/ensure.hpp"
 #include "core/kv/quota.hpp"

@@ -97,6 +97,22 @@ std::uint64_t parse_count(const std::string& flag,
   return value;
 }
 
+std::uint64_t parse_revision_bump(const std::string& name, const std::string& text) {
+  constexpr std::uint64_t amount_max = 10'000'000'000'000;  // See kv::bumped_revision().
+  std::uint64_t amount = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
+  if (error != std::errc{} || end != text.data() + text.size() || amount == 0 ||
+      amount > amount_max) {
+    throw cli::UsageError(
+        fmt::format("{}: \"{}\" is not a number from 1 to {}; give more than the "
+                    "number of writes that may have been lost",
+                    name,
+                    text,
+                    amount_max));
+  }
+  return amount;
+}
+
 std::string expand_home(const std::string& path, const cli::Environment& environment) {
   if (path != "~" && !path.starts_with("~/")) {
     return path;

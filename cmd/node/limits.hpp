@@ -28,6 +28,10 @@ std::uint64_t parse_count(const std::string& flag,
 // that names `flag`.
 Duration parse_timeout(const std::string& flag, const std::string& text);
 
+// Parses the value of -bump-revision, the number of revisions to skip after a restore or
+// -force-new-cluster. Throws cli::UsageError unless it is a number from 1 to 10^13.
+std::uint64_t parse_revision_bump(const std::string& name, const std::string& text);
+
 // Replaces a leading "~" with HOME. Throws cli::UsageError if that variable is needed but not set.
 std::string expand_home(const std::string& path, const cli::Environment& environment);
 

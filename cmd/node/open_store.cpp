@@ -1,7 +1,6 @@
 #include "cmd/node/open_store.hpp"
 
 #include "cmd/cli/system_info.hpp"
-#include "cmd/cli/usage_error.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/addresses.hpp"
 #include "cmd/node/clock.hpp"
@@ -14,7 +13,6 @@
 #include <boost/asio/io_context.hpp>
 #include <fmt/core.h>
 
-#include <charconv>
 #include <chrono>
 #include <future>
 #include <optional>
@@ -351,22 +349,6 @@ Incarnation incarnation_at(std::chrono::system_clock::time_point now) {
 }
 
 Incarnation next_incarnation() { return incarnation_at(std::chrono::system_clock::now()); }
-
-std::uint64_t parse_revision_bump(const std::string& name, const std::string& text) {
-  constexpr std::uint64_t amount_max = 10'000'000'000'000;  // See kv::bumped_revision().
-  std::uint64_t amount = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
-  if (error != std::errc{} || end != text.data() + text.size() || amount == 0 ||
-      amount > amount_max) {
-    throw cli::UsageError(
-        fmt::format("{}: \"{}\" is not a number from 1 to {}; give more than the "
-                    "number of writes that may have been lost",
-                    name,
-                    text,
-                    amount_max));
-  }
-  return amount;
-}
 
 kv::BumpRevision make_revision_bump(std::uint64_t amount) {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();

@@ -82,9 +82,6 @@ Incarnation incarnation_at(std::chrono::system_clock::time_point now);
 // node that starts now: the wall clock in microseconds since 1970. See incarnation_at().
 Incarnation next_incarnation();
 
-// Parses the value of -bump-revision, the number of revisions to skip after a restore or
-// -force-new-cluster. Throws cli::UsageError unless it is a number from 1 to 10^13.
-std::uint64_t parse_revision_bump(const std::string& name, const std::string& text);
 // Returns the command that advances the revision after a restore or -force-new-cluster, so that the
 // revisions of lost writes are not reused. `amount` is the value of -bump-revision, or 0 to advance
 // by the clock.

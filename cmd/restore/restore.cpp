@@ -2,6 +2,7 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/node/limits.hpp"
 #include "cmd/node/open_store.hpp"
 #include "cmd/node/options.hpp"
 #include "cmd/restore/etcd_members.hpp"
