@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/certificates.hpp"
+#include "cmd/node/options/certificates.hpp"
 #include "core/types.hpp"
 
 #include <cstdint>

@@ -3,11 +3,11 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/cli/usage_error.hpp"
-#include "cmd/node/addresses.hpp"
-#include "cmd/node/certificates.hpp"
-#include "cmd/node/flags.hpp"
-#include "cmd/node/limits.hpp"
-#include "cmd/node/sizing.hpp"
+#include "cmd/node/options/addresses.hpp"
+#include "cmd/node/options/certificates.hpp"
+#include "cmd/node/options/flags.hpp"
+#include "cmd/node/options/limits.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "core/kv/quota.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/tls/files.hpp"
@@ -137,13 +137,14 @@ void set_cluster(const Settings& settings, node::Options& options) {
     std::ranges::sort(urls);
   }
   // etcd treats its default value in the same way, and sample files spell that value out.
-  if (options.initial_cluster.empty() || settings.initial_cluster == "default=http://localhost:2380") {
+  if (options.initial_cluster.empty() ||
+      settings.initial_cluster == "default=http://localhost:2380") {
     options.initial_cluster = {{options.id, options.peer_urls}};
   }
   options.cluster_token = settings.initial_cluster_token;
   options.may_create_cluster = cli::parse_choice<bool>("--initial-cluster-state",
-                                           settings.initial_cluster_state,
-                                           {{"new", true}, {"existing", false}});
+                                                       settings.initial_cluster_state,
+                                                       {{"new", true}, {"existing", false}});
   options.join_timeout = std::chrono::seconds(8);  // The supervisor then restarts the member.
   options.force_new_cluster = settings.force_new_cluster;
   options.replica.strict_reconfig_check = settings.strict_reconfig_check;

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/environment.hpp"
 #include "cmd/etcd/settings.hpp"
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 
 namespace graftd::etcdmain {
 

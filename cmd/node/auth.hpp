@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 #include "core/event/event.hpp"
 #include "core/replica/replica.hpp"
 #include "net/auth/auth_service.hpp"

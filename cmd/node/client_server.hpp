@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/node/monitoring/request_stats.hpp"
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 #include "core/replica/effects.hpp"
 #include "net/auth/auth_context.hpp"
 #include "net/etcd/service_context.hpp"

@@ -2,7 +2,7 @@
 
 #include "cmd/logging/log.hpp"
 #include "cmd/node/clock.hpp"
-#include "cmd/node/formation_settings.hpp"
+#include "cmd/node/cluster/formation_settings.hpp"
 
 #include <chrono>
 #include <string>

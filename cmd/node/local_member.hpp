@@ -2,9 +2,9 @@
 
 #include "cmd/node/background_task.hpp"
 #include "cmd/node/client_server.hpp"
-#include "cmd/node/open_store.hpp"
-#include "cmd/node/options.hpp"
-#include "cmd/node/peer_query.hpp"
+#include "cmd/node/cluster/open_store.hpp"
+#include "cmd/node/cluster/peer_query.hpp"
+#include "cmd/node/options/options.hpp"
 #include "cmd/node/shutdown.hpp"
 #include "core/replica/replica.hpp"
 #include "net/peers/network.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 #include "core/event/event.hpp"
 #include "net/sinks/stream.hpp"
 
@@ -10,16 +10,19 @@
 // connects that replica to sockets, disks, clocks and signals, and manages the life cycle around
 // it:
 //
-//   1. options.hpp       Flags, environment and -config file become an Options.
-//   2. process.hpp       Process opens the client port (http.hpp), which rejects requests at first.
-//   3. open_store.hpp    open_store() recovers the data directory, and creates or joins a
-//                        cluster as core/formation decides.
+//   1. options/          Flags, environment and -config file become an Options.
+//   2. process.hpp       Process opens the client port (client_server.hpp), which rejects requests
+//                        at first.
+//   3. cluster/          open_store() recovers the data directory, and creates or joins a cluster
+//                        as core/formation decides.
 //   4. running_node.hpp  RunningNode opens the peer port and runs the replica on the event loop.
 //   5. shutdown.hpp      Shutdown drains requests and stops the loop.
 //
 // A node that may have to leave its cluster for another one repeats steps 2 to 5 in the same
-// process. `graftd node check` runs
-// only step 1 and the checks in preflight.hpp.
+// process. `graftd node check` runs only step 1 and the checks in preflight.hpp.
+//
+// options/ depends on nothing else here, and cluster/ only on options/ and clock.hpp. The files in
+// this folder build on both.
 //
 // The replica and the peer connections are used only on the thread of the event loop, called "the
 // loop" in this module. Blocking work runs elsewhere and posts its result to the loop: log and

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>

@@ -4,8 +4,8 @@
 #include "cmd/node/auth.hpp"
 #include "cmd/node/client_server.hpp"
 #include "cmd/node/clock.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "cmd/node/running_node.hpp"
-#include "cmd/node/sizing.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "cmd/node/open_store.hpp"
-#include "cmd/node/options.hpp"
+#include "cmd/node/cluster/open_store.hpp"
+#include "cmd/node/options/options.hpp"
 
 #include <memory>
 #include <optional>

@@ -2,10 +2,10 @@
 
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
-#include "cmd/node/addresses.hpp"
-#include "cmd/node/certificates.hpp"
 #include "cmd/node/node.hpp"
-#include "cmd/node/sizing.hpp"
+#include "cmd/node/options/addresses.hpp"
+#include "cmd/node/options/certificates.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "net/rest/chaos.hpp"
 #include "viz/diagnosis/member_report.hpp"
 

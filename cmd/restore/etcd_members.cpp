@@ -1,6 +1,6 @@
 #include "cmd/restore/etcd_members.hpp"
 
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 
 #include <boost/json.hpp>
 

@@ -156,7 +156,7 @@ void Cluster::handshake(std::size_t a, std::size_t b) {
 
 void Cluster::wipe(std::size_t node_index) {
   // Incarnations keep growing across a wipe, as on a real node, which derives them from the wall
-  // clock (cmd/node/open_store.cpp).
+  // clock (cmd/node/cluster/open_store.cpp).
   const Incarnation last_incarnation{nodes[node_index]->disk().incarnation().value + 1000};
   install_disk(*nodes[node_index],
                Disk({++last_storage_id_}, replica::RecoveredState(), last_incarnation),

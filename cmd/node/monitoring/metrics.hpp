@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/node/monitoring/request_stats.hpp"
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 #include "core/kv/request.hpp"
 #include "net/grpc/call_stats.hpp"
 #include "net/histogram.hpp"

@@ -2,7 +2,7 @@
 
 #include "cmd/node/client_server.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 #include "cmd/nodelog/operator_log.hpp"
 #include "core/event/event.hpp"
 #include "core/replica/replica.hpp"

@@ -1,4 +1,4 @@
-#include "cmd/node/addresses.hpp"
+#include "cmd/node/options/addresses.hpp"
 
 #include <doctest/doctest.h>
 

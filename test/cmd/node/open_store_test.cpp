@@ -1,4 +1,4 @@
-#include "cmd/node/open_store.hpp"
+#include "cmd/node/cluster/open_store.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 
 #include "test/cmd/command_line.hpp"
 

@@ -1,4 +1,4 @@
-#include "cmd/node/sizing.hpp"
+#include "cmd/node/options/sizing.hpp"
 
 #include <doctest/doctest.h>
 

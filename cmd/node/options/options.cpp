@@ -1,13 +1,13 @@
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/node/addresses.hpp"
-#include "cmd/node/certificates.hpp"
-#include "cmd/node/flags.hpp"
-#include "cmd/node/limits.hpp"
-#include "cmd/node/sizing.hpp"
+#include "cmd/node/options/addresses.hpp"
+#include "cmd/node/options/certificates.hpp"
+#include "cmd/node/options/flags.hpp"
+#include "cmd/node/options/limits.hpp"
+#include "cmd/node/options/sizing.hpp"
 
 #include <fmt/core.h>
 

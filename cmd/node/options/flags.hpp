@@ -1,9 +1,9 @@
 #pragma once
 
 #include "cmd/cli/command_spec.hpp"
-#include "cmd/node/addresses.hpp"
-#include "cmd/node/certificates.hpp"
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/addresses.hpp"
+#include "cmd/node/options/certificates.hpp"
+#include "cmd/node/options/options.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 #include "core/configuration.hpp"
 #include "core/host_port.hpp"
 

@@ -1,10 +1,10 @@
-#include "cmd/node/open_store.hpp"
+#include "cmd/node/cluster/open_store.hpp"
 
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
-#include "cmd/node/addresses.hpp"
 #include "cmd/node/clock.hpp"
-#include "cmd/node/formation_settings.hpp"
+#include "cmd/node/cluster/formation_settings.hpp"
+#include "cmd/node/options/addresses.hpp"
 #include "cmd/nodelog/sd_notify.hpp"
 #include "core/ensure.hpp"
 #include "net/peers/network.hpp"

@@ -2,8 +2,8 @@
 
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/logging/log.hpp"
-#include "cmd/node/memory_limit.hpp"
-#include "cmd/node/policy.hpp"
+#include "cmd/node/options/memory_limit.hpp"
+#include "cmd/node/options/policy.hpp"
 #include "core/host_port.hpp"
 #include "core/replica/options.hpp"
 #include "core/types.hpp"

@@ -1,4 +1,4 @@
-#include "cmd/node/sizing.hpp"
+#include "cmd/node/options/sizing.hpp"
 
 #include "core/kv/quota.hpp"
 #include "core/replica/write_throttle.hpp"

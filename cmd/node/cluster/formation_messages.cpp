@@ -1,7 +1,7 @@
-#include "cmd/node/formation_messages.hpp"
+#include "cmd/node/cluster/formation_messages.hpp"
 
-#include "cmd/node/open_store.hpp"
-#include "cmd/node/startup_error.hpp"
+#include "cmd/node/cluster/open_store.hpp"
+#include "cmd/node/cluster/startup_error.hpp"
 
 #include <fmt/core.h>
 
@@ -124,8 +124,7 @@ Explanation template_for(const formation::Decision& decision,
           "node, stop it first");
     case Rule::evicted:
     case Rule::replaced: {
-      Explanation explanation =
-          removal("{peer} has replaced that cluster with {force}");
+      Explanation explanation = removal("{peer} has replaced that cluster with {force}");
       explanation.detail += options.force_new_cluster
                                 ? "; to force this copy as well, add {confirm}={cluster}"
                                 : "; if that force was a mistake, stop that cluster first";

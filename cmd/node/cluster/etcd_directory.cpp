@@ -1,4 +1,4 @@
-#include "cmd/node/etcd_directory.hpp"
+#include "cmd/node/cluster/etcd_directory.hpp"
 
 #include "cmd/cli/quoting.hpp"
 

@@ -1,4 +1,4 @@
-#include "cmd/node/limits.hpp"
+#include "cmd/node/options/limits.hpp"
 
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/usage_error.hpp"

@@ -1,10 +1,10 @@
-#include "cmd/node/certificates.hpp"
+#include "cmd/node/options/certificates.hpp"
 
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/logging/log.hpp"
-#include "cmd/node/limits.hpp"
+#include "cmd/node/options/limits.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/tls/protocol.hpp"
 

@@ -1,4 +1,4 @@
-#include "cmd/node/memory_limit.hpp"
+#include "cmd/node/options/memory_limit.hpp"
 
 #include "store/heap.hpp"
 

@@ -1,4 +1,4 @@
-#include "cmd/node/addresses.hpp"
+#include "cmd/node/options/addresses.hpp"
 
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/loopback.hpp"

@@ -1,9 +1,9 @@
-#include "cmd/node/flags.hpp"
+#include "cmd/node/options/flags.hpp"
 
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/node/limits.hpp"
-#include "cmd/node/sizing.hpp"
+#include "cmd/node/options/limits.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "core/ensure.hpp"
 #include "core/kv/quota.hpp"
 #include "net/url_userinfo.hpp"

@@ -1,7 +1,7 @@
-#include "cmd/node/formation_settings.hpp"
+#include "cmd/node/cluster/formation_settings.hpp"
 
 #include "cmd/cli/system_info.hpp"
-#include "cmd/node/startup_error.hpp"
+#include "cmd/node/cluster/startup_error.hpp"
 
 #include <fmt/core.h>
 

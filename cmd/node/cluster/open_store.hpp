@@ -1,9 +1,9 @@
 #pragma once
 
-#include "cmd/node/formation_messages.hpp"
-#include "cmd/node/options.hpp"
-#include "cmd/node/peer_query.hpp"
-#include "cmd/node/startup_error.hpp"
+#include "cmd/node/cluster/formation_messages.hpp"
+#include "cmd/node/cluster/peer_query.hpp"
+#include "cmd/node/cluster/startup_error.hpp"
+#include "cmd/node/options/options.hpp"
 #include "core/configuration.hpp"
 #include "core/formation/formation.hpp"
 #include "store/state/state.hpp"

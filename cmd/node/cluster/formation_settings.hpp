@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/options.hpp"
+#include "cmd/node/options/options.hpp"
 #include "core/configuration.hpp"
 #include "core/formation/formation.hpp"
 #include "core/kv/request.hpp"
