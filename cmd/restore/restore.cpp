@@ -9,6 +9,7 @@
 #include "cmd/restore/etcd_users.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/digest.hpp"
+#include "core/formation/formation.hpp"
 #include "core/json_writer.hpp"
 #include "core/kv/backup.hpp"
 #include "core/kv/snapshot.hpp"

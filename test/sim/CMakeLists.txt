@@ -27,7 +27,7 @@ set_target_properties(graftd_timeline_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${
 file(GLOB sources CONFIGURE_DEPENDS formation/*.cpp)
 graftd_unity(sources graftd_sim_formation)
 add_executable(graftd_sim main.cpp ${sources})
-target_link_libraries(graftd_sim PRIVATE graftd_settings graftd_sim_storage CLI11::CLI11)
+target_link_libraries(graftd_sim PRIVATE graftd_settings graftd_sim_storage graftd_core_formation CLI11::CLI11)
 set_target_properties(graftd_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 # tcmalloc, if installed, makes the simulator 25% faster and does not affect its results.
 find_library(GRAFTD_TCMALLOC NAMES tcmalloc_minimal libtcmalloc_minimal.so.4)
