@@ -15,6 +15,7 @@ LocalMember::LocalMember(boost::asio::io_context& loop,
                          const raft::Identity& identity,
                          const replica::Replica& replica,
                          peers::Network& peers,
+                         auth::AuthService& auth,
                          Shutdown& shutdown,
                          SubmitFunction submit,
                          StoredFormation& formation)
@@ -22,6 +23,7 @@ LocalMember::LocalMember(boost::asio::io_context& loop,
       identity_(identity),
       replica_(replica),
       peers_(peers),
+      auth_(auth),
       shutdown_(shutdown),
       submit_(std::move(submit)),
       formation_(formation),
@@ -125,9 +127,20 @@ void LocalMember::on_query(const peers::Query& encoded, const peers::QueryRespon
     formation::set_join_result(report, body);
     respond(formation::encode_report(std::move(report)));
   };
-  if (query->join->id != encoded.sender || !formation_.machine().admits(view(), *query)) {
+  const bool is_trusted =
+      options_.authenticates_peers() || !auth_.current_state()->state.auth_enabled;
+  if (query->join->id != encoded.sender ||
+      !formation_.machine().admits(view(), *query, is_trusted)) {
     return finish(kv::Error{kv::ErrorCode::conflict,
-                            "this server was not added; run `etcdctl member add` first"});
+                            "this server was not added; run `etcdctl member add` or `graftd client "
+                            "members add` first"});
+  }
+  if (auth_.audits_allowed_requests()) {
+    auth_.audit(
+        {.kind = auth::AuditKind::allowed_action,
+         .user = encoded.sender.text,
+         .action = "add member " + encoded.sender.text + " at " + query->join->raft_address},
+        instant_now());
   }
   submit_(*query->join,
           instant_now() + std::chrono::seconds(3),

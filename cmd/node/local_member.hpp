@@ -28,6 +28,7 @@ class LocalMember {
               const raft::Identity& identity,
               const replica::Replica& replica,
               peers::Network& peers,
+              auth::AuthService& auth,
               Shutdown& shutdown,
               SubmitFunction submit,
               StoredFormation& formation);
@@ -73,6 +74,7 @@ class LocalMember {
   const raft::Identity& identity_;
   const replica::Replica& replica_;
   peers::Network& peers_;
+  auth::AuthService& auth_;
   Shutdown& shutdown_;
   const SubmitFunction submit_;
   StoredFormation& formation_;

@@ -136,8 +136,15 @@ RunningNode::RunningNode(const Options& options,
                          });
                        }),
       log_writer_(log_writer_callbacks()),
-      member_(
-          loop, options_, identity_, replica_, peers_, shutdown_, internal_submit(), formation) {
+      member_(loop,
+              options_,
+              identity_,
+              replica_,
+              peers_,
+              client_server.auth_service(),
+              shutdown_,
+              internal_submit(),
+              formation) {
   start(opened);
 }
 

@@ -14,7 +14,14 @@ constexpr Duration survey_timeout = std::chrono::seconds(2);
 constexpr Duration start_survey_timeout = std::chrono::milliseconds(300);
 // Anyone can add an address by sending a handshake. A real member dials again.
 constexpr std::size_t dialers_max = 16;
-constexpr std::size_t forced_from_max = 16;
+
+void remember(std::vector<ClusterId>& clusters, const ClusterId& cluster) {
+  constexpr std::size_t clusters_max = 64;
+  clusters.push_back(cluster);
+  if (clusters.size() > clusters_max) {
+    clusters.erase(clusters.begin());
+  }
+}
 
 // Returns the peer addresses of the members, or of all but `excluded`.
 std::vector<Endpoint> endpoints_of(const Configuration& configuration, const NodeId& excluded) {
@@ -69,16 +76,20 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   std::ranges::copy(dialers_, std::back_inserter(endpoints));
   std::set<Endpoint> distinct(endpoints.begin(), endpoints.end());
   distinct.erase({""});
-  return {
-      .endpoints = {distinct.begin(), distinct.end()},
-      .query = {.entry_index = view.disputed_entry.value_or(Position{}).index},
-      .timeout = is_starting && last_rule_ == Rule::listen ? start_survey_timeout : survey_timeout};
+  return {.endpoints = {distinct.begin(), distinct.end()},
+          .query = {.entry_index = view.disputed_entry.value_or(Position{}).index},
+          .timeout = is_starting && last_rule_ == Rule::listen && !settings_.force
+                         ? start_survey_timeout
+                         : survey_timeout};
 }
 
 Decision Formation::decide(Instant now, const View& view, const std::vector<Report>& all_reports) {
   if (record_.stage == Record::Stage::discarding) {
     ensure(view.cluster.text.empty(), "a discarded store was deleted");
     record_.stage = Record::Stage::ordinary;
+  }
+  if (record_.is_forcing) {
+    finish_force(view);
   }
   // A dialer proves nothing by its handshake, but its cluster may really list this node.
   Reports reports = all_reports;
@@ -145,8 +156,11 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     record_.lineage.admits_any_copy =
         is_restored() && settings_.members.size() == 1 && record_.backup_members.empty();
   } else if (action == Action::force) {
-    record_ = {.has_forced = settings_.force, .lineage = forced_lineage(view)};
+    record_.is_forcing = true;
+    remember(record_.lineage.forced_from, view.cluster);
     has_just_forced_ = true;
+  } else if (decision.rule == Rule::outlive) {
+    remember(record_.outlived, evidence.cluster);
   } else if (action == Action::run) {
     record_.stage = Record::Stage::ordinary;
     surveys_due_ = 1;  // A node that is alone leads at once, and would never check its endpoints.
@@ -163,17 +177,16 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
 }
 
 // A force on a restored store is the way to restore to other members, whose copies may then join.
-Lineage Formation::forced_lineage(const View& view) const {
+void Formation::finish_force(const View& view) {
   Lineage lineage = record_.lineage;
-  if (std::erase(lineage.forced_from, view.cluster) == 0) {  // Otherwise it was interrupted.
-    lineage.admitted = is_restored() ? known_names_ : std::vector<std::string>();
-    lineage.admits_any_copy = is_restored() && record_.backup_members.empty();
+  record_.is_forcing = false;
+  if (lineage.forced_from.back() == view.cluster) {
+    record_.lineage.forced_from.pop_back();  // The process was killed before it took effect.
+    return;
   }
-  lineage.forced_from.push_back(view.cluster);
-  if (lineage.forced_from.size() > forced_from_max) {
-    lineage.forced_from.erase(lineage.forced_from.begin());
-  }
-  return lineage;
+  lineage.admitted = is_restored() ? known_names_ : std::vector<std::string>();
+  lineage.admits_any_copy = is_restored() && record_.backup_members.empty();
+  record_ = {.has_forced = settings_.force, .lineage = std::move(lineage)};
 }
 
 void Formation::on_dialed(const std::string& address) {
@@ -215,12 +228,15 @@ Report Formation::report(const View& view) const {
   return own;
 }
 
-bool Formation::admits(const View& view, const Query& query) const {
+bool Formation::admits(const View& view, const Query& query, bool is_sender_trusted) const {
   const Member* namesake = view.configuration.find(query.join->id);
   const bool is_copy = record_.lineage.admits(query.join->id, query.backup_id);
-  const bool is_retry = namesake != nullptr && (namesake->is_pending_voter() ||
-                                                namesake->storage_id == query.join->storage_id);
-  return settings_.joins_freely || query.join->member_id != 0 || is_copy || is_retry;
+  // A member that an operator has added by name has no storage ID yet.
+  const bool is_expected =
+      namesake != nullptr && (namesake->is_pending_voter() || namesake->storage_id == StorageId{} ||
+                              namesake->storage_id == query.join->storage_id);
+  return (settings_.joins_freely && is_sender_trusted) || query.join->member_id != 0 || is_copy ||
+         is_expected;
 }
 
 Query Formation::join_query(const Decision& decision, kv::JoinRequest self) const {

@@ -112,8 +112,9 @@ class Formation {
 
   // Returns the response to a query. The caller fills in Report::entry_term.
   Report report(const View& view) const;
-  // Returns true if a running member may submit `query.join`, which must be set.
-  bool admits(const View& view, const Query& query) const;
+  // Returns true if a running member may submit `query.join`, which must be set. Unless
+  // `is_sender_trusted`, Settings::joins_freely does not apply.
+  bool admits(const View& view, const Query& query, bool is_sender_trusted) const;
 
   // Returns the query for Action::join. `self` describes this node and its prepared store.
   Query join_query(const Decision& decision, kv::JoinRequest self) const;
@@ -154,7 +155,7 @@ class Formation {
   Decision confirm(Instant now, Decision decision);
   void apply(Instant now, const View& view, const Decision& decision);
 
-  Lineage forced_lineage(const View& view) const;
+  void finish_force(const View& view);
 
   bool is_restored() const { return record_.stage == Record::Stage::restored; }
 

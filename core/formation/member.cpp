@@ -15,16 +15,17 @@ bool lacks_entry(const Report& leader, const Position& entry) {
 }  // namespace
 
 Decision Formation::decide_as_member(const View& view, const Reports& reports) const {
-  const std::vector<ClusterId>& forced_from = record_.lineage.forced_from;
-  const bool was_interrupted = !forced_from.empty() && forced_from.back() == view.cluster;
-  if (!view.is_running && (was_interrupted || settings_.confirmed_cluster == view.cluster)) {
+  const std::optional<Decision> replaced = check_replaced(view, reports);
+  // The confirmation names what the operator was told about, so that it is good for one use.
+  const bool is_confirmed =
+      settings_.confirmed_cluster ==
+      (replaced && replaced->action() == Action::exit ? replaced->evidence.cluster : view.cluster);
+  const bool is_first_force = settings_.force && !record_.has_forced && !replaced;
+  if (!view.is_running && !has_just_forced_ && (is_confirmed || is_first_force)) {
     return {Rule::force};
   }
-  if (const std::optional<Decision> replaced = check_replaced(view, reports)) {
+  if (replaced) {
     return *replaced;
-  }
-  if (!view.is_running && settings_.force && !record_.has_forced) {
-    return {Rule::force};
   }
   if (const std::optional<Decision> conflict = check_membership(view, reports)) {
     return *conflict;
@@ -41,7 +42,7 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
 
 // As in etcd, a force removes the other members, which would otherwise keep accepting writes. But a
 // forced store that is started again later may be an old copy, from a force that the operator has
-// taken back. It must not stop a cluster that works.
+// taken back. It must not stop a cluster that works, not even when that cluster later restarts.
 std::optional<Decision> Formation::check_replaced(const View& view, const Reports& reports) const {
   const bool has_leader = view.has_leader || std::ranges::any_of(reports, [&](const Report& other) {
                             return other.cluster == view.cluster && other.is_current;
@@ -57,9 +58,13 @@ std::optional<Decision> Formation::check_replaced(const View& view, const Report
     if (was_member && other.has_just_forced) {
       return Decision{Rule::evicted, other};
     }
-    if (lists_store(other.configuration, view) ||
-        (!has_leader && (was_member || other.configuration.contains(settings_.name)))) {
+    const bool is_outlived = std::ranges::count(record_.outlived, other.cluster) > 0;
+    const bool competes = was_member || other.configuration.contains(settings_.name);
+    if (lists_store(other.configuration, view)) {
       return Decision{Rule::replaced, other};
+    }
+    if (competes && !is_outlived) {
+      return Decision{has_leader ? Rule::outlive : Rule::replaced, other};
     }
   }
   return std::nullopt;

@@ -152,7 +152,7 @@ void Formation::update_rivals(const Reports& reports) {
         other.can_create && other.list_id != own.list_id && is_majority(strangers, other.voters);
     if (other.is_established || other.is_current || may_win_with_other_list) {
       rivals_.insert(other.endpoint);
-    } else {
+    } else if (!other.is_starting) {
       rivals_.erase(other.endpoint);
     }
   }
@@ -189,6 +189,10 @@ Decision Formation::elect(Instant now, const View& view, Reports reports) {
   if (!own.can_create || candidate_ != own.listed_as ||
       !is_majority(supporters.size(), own.voters)) {
     return waiting;
+  }
+  if (const auto starting = std::ranges::find_if(reports, &Report::is_starting);
+      starting != reports.end()) {
+    return {Rule::await_rival, *starting};
   }
   return {view.cluster.text.empty() || is_restored() ? Rule::create : Rule::make_room};
 }

@@ -7,6 +7,25 @@
 
 namespace graftd::formation {
 
+namespace {
+
+void write_clusters(ByteWriter& out, const std::vector<ClusterId>& clusters) {
+  out.varint(clusters.size());
+  for (const ClusterId& cluster : clusters) {
+    out.text(cluster.text);
+  }
+}
+
+std::vector<ClusterId> read_clusters(ByteReader& in) {
+  std::vector<ClusterId> clusters(in.list_size(1));
+  for (ClusterId& cluster : clusters) {
+    cluster.text = in.text();
+  }
+  return clusters;
+}
+
+}  // namespace
+
 bool Lineage::admits(const NodeId& name, std::uint64_t its_backup_id) const {
   return its_backup_id == backup_id &&
          (admits_any_copy || std::ranges::count(admitted, name.text) > 0);
@@ -16,20 +35,14 @@ void write_lineage(ByteWriter& out, const Lineage& lineage) {
   out.fixed64(lineage.backup_id);
   write_urls(out, lineage.admitted);
   out.boolean(lineage.admits_any_copy);
-  out.varint(lineage.forced_from.size());
-  for (const ClusterId& cluster : lineage.forced_from) {
-    out.text(cluster.text);
-  }
+  write_clusters(out, lineage.forced_from);
 }
 
 Lineage read_lineage(ByteReader& in) {
-  Lineage lineage{
-      .backup_id = in.fixed64(), .admitted = read_urls(in), .admits_any_copy = in.boolean()};
-  lineage.forced_from.resize(in.list_size(1));
-  for (ClusterId& cluster : lineage.forced_from) {
-    cluster.text = in.text();
-  }
-  return lineage;
+  return {.backup_id = in.fixed64(),
+          .admitted = read_urls(in),
+          .admits_any_copy = in.boolean(),
+          .forced_from = read_clusters(in)};
 }
 
 std::string encode_record(const Record& record) {
@@ -39,6 +52,8 @@ std::string encode_record(const Record& record) {
   out.boolean(record.created_here);
   out.boolean(record.has_seen_cluster);
   out.boolean(record.has_forced);
+  out.boolean(record.is_forcing);
+  write_clusters(out, record.outlived);
   write_lineage(out, record.lineage);
   out.varint(record.backup_members.size());
   for (const UnstartedMember& member : record.backup_members) {
@@ -54,14 +69,17 @@ std::optional<Record> decode_record(std::string_view bytes) {
                 .created_here = in.boolean(),
                 .has_seen_cluster = in.boolean(),
                 .has_forced = in.boolean(),
+                .is_forcing = in.boolean(),
+                .outlived = read_clusters(in),
                 .lineage = read_lineage(in)};
   record.backup_members.resize(in.list_size(3));
   for (UnstartedMember& member : record.backup_members) {
     member = read_unstarted_member(in);
   }
   // The comparison verifies the checksum.
-  const bool is_valid =
-      in.ok() && record.stage <= Record::Stage::diverged && encode_record(record) == bytes;
+  const bool is_valid = in.ok() && record.stage <= Record::Stage::diverged &&
+                        encode_record(record) == bytes &&
+                        (!record.is_forcing || !record.lineage.forced_from.empty());
   return is_valid ? std::optional(record) : std::nullopt;
 }
 

@@ -42,6 +42,9 @@ struct Record {
   // The node belongs to an established cluster, whatever its store contains.
   bool has_seen_cluster = false;
   bool has_forced = false;  // Settings::force was applied, and has been set at every start since.
+  // A force may have been interrupted. The store's cluster ID shows whether it took effect.
+  bool is_forcing = false;
+  std::vector<ClusterId> outlived{};  // Forced copies beside which this cluster has had a leader.
   Lineage lineage{};
   // The members that the restored backup names, sorted by name; empty if it names none.
   std::vector<UnstartedMember> backup_members{};

@@ -138,8 +138,6 @@ std::optional<Report> decode_report(std::string_view body) {
                 .entry_term = {in.varint()},
                 .has_joined = in.boolean(),
                 .join_rejection = std::string(in.text())};
-  // A joining node would take this for a force that it has yet to complete.
-  std::erase(report.lineage.forced_from, report.cluster);
   return in.ok() ? std::optional(std::move(report)) : std::nullopt;
 }
 

@@ -86,7 +86,10 @@ struct Report {
   bool has_joined = false;       // Query::join is committed.
   std::string join_rejection{};  // Why the cluster rejected it; empty if a retry may help.
 
-  Endpoint endpoint{};  // Where the report came from. Not encoded.
+  // These are not encoded.
+  Endpoint endpoint{};  // Where the report came from.
+  // Only the node's client port has responded, as while it loads its store. Nothing else is known.
+  bool is_starting = false;
 };
 
 // The bodies of a query and its response. The decoders return nullopt for malformed input.

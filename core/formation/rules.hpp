@@ -52,6 +52,7 @@ enum class Rule : std::uint8_t {
   clone,             // Another process runs on a copy of this store.
   evicted,           // A member has just replaced this cluster by force.
   replaced,          // This cluster was replaced by force earlier, and has no leader.
+  outlive,           // It was replaced earlier, but has a leader, so that force was abandoned.
   removed,           // The cluster has removed this node.
   diverged,          // The leader lacks an entry that this node has committed.
   stop_to_leave,     // One of the next two rules may apply, but the replica runs.

@@ -40,6 +40,7 @@ Explanation template_for(const formation::Decision& decision,
     case Rule::run:
     case Rule::stay:
     case Rule::suspect:
+    case Rule::outlive:
     case Rule::stop_to_leave:
       return {};
     case Rule::await_majority:
@@ -56,6 +57,11 @@ Explanation template_for(const formation::Decision& decision,
                   : "{errors}; start the other members, which an etcd snapshot may name instead of "
                     "{list}; to restore to fewer members, start exactly one with {force}"};
     case Rule::await_rival:
+      if (decision.evidence.is_starting) {
+        return {
+            "waiting for the cluster",
+            "{errors}; that node may be loading the data of a cluster, so this one creates none"};
+      }
       return {"peer has another member list",
               "{address} has a cluster or may create one from another {list}, so this node creates "
               "none; start it, or give all members the same list and restart them"};
@@ -103,7 +109,7 @@ Explanation template_for(const formation::Decision& decision,
                 "client "
                 "address "
                 "with -join host:port, or start without -join to create a cluster",
-          options.policy.joins_freely ? exit_not_found : 1);
+          exit_not_found);
     case Rule::nothing_to_force:
       return refusal(
           "directory {directory} contains no node data; {force} requires the data directory of a "
@@ -123,13 +129,21 @@ Explanation template_for(const formation::Decision& decision,
           "to add a member, use an empty directory and another name, and {join}; to replace that "
           "node, stop it first");
     case Rule::evicted:
-    case Rule::replaced: {
-      Explanation explanation = removal("{peer} has replaced that cluster with {force}");
-      explanation.detail += options.force_new_cluster
-                                ? "; to force this copy as well, add {confirm}={cluster}"
-                                : "; if that force was a mistake, stop that cluster first";
-      return explanation;
-    }
+    case Rule::replaced:
+      if (options.force_new_cluster && !view.is_running) {
+        return refusal(
+            "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this "
+            "directory is out of date; delete it and {join}, or set {confirm}={other} to force it "
+            "as well");
+      }
+      if (decision.rule == Rule::evicted) {
+        return removal("{peer} has replaced that cluster with {force}");
+      }
+      return {"another cluster has replaced this one by force",
+              "{peer} at {address} runs cluster {other}, which was forced from {cluster}; if that "
+              "was a mistake, stop it and start this node again; otherwise delete {directory} and "
+              "{join}",
+              exit_rejected};
     case Rule::removed:
       return removal(!has_evidence ? "according to its own log"
                      : decision.evidence.configuration.contains(options.id)
@@ -138,7 +152,7 @@ Explanation template_for(const formation::Decision& decision,
     case Rule::diverged:
       return {
           "this node has committed entries that its cluster has lost",
-          "cluster {cluster} lacks writes that are committed in {directory}, because the disks "
+          "the cluster lacks writes that are committed in {directory}, because the disks "
           "of other members were rolled back; move that directory aside and {join}; to read the "
           "lost writes, start a node on it at another address with {force}",
           exit_rejected};

@@ -330,6 +330,9 @@ void check_store(const Options& options, store::DataDirectory& directory) {
   if (options.force_new_cluster && !has_log) {
     refuse(Rule::nothing_to_force);
   }
+  if (record.stage == Record::Stage::diverged && !options.force_new_cluster) {
+    refuse(Rule::diverged);
+  }
   if (has_log) {
     const NodeId node =
         options.id.text.empty() ? store::log::LogStore::stored_node_id(directory) : options.id;

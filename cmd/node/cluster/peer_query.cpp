@@ -35,13 +35,17 @@ std::string version_field(const http::Response& response, std::string_view name)
   return field != nullptr && field->is_string() ? std::string(field->as_string()) : "";
 }
 
-peers::QueryResult query_endpoint(const Options& options,
-                                  const formation::Endpoint& endpoint,
-                                  const peers::Query& query,
-                                  Duration timeout) {
+struct EndpointResult : peers::QueryResult {
+  bool is_node = false;  // A graftd node has responded on its client port.
+};
+
+EndpointResult query_endpoint(const Options& options,
+                              const formation::Endpoint& endpoint,
+                              const peers::Query& query,
+                              Duration timeout) {
   const std::optional<HostPort> address = parse_address(endpoint.address);
   if (!address) {
-    return {.error = endpoint.address + ": the address is invalid"};
+    return {{.error = endpoint.address + ": the address is invalid"}};
   }
   std::optional<HostPort> peer_address = address;
   std::string where = endpoint.address;
@@ -50,8 +54,9 @@ peers::QueryResult query_endpoint(const Options& options,
     const auto version = client.call({.method = "GET", .target = "/version"}, timeout);
     peer_address = version ? parse_address(version_field(*version, "raft_address")) : std::nullopt;
     if (!peer_address) {
-      return {.error = version ? cli::describe_failure(*address, version) : version.error().message,
-              .connected = static_cast<bool>(version)};
+      return {
+          {.error = version ? cli::describe_failure(*address, version) : version.error().message,
+           .connected = static_cast<bool>(version)}};
     }
     where += fmt::format(" has the peer address {}", to_string(*peer_address));
     warn_about_address_conflicts(
@@ -62,7 +67,7 @@ peers::QueryResult query_endpoint(const Options& options,
   peers::QueryResult result =
       peers::send_query(*peer_address, options.peer_certificates, query, timeout);
   result.error = where + ": " + (result.body ? "the response is malformed" : result.error);
-  return result;
+  return {result, endpoint.is_client_address};
 }
 
 bool is_valid(const formation::Report& report) {
@@ -74,7 +79,7 @@ bool is_valid(const formation::Report& report) {
 
 SurveyResult run_survey(const Options& options, const formation::Survey& survey) {
   const peers::Query query{options.id, formation::encode_query(survey.query)};
-  std::vector<std::future<peers::QueryResult>> results;
+  std::vector<std::future<EndpointResult>> results;
   for (const formation::Endpoint& endpoint : survey.endpoints) {
     results.push_back(std::async(std::launch::async, [&, endpoint] {
       return query_endpoint(options, endpoint, query, survey.timeout);
@@ -82,14 +87,16 @@ SurveyResult run_survey(const Options& options, const formation::Survey& survey)
   }
   SurveyResult outcome;
   for (std::size_t i = 0; i < results.size(); ++i) {
-    const peers::QueryResult result = results[i].get();
+    const EndpointResult result = results[i].get();
     std::optional<formation::Report> report = formation::decode_report(result.body.value_or(""));
     if (report && is_valid(*report)) {
       report->endpoint = survey.endpoints[i];
       outcome.reports.push_back(*std::move(report));
       continue;
     }
-    if (result.connected) {
+    if (result.is_node) {
+      outcome.reports.push_back({.node = {}, .endpoint = survey.endpoints[i], .is_starting = true});
+    } else if (result.connected) {
       outcome.other_servers.push_back(survey.endpoints[i]);
     }
     outcome.errors += (outcome.errors.empty() ? "" : "; ") + result.error;

@@ -60,28 +60,28 @@ TEST_CASE("a record with any changed or missing byte is rejected") {
   }
 }
 
-TEST_CASE("a report neither reveals the hash key nor makes a joining node force its cluster") {
-  const Report report{.node = {"a"},
-                      .lineage = {.forced_from = {{"old"}, {"new"}}},
-                      .cluster = {"new"},
-                      .configuration = {.members = {}, .hash_key = {1, 2}}};
+TEST_CASE("a report does not reveal the hash key") {
+  const Report report{
+      .node = {"a"}, .cluster = {"new"}, .configuration = {.members = {}, .hash_key = {1, 2}}};
   const Report decoded = decode_report(encode_report(report)).value();
   CHECK(decoded.configuration.hash_key == HashKey{});
-  CHECK(decoded.lineage.forced_from == std::vector<ClusterId>{{"old"}});
 }
 
 TEST_CASE("a node that responds at several addresses counts once toward the majority") {
   const auto supporter = [](const std::string& name) {
     Report report = Formation(settings_of(name, "abcde"), {}).report({});
     report.candidate = "a";
+    report.endpoint = {name + ":2380"};
     return report;
   };
   Formation formation(settings_of("a", "abcde"), {});
-  CHECK(decide_after_listening(formation, {supporter("b"), supporter("b")}) == Rule::await_majority);
+  CHECK(decide_after_listening(formation, {supporter("b"), supporter("b")}) ==
+        Rule::await_majority);
   CHECK(decide_after_listening(formation, {supporter("b"), supporter("c")}) == Rule::create);
 }
 
-TEST_CASE("a new member cannot create a cluster if its list has a majority of the backup's members") {
+TEST_CASE(
+    "a new member cannot create a cluster if its list has a majority of the backup's members") {
   CHECK_FALSE(Formation(settings_of("d", "abdef"), restored_with("abc")).report({}).can_create);
   CHECK(Formation(settings_of("d", "adefg"), restored_with("abc")).report({}).can_create);
 }
@@ -91,13 +91,38 @@ TEST_CASE("a cluster forced from a backup admits the copies that the backup or i
   settings.force = true;
   Formation formation(settings, restored_with("abc"));
   REQUIRE(formation.decide({}, restored_view, {}).rule == Rule::force);
+  REQUIRE(formation.decide({}, {.cluster = {"forced"}, .has_data = true}, {}).rule == Rule::run);
   const auto admits = [&](const std::string& name, std::uint64_t backup_id) {
-    return formation.admits({}, {.join = kv::JoinRequest{.id = {name}}, .backup_id = backup_id});
+    return formation.admits(
+        {}, {.join = kv::JoinRequest{.id = {name}}, .backup_id = backup_id}, true);
   };
   CHECK(admits("b", 7));
   CHECK(admits("d", 7));
   CHECK_FALSE(admits("d", 0));
   CHECK_FALSE(admits("e", 7));
+}
+
+TEST_CASE("an interrupted force has no effect once the flag is removed") {
+  const View member{.cluster = {"old"}, .storage_id = {1}, .has_data = true};
+  Settings settings = settings_of("a", "abc");
+  settings.force = true;
+  Formation interrupted(settings, {});
+  REQUIRE(interrupted.decide({}, member, {}).rule == Rule::force);
+  CHECK(Formation(settings, interrupted.record()).decide({}, member, {}).rule == Rule::force);
+  settings.force = false;
+  Formation restarted(settings, interrupted.record());
+  CHECK(restarted.decide({}, member, {}).rule == Rule::run);
+  CHECK(restarted.record() == Record{});
+}
+
+TEST_CASE("a majority creates no cluster while a listed node is loading its store") {
+  Report supporter = Formation(settings_of("c", "abc"), {}).report({});
+  supporter.candidate = "b";
+  supporter.endpoint = {"c:2380"};
+  Formation formation(settings_of("b", "abc"), {});
+  const Report loading{.node = {}, .endpoint = {"a:2380"}, .is_starting = true};
+  CHECK(decide_after_listening(formation, {supporter, loading}) == Rule::await_rival);
+  CHECK(decide_after_listening(formation, {supporter}) == Rule::create);
 }
 
 }  // namespace graftd::formation

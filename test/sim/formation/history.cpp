@@ -147,10 +147,4 @@ void History::on_wipe() {
   }
 }
 
-void History::on_rollback() {
-  for (auto& [id, cluster] : clusters) {
-    cluster.keys.resize(std::min<std::size_t>(cluster.keys.size(), 1));
-  }
-}
-
 }  // namespace graftd::sim::life_cycle

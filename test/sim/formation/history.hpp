@@ -41,8 +41,6 @@ class History {
 
   // Reports that the operator has emptied a directory.
   void on_wipe();
-  // Reports that the operator has put back an old copy of a directory, which may undo writes.
-  void on_rollback();
 
   // By ID, and thus in the order of creation, except for restored ones.
   std::map<ClusterId, Cluster> clusters;

@@ -231,7 +231,6 @@ class Episodes {
     operator_.run_for(seconds(1));
     operator_.settle();
     world_.install(forced, copy);
-    forced.settings.confirmed_cluster = {};
     expect_others_to_stay(forced);
     await_exit(forced, "a copy from before a force exits");
   }
@@ -262,14 +261,15 @@ class Episodes {
     world_.install(machine, latest);
   }
 
-  // Starts `intruder`, and restarts one other member if the cluster can spare it.
+  // Starts `intruder`, and restarts one other member.
   void expect_others_to_stay(Machine& intruder) {
     world_.history.must_stay = {members_.begin(), members_.end()};
     world_.history.must_stay.erase(&intruder);
     world_.start(intruder);
     operator_.run_for(seconds(6));
-    if (Machine& other = *rng_.pick(members_); members_.size() == 5 && &other != &intruder) {
+    if (Machine& other = *rng_.pick(members_); &other != &intruder) {
       world_.stop(other);
+      operator_.run_for(rng_.duration({}, seconds(6)));
       world_.start(other);
       operator_.run_for(seconds(6));
     }
@@ -278,8 +278,10 @@ class Episodes {
 
   void restore_cold_copies() {
     std::vector<std::pair<Machine*, Directory>> copies;
+    std::vector<std::size_t> key_counts;
     for (Machine* machine : shuffled()) {
       world_.stop(*machine);
+      key_counts.push_back(world_.history.clusters.at(machine->cluster).keys.size());
       copies.emplace_back(machine, world_.copy_directory(*machine));
       operator_.settle();
     }
@@ -287,7 +289,8 @@ class Episodes {
     for (const auto& [machine, copy] : copies) {
       world_.install(*machine, copy);
     }
-    world_.history.on_rollback();
+    // The last copy has at least the writes that preceded the copy before it.
+    world_.history.clusters.at(members_[0]->cluster).keys.resize(key_counts[copies.size() - 2]);
   }
 
   // A majority is rolled back to copies that were taken while it ran.
@@ -301,11 +304,12 @@ class Episodes {
     }
     operator_.run_for(seconds(2));
     world_.set_partition(leader, 1);
+    world_.scheduler.run_until(world_.scheduler.now() + std::chrono::milliseconds(100));
     for (const auto& [machine, copy] : copies) {
       world_.install(*machine, copy);
       world_.start(*machine);
     }
-    world_.history.on_rollback();
+    world_.history.clusters.at(leader.cluster).keys.resize(1);
     operator_.run_for(seconds(4));
     world_.set_partition(leader, 0);
     for (int start = 0; start < 2; ++start) {

@@ -259,7 +259,7 @@ void World::answer(Machine& machine,
         machine.node->replica().position_at(query.entry_index).value_or(Position{}).term;
     return respond(report);
   }
-  if (!machine.formation->admits(view, query)) {
+  if (!machine.formation->admits(view, query, true)) {
     report.join_rejection = "not added";
     return respond(report);
   }
