@@ -35,7 +35,7 @@ RuleInfo info_of(Rule rule) {
     case Rule::clone: return {"clone", Action::exit};
     case Rule::evicted: return {"evicted", Action::exit};
     case Rule::replaced: return {"replaced", Action::exit, confirmed};
-    case Rule::outlive: return {"outlive", Action::wait};
+    case Rule::outlive: return {"outlive", Action::wait, confirmed};
     case Rule::removed: return {"removed", Action::exit, confirmed};
     case Rule::diverged: return {"diverged", Action::exit, confirmed};
     case Rule::stop_to_leave: return {"stop_to_leave", Action::restart};

@@ -305,7 +305,7 @@ bool Operator::is_separate_for_good(const Machine& machine) const {
     if (other->cluster == wanted && kept.forced_from == machine.cluster && member != nullptr &&
         member->storage_id == other->node->disk().storage_id() &&
         ((!has_leader && machine.record.outlived.empty()) ||
-         other->formation->report(world_.view_of(*other)).has_just_forced)) {
+         (other->is_up() && other->formation->report(world_.view_of(*other)).has_just_forced))) {
       return false;
     }
   }
