@@ -584,8 +584,8 @@ std::string unrelated_files_message(const std::string& directory) {
        !error && entry != end && names.size() < counted_max;
        entry.increment(error)) {
     const std::string name = entry->path().filename().string();
-    // A file system creates "lost+found", and a node that failed to start leaves "lock".
-    if (name != "lost+found" && name != "lock") {
+    // A file system creates "lost+found", and a node that failed to start leaves its own files.
+    if (name != "lost+found" && name != "lock" && name != record_file) {
       names.push_back(name);
     }
   }

@@ -272,7 +272,7 @@ peers::Callbacks RunningNode::peer_callbacks() {
           [this](const NodeId& peer, StorageId storage_id) {
             return replica_.last_incarnation_of(peer, storage_id);
           },
-      .on_cluster_mismatch = [this](const std::string& address) { member_.on_dialed(address); },
+      .on_unknown_dialer = [this](const std::string& address) { member_.on_dialed(address); },
       .on_superseded =
           [this](const std::string& reason) {
             if (!shutdown_.in_progress()) {

@@ -200,10 +200,18 @@ void Formation::on_dialed(const std::string& address) {
   }
 }
 
+// A member that is alone serves clients at once, and has nobody to ask whether its store is
+// current.
+bool Formation::must_listen(const View& view) const {
+  const bool is_alone = view.configuration.members.size() == 1 && last_rule_ == Rule::listen;
+  return !view.is_running && (!view.has_data || is_restored() || is_alone);
+}
+
 Report Formation::report(const View& view) const {
   Report own{
       .node = settings_.name, .peer_address = settings_.peer_address, .lineage = record_.lineage};
   if (!view.is_running) {
+    own.is_starting = view.has_data && !is_restored();
     own.list_id = listed_member_id("");
     for (const UnstartedMember& member : settings_.members) {
       if (!member.is_learner) {
@@ -211,7 +219,7 @@ Report Formation::report(const View& view) const {
       }
     }
     own.listed_as = settings_.listed_as;
-    own.can_create = can_create();
+    own.can_create = can_create() && !own.is_starting;
     own.candidate = candidate_;
     return own;
   }

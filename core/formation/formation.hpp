@@ -56,8 +56,8 @@ constexpr Duration confirmation_period = std::chrono::milliseconds(1500);
 struct Settings {
   NodeId name;
   std::string peer_address;  // The advertised "host:port".
-  // The member list, sorted by name. It includes this node. A member without peer URLs
-  // has its client address as its name.
+  // The member list, sorted by name. Without one, the node can only join. A member without peer
+  // URLs has its client address as its name.
   std::vector<UnstartedMember> members{};
   std::string listed_as{};       // The name of this node in `members`.
   std::string token{};           // Lists with different tokens are different.
@@ -103,9 +103,13 @@ class Formation {
 
   const Record& record() const { return record_; }
 
-  // Reports that a node of another cluster has dialed this node by name, from the peer address
+  // Reports that an unknown node has dialed this node by name, from the peer address
   // `address`. The handshake may be forged.
   void on_dialed(const std::string& address);
+
+  // Returns true if the caller must listen on the peer port, for queries and on_dialed(), although
+  // no replica runs. Otherwise it must not, because it would reject the handshakes of members.
+  bool must_listen(const View& view) const;
 
   // Reports that a member has rejected this node's handshake.
   void on_link_rejected() { surveys_due_ = surveys_after_rejection; }

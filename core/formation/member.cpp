@@ -15,17 +15,15 @@ bool lacks_entry(const Report& leader, const Position& entry) {
 }  // namespace
 
 Decision Formation::decide_as_member(const View& view, const Reports& reports) const {
-  const std::optional<Decision> replaced = check_replaced(view, reports);
-  // The confirmation names what the operator was told about, so that it is good for one use.
-  const bool is_confirmed =
-      settings_.confirmed_cluster ==
-      (replaced && replaced->action() == Action::exit ? replaced->evidence.cluster : view.cluster);
-  const bool is_first_force = settings_.force && !record_.has_forced && !replaced;
-  if (!view.is_running && !has_just_forced_ && (is_confirmed || is_first_force)) {
-    return {Rule::force};
+  if (must_listen(view) && surveyed_at_ - *searching_since_ < listen_period) {
+    return {Rule::listen};
   }
-  if (replaced) {
+  if (const std::optional<Decision> replaced = check_replaced(view, reports)) {
     return *replaced;
+  }
+  const bool is_confirmed = settings_.confirmed_cluster == view.cluster;
+  if (!view.is_running && (is_confirmed || (settings_.force && !record_.has_forced))) {
+    return {Rule::force};
   }
   if (const std::optional<Decision> conflict = check_membership(view, reports)) {
     return *conflict;
@@ -86,6 +84,13 @@ std::optional<Decision> Formation::check_membership(const View& view,
     }
     if (!view.is_running && other.storage_id == view.storage_id) {
       return Decision{Rule::clone, other};
+    }
+    // A second voter alone may be a promotion that this node sent but did not store before a crash.
+    const bool has_moved_on = other.configuration_index > view.last_index &&
+                              (other.is_committed || other.configuration.voters().size() > 2);
+    if (!view.is_running && has_moved_on &&
+        view.configuration.voters() == std::vector{settings_.name}) {
+      return Decision{Rule::outdated, other};
     }
     if (view.disputed_entry && other.is_leader && lacks_entry(other, *view.disputed_entry)) {
       return Decision{Rule::diverged, other};

@@ -19,14 +19,16 @@ bool is_fellow_voter(const Report& own, const Report& other) {
   return other.list_id == own.list_id && std::ranges::count(own.voters, other.listed_as) > 0;
 }
 
-// Restored data wins over none, and then the lowest name.
+// Restored data wins over none, and then the lowest name. No node supports another backup.
 std::string choose_candidate(const Report& own, const std::vector<Report>& reports) {
   const auto rank = [](const Report& report) {
     return std::tuple(report.lineage.backup_id == 0, report.listed_as);
   };
   const Report* best = nullptr;
   for (const Report& report : reports) {
-    if (report.can_create && is_fellow_voter(own, report) &&
+    const bool has_same_data =
+        own.lineage.backup_id == 0 || own.lineage.backup_id == report.lineage.backup_id;
+    if (report.can_create && has_same_data && is_fellow_voter(own, report) &&
         (best == nullptr || rank(report) < rank(*best))) {
       best = &report;
     }

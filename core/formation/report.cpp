@@ -29,7 +29,8 @@ View view_of(const raft::Identity& identity, const replica::RecoveredState& stor
             .storage_id = identity.storage_id,
             .configuration = snapshot.configuration,
             .has_data = !stored.entries.empty() || snapshot.position.index != Index{},
-            .may_have_writes = stored.base.index != Index{}};
+            .may_have_writes = stored.base.index != Index{},
+            .last_index = stored.entries.empty() ? stored.base.index : stored.entries.back().index};
   for (const Entry& entry : stored.entries) {
     if (std::optional<Configuration> configuration = decode_configuration_entry(entry.payload)) {
       view.configuration = *std::move(configuration);
@@ -49,13 +50,13 @@ View view_of(const raft::Identity& identity, const replica::Replica& replica, In
       .storage_id = identity.storage_id,
       .configuration = replica.configuration(),
       .has_data = status.last_index != Index{},
+      .last_index = status.last_index,
       .is_running = true,
       .configuration_index = replica.configuration_index(),
       .is_committed = replica.configuration_is_committed(),
       .has_leader = has_leader,
       .is_current = has_leader && status.caught_up,
       .is_leader = status.role == RaftRole::leader,
-      .last_index = status.last_index,
       .disputed_entry = status.diverged ? replica.position_at(status.commit_index) : std::nullopt};
 }
 
@@ -112,6 +113,7 @@ std::string encode_report(Report report) {
   out.varint(report.entry_term.value);
   out.boolean(report.has_joined);
   out.text(report.join_rejection);
+  out.boolean(report.is_starting);
   return body;
 }
 
@@ -137,7 +139,8 @@ std::optional<Report> decode_report(std::string_view body) {
                 .last_index = {in.varint()},
                 .entry_term = {in.varint()},
                 .has_joined = in.boolean(),
-                .join_rejection = std::string(in.text())};
+                .join_rejection = std::string(in.text()),
+                .is_starting = in.boolean()};
   return in.ok() ? std::optional(std::move(report)) : std::nullopt;
 }
 

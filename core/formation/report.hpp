@@ -23,6 +23,7 @@ struct View {
   Configuration configuration{};  // The latest one; empty until the log contains one.
   bool has_data = false;          // There is a log entry or a snapshot.
   bool may_have_writes = true;    // False only if no client can have written to this log.
+  Index last_index{};
 
   // The other fields are set only while the replica runs.
   bool is_running = false;
@@ -31,7 +32,6 @@ struct View {
   bool has_leader = false;    // The node leads, or has heard from a leader within a second.
   bool is_current = false;    // It has also caught up.
   bool is_leader = false;
-  Index last_index{};
   // The last committed entry, if a leader seems to lack it. A forged message can cause that.
   std::optional<Position> disputed_entry{};
 };
@@ -86,10 +86,9 @@ struct Report {
   bool has_joined = false;       // Query::join is committed.
   std::string join_rejection{};  // Why the cluster rejected it; empty if a retry may help.
 
-  // These are not encoded.
-  Endpoint endpoint{};  // Where the report came from.
-  // Only the node's client port has responded, as while it loads its store. Nothing else is known.
+  // The node has a store on which it is about to run, or only its client port has responded.
   bool is_starting = false;
+  Endpoint endpoint{};  // Where the report came from. Not encoded.
 };
 
 // The bodies of a query and its response. The decoders return nullopt for malformed input.

@@ -33,6 +33,7 @@ RuleInfo info_of(Rule rule) {
     case Rule::stay: return {"stay", Action::wait};
     case Rule::suspect: return {"suspect", Action::wait};
     case Rule::clone: return {"clone", Action::exit};
+    case Rule::outdated: return {"outdated", Action::exit};
     case Rule::evicted: return {"evicted", Action::exit};
     case Rule::replaced: return {"replaced", Action::exit, confirmed};
     case Rule::outlive: return {"outlive", Action::wait, confirmed};

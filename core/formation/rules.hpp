@@ -21,8 +21,9 @@ enum class Action : std::uint8_t {
 
 // The situations that Formation tells apart. docs/internals/formation.md has the same list.
 enum class Rule : std::uint8_t {
+  listen,  // The members of an existing cluster may not have dialed this node yet.
+
   // A node that is not a member.
-  listen,          // The members of an existing cluster may not have dialed this node yet.
   await_majority,  // No majority of the listed voters names this node as its candidate.
   await_rival,     // A peer has a cluster, or may create one from another member list.
   create,          // A majority names this node.
@@ -50,6 +51,7 @@ enum class Rule : std::uint8_t {
   stay,              // Nothing speaks against the running replica.
   suspect,           // A rule applies, but has not applied for long enough.
   clone,             // Another process runs on a copy of this store.
+  outdated,          // The store is a copy from when this node was the only voter.
   evicted,           // A member has just replaced this cluster by force.
   replaced,          // This cluster was replaced by force earlier, and has no leader.
   outlive,           // It was replaced earlier, but has a leader, so that force was abandoned.

@@ -205,12 +205,13 @@ Rejection check_body(HeaderParser& parser, const ServerOptions& options) {
         request.method + " requires Content-Length (0 if there is no body) or chunked encoding");
   }
   if (parser.header.body_bytes > limit) {
-    return json_error(413,
-                      "too_large",
-                      fmt::format("the body has {}, the limit is {}{}",
-                                  format_byte_count(parser.header.body_bytes),
-                                  format_byte_count(limit),
-                                  body_limit_advice(request, options)));
+    return json_error(
+        413,
+        "too_large",
+        fmt::format("the body has {}, the limit is {}{}",
+                    format_byte_count(parser.header.body_bytes),
+                    format_byte_count(limit),
+                    limit == 0 ? "; send no body" : body_limit_advice(request, options)));
   }
   return std::nullopt;
 }

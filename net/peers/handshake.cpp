@@ -96,11 +96,11 @@ Hello make_hello(const raft::Identity& self_identity, const NodeId& to) {
           .incarnations = self_identity.incarnations};
 }
 
-raft::PeerHandshake to_peer_handshake(const Hello& hello) {
+raft::PeerHandshake to_peer_handshake(const Hello& hello, StorageId receiver) {
   return {hello.node,
           hello.storage_id,
           hello.incarnations,
-          hello.your_last_incarnation,
+          hello.your_storage_id == receiver ? hello.your_last_incarnation : std::nullopt,
           hello.max_version};
 }
 
@@ -134,6 +134,9 @@ void encode_hello(const Hello& hello, std::string& out) {
   writer.varint(hello.incarnation.value);
   writer.text(hello.to.text);
   write_incarnations(writer, hello.incarnations, hello.your_last_incarnation);
+  if (hello.your_last_incarnation) {
+    writer.fixed64(hello.your_storage_id.value);
+  }
   discovery::write_address_book(writer, hello.addresses);
 }
 
@@ -159,6 +162,9 @@ std::variant<Hello, HandshakeError> decode_hello(std::string_view bytes) {
   hello.incarnation.value = reader.varint();
   hello.to.text = reader.text();
   read_incarnations(reader, hello.incarnations, hello.your_last_incarnation);
+  if (hello.your_last_incarnation) {
+    hello.your_storage_id = {reader.fixed64()};
+  }
   hello.addresses = discovery::read_address_book(reader);
   if (!is_fully_parsed(reader, hello.max_version) || hello.incarnation > incarnation_max ||
       !is_valid_id(hello.cluster.text) || !is_valid_id(hello.node.text) ||

@@ -32,6 +32,7 @@ struct Hello {
   // The latest incarnation of `to` that the sender knows of, if any. It lets the receiver detect
   // that its own disk was rolled back.
   std::optional<Incarnation> your_last_incarnation{};
+  StorageId your_storage_id{};  // The data directory that had it, which may have been replaced.
   discovery::AddressBook addresses{};             // The member addresses that the sender knows.
   std::uint8_t max_version = raft::wire_version;  // The sender's newest wire protocol version.
   bool operator==(const Hello&) const = default;
@@ -85,7 +86,8 @@ Hello make_hello(const raft::Identity& self_identity, const NodeId& to);
 
 // Converts an accepted Hello to the input for the Raft state machine that describes the dialing
 // peer: its identity, its recent process starts (incarnations) and its protocol version.
-raft::PeerHandshake to_peer_handshake(const Hello& hello);
+// `receiver` is the ID of this server's data directory.
+raft::PeerHandshake to_peer_handshake(const Hello& hello, StorageId receiver);
 // Converts an accepting HelloResponse to the input for the Raft state machine that describes the
 // responding peer: its identity, its recent process starts (incarnations) and its protocol version.
 raft::PeerHandshake to_peer_handshake(const HelloResponse& response);

@@ -56,7 +56,7 @@ struct Network::Impl : std::enable_shared_from_this<Network::Impl> {
   HelloResponse handle_hello(const Hello& hello);
   void on_hello_response(const NodeId& peer, const HelloResponse& response);
   void on_superseded(const NodeId& by, const std::string& reason);
-  void report_cluster_mismatch(const Hello& hello) const;
+  void report_unknown_dialer(const Hello& hello) const;
   void update_addresses(const discovery::AddressBook& update, const NodeId& sender = {});
 
   void receive(raft::Message message, StorageId from);
@@ -153,7 +153,7 @@ Network::Impl::Impl(boost::asio::io_context& io,
               [this](const Hello& hello) {
                 return last_incarnation_of(hello.node, hello.storage_id);
               },
-          .on_cluster_mismatch = [this](const Hello& hello) { report_cluster_mismatch(hello); },
+          .on_cluster_mismatch = [this](const Hello& hello) { report_unknown_dialer(hello); },
           .on_address_update =
               [this](const discovery::AddressBook& update) { update_addresses(update); },
           .on_probe = [this](const NodeId& from,
@@ -557,6 +557,7 @@ Hello Network::Impl::hello_for(const NodeId& peer) const {
   Hello hello = make_hello(identity, peer);
   if (const Member* member = configuration.find(peer)) {
     hello.your_last_incarnation = last_incarnation_of(peer, member->storage_id);
+    hello.your_storage_id = member->storage_id;
   }
   hello.addresses = addresses;
   return hello;
@@ -571,7 +572,10 @@ HelloResponse Network::Impl::handle_hello(const Hello& hello) {
                          .your_last_incarnation = last_incarnation_of(hello.node, hello.storage_id),
                          .addresses = addresses};
   if (callbacks.on_handshake) {
-    callbacks.on_handshake(to_peer_handshake(hello));
+    callbacks.on_handshake(to_peer_handshake(hello, identity.storage_id));
+  }
+  if (!configuration.contains(hello.node)) {
+    report_unknown_dialer(hello);
   }
   return response;
 }
@@ -608,10 +612,10 @@ void Network::Impl::on_superseded(const NodeId& by, const std::string& reason) {
   }
 }
 
-void Network::Impl::report_cluster_mismatch(const Hello& hello) const {
+void Network::Impl::report_unknown_dialer(const Hello& hello) const {
   const discovery::PeerAddress* sender = hello.addresses.find(hello.node);
-  if (callbacks.on_cluster_mismatch && sender != nullptr) {
-    callbacks.on_cluster_mismatch(sender->raft_address);
+  if (callbacks.on_unknown_dialer && sender != nullptr) {
+    callbacks.on_unknown_dialer(sender->raft_address);
   }
 }
 

@@ -94,9 +94,10 @@ struct Callbacks {
   // for a peer's node ID and data directory, or nullopt if there is none. The handshake sends it to
   // that peer, which can then detect that its disk was rolled back.
   std::function<std::optional<Incarnation>(const NodeId&, StorageId)> last_incarnation_of = {};
-  // Called when a member of another cluster dials this server as one of its own members. This can
-  // mean that this server has lost its disk. The argument is the sender's unverified peer address.
-  std::function<void(const std::string&)> on_cluster_mismatch = {};
+  // Called when a member of another cluster, or a server that is not in the configuration, dials
+  // this server by name. This server's disk may have been lost or rolled back. The argument is the
+  // sender's unverified peer address.
+  std::function<void(const std::string&)> on_unknown_dialer = {};
   // Called when a process that was started later on this data directory, or on a copy of it, has
   // taken this server's place. This process should exit.
   std::function<void(const std::string& reason)> on_superseded = {};

@@ -346,6 +346,34 @@ class Bootstrap(unittest.TestCase):
             self.assertEqual(leader.put("a", "1").status, 200)
             self.assertEqual(len(cluster.alive()), 3)
 
+    def test_M20_an_old_copy_that_knows_replaced_members_does_not_stop_their_successors(self):
+        with Cluster(3) as cluster:
+            cluster.start()
+            cluster.wait_caught_up()
+            first, *others = cluster.nodes
+            for node in cluster.nodes:
+                node.kill()
+            first.start("-force-new-cluster")
+            cluster.wait_leader()
+            first.kill()
+            shutil.copytree(first.directory, first.directory + "-kept")
+            first.start()
+            for node in others:
+                shutil.rmtree(node.directory)
+                node.start("-join", http_addresses([first]))
+            cluster.wait_voters(3)
+            cluster.wait_caught_up()
+            first.kill()
+            leader = cluster.wait_leader()
+            shutil.rmtree(first.directory)
+            shutil.move(first.directory + "-kept", first.directory)
+            first.start()
+            self.assertEqual(first.process.wait(15), 4)
+            self.assertIn("is an old copy from when node0 was the only voter", first.stderr())
+            self.assertEqual(leader.put("a", "1").status, 200)
+            for node in others:
+                self.assertNotIn("older copy", node.stderr())
+
     def test_a_force_evicts_the_other_members(self):
         with Cluster(3) as cluster:
             cluster.start()

@@ -2,8 +2,12 @@
 
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/cluster/startup_error.hpp"
+#include "core/ensure.hpp"
 
 #include <fmt/core.h>
+
+#include <algorithm>
+#include <string_view>
 
 namespace graftd::node {
 
@@ -11,174 +15,219 @@ namespace {
 
 using formation::Rule;
 
-// The texts, which can refer to the values in format().
+// What selects among the texts of one rule.
+struct Facts {
+  bool always = true;
+  bool has_evidence;
+  bool is_peer_starting;
+  bool is_name_taken;
+  bool has_join_flag;
+  bool may_only_join;
+  bool may_create;
+  bool was_restored;
+  bool wants_force;
+};
+
+// The detail can refer to the values in explain(). For a removal, it is only the reason.
+struct Text {
+  Rule rule;
+  bool Facts::*condition;
+  std::string_view message;
+  std::string_view detail;
+  int exit_code = 0;
+};
+
+constexpr std::string_view refusal = "cannot start";
+constexpr std::string_view removal = "this node was removed from the cluster";
+constexpr std::string_view already_forced =
+    "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this directory "
+    "is out of date; delete it and {join}, or stop that cluster to go back to this copy";
+constexpr std::string_view leaving =
+    "{peer} at {address} belongs to cluster {other}, which takes the place of {cluster}";
+
+// The first matching row applies.
+constexpr Text texts[] = {
+    {Rule::await_majority,
+     &Facts::has_evidence,
+     "peer has another member list",
+     "{address} has another {list} or token; give all members the same"},
+    {Rule::await_majority, &Facts::may_only_join, "waiting for the cluster", "{errors}"},
+    {Rule::await_majority,
+     &Facts::was_restored,
+     "waiting for a majority of the initial members",
+     "{errors}; start the other members, which an etcd snapshot may name instead of {list}; to "
+     "restore to fewer members, start exactly one with {force}"},
+    {Rule::await_majority,
+     &Facts::always,
+     "waiting for a majority of the initial members",
+     "{errors}; start the other members in {list}"},
+    {Rule::await_rival,
+     &Facts::is_peer_starting,
+     "waiting for the cluster",
+     "{errors}; that node may be loading the data of a cluster, so this one creates none"},
+    {Rule::await_rival,
+     &Facts::always,
+     "peer has another member list",
+     "{address} has a cluster or may create one from another {list}, so this node creates none; "
+     "start it, or give all members the same list and restart them"},
+    {Rule::other_list,
+     &Facts::always,
+     "peer has another member list",
+     "the cluster at {address} was created from another {list} or token; start this node with the "
+     "same"},
+    {Rule::await_leader,
+     &Facts::always,
+     "waiting for the cluster",
+     "{address} has no leader; {no_leader}"},
+    {Rule::await_join,
+     &Facts::always,
+     "waiting for the cluster",
+     "the cluster has not added this node yet"},
+    {Rule::rejected,
+     &Facts::always,
+     refusal,
+     "rejected by the cluster: {rejection}",
+     exit_rejected},
+    {Rule::other_backup,
+     &Facts::always,
+     refusal,
+     "this data directory was restored from a backup, but the cluster at {address} was not "
+     "restored from that backup; stop all members and restore the same file on each, or start this "
+     "one with an empty directory",
+     1},
+    {Rule::lost_data,
+     &Facts::always,
+     refusal,
+     "member {member_id:x} has already been bootstrapped, but this directory does not have its "
+     "data; run `etcdctl member remove {member_id:x}` and `etcdctl member add`, then start it with "
+     "--initial-cluster-state=existing",
+     1},
+    {Rule::no_place,
+     &Facts::always,
+     refusal,
+     "error validating peerURLs: the cluster at {address} has no member with the peer URL "
+     "{peer_url}; run `etcdctl member add {name} --peer-urls={peer_url}` first",
+     1},
+    {Rule::not_found,
+     &Facts::has_evidence,
+     refusal,
+     "cannot join through {address}: it has no leader or cannot add a member; {no_leader}",
+     exit_not_found},
+    {Rule::not_found,
+     &Facts::has_join_flag,
+     refusal,
+     "found no cluster to join: {errors}; start a node there first, pass a member's client address "
+     "with -join host:port, or start without -join to create a cluster",
+     exit_not_found},
+    {Rule::not_found,
+     &Facts::may_create,
+     refusal,
+     "this node belonged to a cluster with other members, and will not create an empty cluster; "
+     "start the others and {join}, or delete {record_file} to start without data",
+     exit_not_found},
+    {Rule::not_found,
+     &Facts::always,
+     refusal,
+     "cannot fetch cluster info from peer urls: {errors}; start the other members, or use "
+     "--initial-cluster-state=new to create a cluster",
+     exit_not_found},
+    {Rule::nothing_to_force,
+     &Facts::always,
+     refusal,
+     "directory {directory} contains no node data; {force} requires the data directory of a former "
+     "member",
+     1},
+    {Rule::ignore_force,
+     &Facts::always,
+     "ignoring the force flag because it was already applied",
+     "remove {force} from the configuration"},
+    {Rule::force_needs_confirmation,
+     &Facts::always,
+     "no leader, and the force flag was ignored",
+     "{force} was applied at an earlier start and has no effect now; if the other members are "
+     "permanently lost, restart this one with {confirm}={cluster}"},
+    {Rule::clone,
+     &Facts::always,
+     refusal,
+     "this data directory is a copy of the directory of {name}, which is running at {address}; to "
+     "add a member, use an empty directory and another name, and {join}; to replace that node, "
+     "stop it first",
+     exit_rejected},
+    {Rule::outdated,
+     &Facts::always,
+     refusal,
+     "{directory} is an old copy from when {name} was the only voter, but {peer} at {address} has "
+     "a later membership; delete that directory and {join}",
+     exit_rejected},
+    {Rule::evicted, &Facts::wants_force, refusal, already_forced, exit_rejected},
+    {Rule::evicted, &Facts::always, removal, "{peer} has replaced that cluster with {force}"},
+    {Rule::replaced, &Facts::wants_force, refusal, already_forced, exit_rejected},
+    {Rule::replaced,
+     &Facts::always,
+     "another cluster has replaced this one by force",
+     "{peer} at {address} runs cluster {other}, which was forced from {cluster}; if that was a "
+     "mistake, stop it and start this node again; otherwise delete {directory} and {join}",
+     exit_rejected},
+    {Rule::removed,
+     &Facts::is_name_taken,
+     removal,
+     "the members report that another node now has its name"},
+    {Rule::removed, &Facts::has_evidence, removal, "according to the other members"},
+    {Rule::removed, &Facts::always, removal, "according to its own log"},
+    {Rule::diverged,
+     &Facts::always,
+     "this node has committed entries that its cluster has lost",
+     "the cluster lacks writes that are committed in {directory}, because the disks of other "
+     "members were rolled back; move that directory aside and {join}; to read the lost writes, "
+     "start a node on it at another address with {force}",
+     exit_rejected},
+    {Rule::leave_forming, &Facts::always, "leaving an empty cluster to join another", leaving},
+    {Rule::leave_duplicate, &Facts::always, "leaving an empty cluster to join another", leaving},
+    {Rule::duplicate,
+     &Facts::always,
+     "this node is a member of an older cluster but has bootstrapped a new one",
+     "{peer} lists this node in cluster {other}, but the new cluster {cluster} has accepted writes "
+     "or has other members; its data stays in {directory}; to rejoin the older cluster, start with "
+     "another, empty directory; to keep both clusters, start once with {force}",
+     exit_rejected},
+    {Rule::stalled,
+     &Facts::always,
+     "waiting for a majority of the initial members",
+     "cluster {cluster} has served no client yet; start the other members in {list}; if they are "
+     "lost or in another such cluster, stop all nodes and set them up again"},
+    {Rule::foreign_endpoint,
+     &Facts::always,
+     "peer address belongs to another cluster",
+     "{address} belongs to cluster {other}, {name} to cluster {cluster}, where it stays; to move "
+     "this node there, start it with another, empty directory"},
+};
+
 Explanation template_for(const formation::Decision& decision,
                          const formation::View& view,
                          const formation::Record& record,
                          const Options& options) {
-  const bool has_evidence = !decision.evidence.node.text.empty();
-  const char* removed = options.policy.etcd_log_lines
-                            ? "the member has been permanently removed from the cluster"
-                            : "this node was removed from the cluster";
-  const auto refusal = [](std::string detail, int exit_code = exit_rejected) {
-    return Explanation{"cannot start", std::move(detail), exit_code};
-  };
-  const auto removal = [&](const std::string& reason) {
-    return Explanation{removed,
-                       "{name} was removed from cluster {cluster} (" + reason +
-                           "), and is exiting; to rejoin, delete its data directory and {join}",
-                       view.is_running || options.join.empty() ? 0 : exit_rejected};
-  };
-  switch (decision.rule) {
-    case Rule::listen:
-    case Rule::create:
-    case Rule::make_room:
-    case Rule::prepare:
-    case Rule::join:
-    case Rule::joined:
-    case Rule::force:
-    case Rule::run:
-    case Rule::stay:
-    case Rule::suspect:
-    case Rule::outlive:
-    case Rule::stop_to_leave:
-      return {};
-    case Rule::await_majority:
-      if (has_evidence) {
-        return {"peer has another member list",
-                "{address} has another {list} or token; give all members the same"};
-      }
-      if (!options.join.empty() || record.has_seen_cluster) {
-        return {"waiting for the cluster", "{errors}"};
-      }
-      return {"waiting for a majority of the initial members",
-              record.lineage.backup_id == 0
-                  ? "{errors}; start the other members in {list}"
-                  : "{errors}; start the other members, which an etcd snapshot may name instead of "
-                    "{list}; to restore to fewer members, start exactly one with {force}"};
-    case Rule::await_rival:
-      if (decision.evidence.is_starting) {
-        return {
-            "waiting for the cluster",
-            "{errors}; that node may be loading the data of a cluster, so this one creates none"};
-      }
-      return {"peer has another member list",
-              "{address} has a cluster or may create one from another {list}, so this node creates "
-              "none; start it, or give all members the same list and restart them"};
-    case Rule::other_list:
-      return {"peer has another member list",
-              "the cluster at {address} was created from another {list} or token; start this node "
-              "with the same"};
-    case Rule::await_leader:
-      return {"waiting for the cluster", "{address} has no leader; {no_leader}"};
-    case Rule::await_join:
-      return {"waiting for the cluster", "the cluster has not added this node yet"};
-    case Rule::rejected:
-      return refusal("rejected by the cluster: {rejection}");
-    case Rule::other_backup:
-      return refusal(
-          "this data directory was restored from a backup, but the cluster at {address} was not "
-          "restored from that backup; stop all members and restore the same file on each, or start "
-          "this one with an empty directory",
-          1);
-    case Rule::lost_data:
-      return refusal(
-          "member {member_id:x} has already been bootstrapped, but this directory does not have "
-          "its "
-          "data; run `etcdctl member remove {member_id:x}` and `etcdctl member add`, then start it "
-          "with --initial-cluster-state=existing",
-          1);
-    case Rule::no_place:
-      return refusal(
-          "error validating peerURLs: the cluster at {address} has no member with the peer URL "
-          "{peer_url}; run `etcdctl member add {name} --peer-urls={peer_url}` first",
-          1);
-    case Rule::not_found:
-      return refusal(
-          has_evidence ? "cannot join through {address}: it has no leader or cannot add a member; "
-                         "{no_leader}"
-          : options.join.empty() && options.may_create_cluster
-              ? "this node belonged to a cluster with other members, and will not create an empty "
-                "cluster; start the others and {join}, or delete {record_file} to start without "
-                "data"
-          : options.join.empty()
-              ? "cannot fetch cluster info from peer urls: {errors}; start the other members, or "
-                "use "
-                "--initial-cluster-state=new to create a cluster"
-              : "found no cluster to join: {errors}; start a node there first, or pass a member's "
-                "client "
-                "address "
-                "with -join host:port, or start without -join to create a cluster",
-          exit_not_found);
-    case Rule::nothing_to_force:
-      return refusal(
-          "directory {directory} contains no node data; {force} requires the data directory of a "
-          "former member",
-          1);
-    case Rule::ignore_force:
-      return {"ignoring the force flag because it was already applied",
-              "remove {force} from the configuration"};
-    case Rule::force_needs_confirmation:
-      return {"no leader, and the force flag was ignored",
-              "{force} was applied at an earlier start and has no effect now; if the other members "
-              "are permanently lost, restart this one with {confirm}={cluster}"};
-    case Rule::clone:
-      return refusal(
-          "this data directory is a copy of the directory of {name}, which is running at "
-          "{address}; "
-          "to add a member, use an empty directory and another name, and {join}; to replace that "
-          "node, stop it first");
-    case Rule::evicted:
-    case Rule::replaced:
-      if (options.force_new_cluster && !view.is_running) {
-        return refusal(
-            "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this "
-            "directory is out of date; delete it and {join}, or set {confirm}={other} to force it "
-            "as well");
-      }
-      if (decision.rule == Rule::evicted) {
-        return removal("{peer} has replaced that cluster with {force}");
-      }
-      return {"another cluster has replaced this one by force",
-              "{peer} at {address} runs cluster {other}, which was forced from {cluster}; if that "
-              "was a mistake, stop it and start this node again; otherwise delete {directory} and "
-              "{join}",
-              exit_rejected};
-    case Rule::removed:
-      return removal(!has_evidence ? "according to its own log"
-                     : decision.evidence.configuration.contains(options.id)
-                         ? "the members report that another node now has its name"
-                         : "according to the other members");
-    case Rule::diverged:
-      return {
-          "this node has committed entries that its cluster has lost",
-          "the cluster lacks writes that are committed in {directory}, because the disks "
-          "of other members were rolled back; move that directory aside and {join}; to read the "
-          "lost writes, start a node on it at another address with {force}",
-          exit_rejected};
-    case Rule::leave_forming:
-    case Rule::leave_duplicate:
-      return {"leaving an empty cluster to join another",
-              "{peer} at {address} belongs to cluster {other}, which takes the place of {cluster}"};
-    case Rule::duplicate:
-      return {
-          "this node is a member of an older cluster but has bootstrapped a new one",
-          "{peer} lists this node in cluster {other}, but the new cluster {cluster} has accepted "
-          "writes or has other members; its data stays in {directory}; to rejoin the older "
-          "cluster, start with another, empty directory; to keep both clusters, start once with "
-          "{force}",
-          exit_rejected};
-    case Rule::stalled:
-      return {"waiting for a majority of the initial members",
-              "cluster {cluster} has served no client yet; start the other members in {list}; if "
-              "they are lost or in another such cluster, stop all nodes and set them up again"};
-    case Rule::foreign_endpoint:
-      return {
-          "peer address belongs to another cluster",
-          "{address} belongs to cluster {other}, {name} to cluster {cluster}, where it stays; to "
-          "move this node there, start it with another, empty directory"};
+  const Facts facts{.has_evidence = !decision.evidence.node.text.empty(),
+                    .is_peer_starting = decision.evidence.is_starting,
+                    .is_name_taken = decision.evidence.configuration.contains(options.id),
+                    .has_join_flag = !options.join.empty(),
+                    .may_only_join = !options.join.empty() || record.has_seen_cluster,
+                    .may_create = options.may_create_cluster,
+                    .was_restored = record.lineage.backup_id != 0,
+                    .wants_force = options.force_new_cluster && !view.is_running};
+  const Text* text = std::ranges::find_if(
+      texts, [&](const Text& row) { return row.rule == decision.rule && facts.*row.condition; });
+  if (text == std::end(texts)) {
+    ensure(decision.action() != formation::Action::exit, "a node says why it exits");
+    return {};
   }
-  return {};
+  if (text->message != removal) {
+    return {std::string(text->message), std::string(text->detail), text->exit_code};
+  }
+  return {options.policy.etcd_log_lines ? "the member has been permanently removed from the cluster"
+                                        : std::string(removal),
+          "{name} was removed from cluster {cluster} (" + std::string(text->detail) +
+              "), and is exiting; to rejoin, delete its data directory and {join}",
+          facts.has_join_flag && !view.is_running ? exit_rejected : 0};
 }
 
 }  // namespace

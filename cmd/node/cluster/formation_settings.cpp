@@ -80,7 +80,7 @@ formation::Settings make_formation_settings(const Options& options, bool is_memb
     for (const HostPort& address : std::set(options.peers.begin(), options.peers.end())) {
       settings.members.push_back({to_string(address), {}});
     }
-  } else {
+  } else if (options.join.empty()) {
     settings.members.push_back({options.id.text, {}});
   }
   return settings;

@@ -120,7 +120,7 @@ class Opener {
         .on_link = [](const NodeId&, peers::LinkState, const std::string&) {},
         .on_drop = [](const raft::Message&, const std::string&) {},
         .on_fault = {},
-        .on_cluster_mismatch = [this](const std::string& address) { machine_.on_dialed(address); },
+        .on_unknown_dialer = [this](const std::string& address) { machine_.on_dialed(address); },
         .on_auth_failure =
             [](const std::string& /*remote*/, const std::string& reason) {
               logging::log_persistent_warning("peer connection rejected", {{"error", reason}});
@@ -131,13 +131,10 @@ class Opener {
             }};
   }
 
-  bool is_newcomer() const {
-    return !view_.has_data || machine_.record().stage == Record::Stage::restored;
-  }
-
-  // A member does not listen meanwhile, because the listener rejects the handshakes of its peers.
   void pause(Duration duration) {
-    if (!listener_ && is_newcomer()) {
+    if (!machine_.must_listen(view_)) {
+      listener_.reset();
+    } else if (!listener_) {
       listener_.emplace(loop_,
                         raft::Identity{.node = options_.id},
                         peers::Limits{},
@@ -150,13 +147,16 @@ class Opener {
 
   SurveyResult take_survey() {
     const formation::Survey survey = machine_.begin_survey(instant_now(), view_);
-    auto result = std::async(std::launch::async, [&, checks_for_etcd = is_newcomer()] {
-      SurveyResult outcome = run_survey(options_, survey);
-      if (checks_for_etcd) {
-        reject_etcd_servers(options_, outcome.other_servers);
-      }
-      return outcome;
-    });
+    auto result = std::async(
+        std::launch::async,
+        [&,
+         checks_for_etcd = !view_.has_data || machine_.record().stage == Record::Stage::restored] {
+          SurveyResult outcome = run_survey(options_, survey);
+          if (checks_for_etcd) {
+            reject_etcd_servers(options_, outcome.other_servers);
+          }
+          return outcome;
+        });
     do {
       pause(std::chrono::milliseconds(2));
     } while (result.wait_for(Duration::zero()) != std::future_status::ready);

@@ -95,7 +95,7 @@ SurveyResult run_survey(const Options& options, const formation::Survey& survey)
       continue;
     }
     if (result.is_node) {
-      outcome.reports.push_back({.node = {}, .endpoint = survey.endpoints[i], .is_starting = true});
+      outcome.reports.push_back({.node = {}, .is_starting = true, .endpoint = survey.endpoints[i]});
     } else if (result.connected) {
       outcome.other_servers.push_back(survey.endpoints[i]);
     }

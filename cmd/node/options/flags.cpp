@@ -193,9 +193,7 @@ struct Row {
   std::string variable = cli::env_var_for_flag(flag);
 };
 
-// Returns all settings, bound to `flags` and `options`. They are listed and stored in this order,
-// so -preset precedes the settings that override it.
-std::vector<Row> make_table(Flags& flags, Options& options) {
+std::vector<Row> general_rows(Flags& flags, Options& options) {
   replica::Options& replica = options.replica;
   return {
       {"data-dir",
@@ -250,6 +248,11 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        "maximum comparisons, or operations per branch, of a transaction in the etcd API (default "
        "128)",
        "--max-txn-ops"},
+  };
+}
+
+std::vector<Row> address_rows(Flags& flags, Options& /*options*/) {
+  return {
       {"raddr",
        text(flags.addresses.raddr, "HOST:PORT"),
        "peer address to advertise for Raft traffic (default 127.0.0.1:12000; with -certs or "
@@ -283,6 +286,11 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        "majority of them forms the cluster",
        "--initial-cluster",
        Setting::peers},
+  };
+}
+
+std::vector<Row> certificate_rows(Flags& flags, Options& options) {
+  return {
       {"certs",
        path(options.certs_directory, "DIR"),
        "enable TLS on both ports, using this node's directory from `graftd cert new`; with "
@@ -340,6 +348,11 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        "accept only peers whose certificate is valid for one of these hosts",
        "--peer-cert-allowed-hostname",
        Setting::peer_cert_allowed_hostname},
+  };
+}
+
+std::vector<Row> access_rows(Flags& flags, Options& options) {
+  return {
       {"client-cert-allowed-hostname",
        text(flags.tls.client_cert_allowed_hostname, "HOST,..."),
        "accept only client certificates that are valid for one of these hosts",
@@ -388,6 +401,18 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        "graftd, or etcd: every client that can connect has full access until `etcdctl auth "
        "enable`, which works without TLS (default graftd)",
        node_only},
+      {"host",
+       repeatable(options.allowed_hosts, "NAME"),
+       "allow browsers to reach this node by this DNS name; IP addresses and names without a dot "
+       "are always allowed (repeatable)",
+       by_variable,
+       Setting::host},
+  };
+}
+
+std::vector<Row> operation_rows(Flags& flags, Options& options) {
+  replica::Options& replica = options.replica;
+  return {
       {"join-timeout",
        timeout(options.join_timeout),
        "how long to keep trying to join a cluster (default 20s)",
@@ -446,12 +471,11 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        parsed(options.log_format, "text|json", parse_log_format),
        "text, or json for one object per line with one key per field (default text)",
        "--log-format"},
-      {"host",
-       repeatable(options.allowed_hosts, "NAME"),
-       "allow browsers to reach this node by this DNS name; IP addresses and names without a dot "
-       "are always allowed (repeatable)",
-       by_variable,
-       Setting::host},
+  };
+}
+
+std::vector<Row> switch_rows(Flags& flags, Options& options) {
+  return {
       {"chaos",
        boolean(options.chaos),
        "accept fault injection over HTTP from `graftd chaos -on node:...`",
@@ -504,9 +528,8 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        "--force-new-cluster",
        Setting::force_new_cluster},
       {"confirm-force",
-       text(options.confirm_force.text, "CLUSTER-ID"),
-       "force a new cluster if DATA-DIR belongs to this one, although -force-new-cluster was "
-       "already applied",
+       text(options.confirm_force.text, "ID"),
+       "apply -force-new-cluster again if DATA-DIR belongs to the cluster with this ID",
        by_variable,
        Setting::confirm_force},
       {"bump-revision",
@@ -517,6 +540,12 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
        "with -force-new-cluster: advance the revision by N (default: derived from the clock)",
        by_variable,
        Setting::bump_revision},
+  };
+}
+
+std::vector<Row> limit_rows(Flags& /*flags*/, Options& options) {
+  replica::Options& replica = options.replica;
+  return {
       {"request-bytes-max",
        byte_limit(replica.request_bytes_max, replica::request_bytes_ceiling),
        "maximum size of a write in the etcd API, and of a key with its value in the HTTP API",
@@ -568,6 +597,22 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
       {"apply-slice-work", limit(replica.apply_slice_work, 1'000'000), unstable},
       {"promote-lag-max", limit(replica.promote_lag_max, 1'000'000), unstable},
   };
+}
+
+// Returns all settings, bound to `flags` and `options`. They are listed and stored in this order,
+// so -preset precedes the settings that override it.
+std::vector<Row> make_table(Flags& flags, Options& options) {
+  std::vector<Row> table;
+  for (const auto make_rows : {general_rows,
+                               address_rows,
+                               certificate_rows,
+                               access_rows,
+                               operation_rows,
+                               switch_rows,
+                               limit_rows}) {
+    std::ranges::move(make_rows(flags, options), std::back_inserter(table));
+  }
+  return table;
 }
 
 // Returns the table for its names and help. Nothing is stored in its fields.

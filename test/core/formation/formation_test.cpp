@@ -90,6 +90,8 @@ TEST_CASE("a cluster forced from a backup admits the copies that the backup or i
   Settings settings = settings_of("a", "ad");
   settings.force = true;
   Formation formation(settings, restored_with("abc"));
+  formation.begin_survey(Instant(1s), restored_view);
+  formation.begin_survey(Instant(2s), restored_view);
   REQUIRE(formation.decide({}, restored_view, {}).rule == Rule::force);
   REQUIRE(formation.decide({}, {.cluster = {"forced"}, .has_data = true}, {}).rule == Rule::run);
   const auto admits = [&](const std::string& name, std::uint64_t backup_id) {
@@ -100,6 +102,16 @@ TEST_CASE("a cluster forced from a backup admits the copies that the backup or i
   CHECK(admits("d", 7));
   CHECK_FALSE(admits("d", 0));
   CHECK_FALSE(admits("e", 7));
+}
+
+TEST_CASE("a node does not support a candidate that was restored from another backup") {
+  Record other_backup = restored_with("");
+  other_backup.lineage.backup_id = 8;
+  Report lowest = Formation(settings_of("a", "abc"), other_backup).report({});
+  lowest.endpoint = {"a:2380"};
+  Formation formation(settings_of("b", "abc"), restored_with(""));
+  REQUIRE(decide_after_listening(formation, {lowest}) == Rule::await_majority);
+  CHECK(formation.report({}).candidate == "b");
 }
 
 TEST_CASE("an interrupted force has no effect once the flag is removed") {
@@ -120,7 +132,7 @@ TEST_CASE("a majority creates no cluster while a listed node is loading its stor
   supporter.candidate = "b";
   supporter.endpoint = {"c:2380"};
   Formation formation(settings_of("b", "abc"), {});
-  const Report loading{.node = {}, .endpoint = {"a:2380"}, .is_starting = true};
+  const Report loading{.node = {}, .is_starting = true, .endpoint = {"a:2380"}};
   CHECK(decide_after_listening(formation, {supporter, loading}) == Rule::await_rival);
   CHECK(decide_after_listening(formation, {supporter}) == Rule::create);
 }

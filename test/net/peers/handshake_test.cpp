@@ -65,6 +65,9 @@ TEST_CASE("a hello round-trips through its encoding") {
   Hello hello = make_hello(node1, {"node0"});
   hello.incarnations = {{7}, {3}};
   hello.your_last_incarnation = Incarnation{5};
+  hello.your_storage_id = {9};
+  CHECK(to_peer_handshake(hello, {9}).our_last_incarnation == Incarnation{5});
+  CHECK_FALSE(to_peer_handshake(hello, {10}).our_last_incarnation.has_value());
   hello.addresses.update({"node1"}, {{11}, {7}, "10.0.0.1:12000", "10.0.0.1:11000"});
   std::string bytes;
   encode_hello(hello, bytes);

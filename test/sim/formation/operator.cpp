@@ -46,7 +46,7 @@ formation::Settings Operator::make_settings(const std::string& host,
       settings.may_create = false;
     }
   }
-  if (style == Style::join) {
+  if (style == Style::join && settings.may_create) {
     settings.members = {{host, {}}};
   }
   return settings;
@@ -216,7 +216,7 @@ void Operator::follow_refusal(Machine& machine) {
       }
     }
   } else if (rule == Rule::evicted || rule == Rule::replaced || rule == Rule::removed ||
-             rule == Rule::diverged || rule == Rule::duplicate) {
+             rule == Rule::diverged || rule == Rule::duplicate || rule == Rule::outdated) {
     wipe(machine);
     machine.settings.may_create = false;
     machine.settings.force = false;

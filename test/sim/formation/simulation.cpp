@@ -92,6 +92,9 @@ class Episodes {
     if (operator_.style != Style::join && rng_.chance(400'000)) {
       return lose_creators();
     }
+    if (operator_.style == Style::join && rng_.chance(300'000)) {
+      return start_copy_from_when_alone();
+    }
     std::vector<Machine*> majority = operator_.style == Style::join ? members_ : shuffled();
     majority.resize(rng_.between(members_.size() / 2 + 1, members_.size()));
     operator_.run_with_faults(majority);
@@ -132,6 +135,24 @@ class Episodes {
     }
     operator_.run_for(rng_.skewed_duration({}, seconds(8)));
     operator_.run_with_faults(members_);
+  }
+
+  void start_copy_from_when_alone() {
+    Machine& first = *members_[0];
+    world_.start(first);
+    operator_.run_for(seconds(2));
+    world_.stop(first);
+    const Directory copy = world_.copy_directory(first);
+    operator_.settle();
+    world_.install(first, copy);
+    operator_.run_for(seconds(3));
+    world_.start(first);
+    operator_.run_until("an old copy from when a node was alone exits", [&] {
+      require(!first.is_running(), "only one copy of a cluster accepts writes", [&] {
+        return first.host;
+      });
+      return first.has_exited;
+    });
   }
 
   void empty_directories() {
@@ -185,7 +206,8 @@ class Episodes {
     const Machine* forgotten = rng_.chance(150'000) ? members_.back() : nullptr;
     for (Machine* machine : members_) {
       machine->settings = operator_.make_settings(machine->host, operator_.hosts);
-      if (operator_.style == Style::join && machine != members_[0] && machine != forgotten) {
+      if (operator_.style == Style::join && machine != members_[0] && machine != forgotten &&
+          rng_.chance(500'000)) {
         operator_.wipe(*machine);
       } else if (machine != forgotten) {
         world_.install(*machine,

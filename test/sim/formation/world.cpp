@@ -199,7 +199,7 @@ ClusterId World::make_cluster_id() { return {fmt::format("c{:06}", ++last_id_)};
 
 void World::begin_round(Machine& machine) {
   const formation::View view = view_of(machine);
-  machine.is_listening = !view.has_data || machine.record.stage == Record::Stage::restored;
+  machine.is_listening = machine.formation->must_listen(view);
   survey(machine, machine.formation->begin_survey(machine.node->now().mono, view));
 }
 
@@ -249,7 +249,7 @@ void World::survey(Machine& machine, const formation::Survey& survey) {
 void World::answer(Machine& machine,
                    const formation::Query& query,
                    const std::function<void(const formation::Report&)>& respond) {
-  const formation::View view = machine.is_running() ? view_of(machine) : formation::View{};
+  const formation::View view = view_of(machine);
   formation::Report report = machine.formation->report(view);
   if (!machine.is_running()) {
     return respond(report);
@@ -396,6 +396,9 @@ void World::dial_members(Machine& machine) {
     }
     if (peer->is_running() && peer->cluster == machine.cluster) {
       shake_hands(machine, *peer);
+      if (!peer->members().contains(machine.settings.name)) {
+        peer->formation->on_dialed(machine.settings.peer_address);
+      }
       continue;
     }
     peer->formation->on_dialed(machine.settings.peer_address);
