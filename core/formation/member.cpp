@@ -118,6 +118,9 @@ std::optional<Decision> Formation::check_other_clusters(const View& view,
         (backup_id != 0 && backup_id != other.lineage.backup_id)) {
       continue;
     }
+    // An unrelated cluster may have a member with the same name, but does not dial this node.
+    const bool claims_node = other.configuration.contains(settings_.name) &&
+                             std::ranges::count(dialers_, Endpoint{other.peer_address}) > 0;
     const bool is_older = other.cluster < view.cluster;
     if (is_forming(view)) {
       const bool is_ahead = size > 1 || is_older || other.lineage.backup_id != backup_id;
@@ -126,8 +129,7 @@ std::optional<Decision> Formation::check_other_clusters(const View& view,
       if (other.is_established || (is_alone && is_ahead && has_place)) {
         return Decision{Rule::leave_forming, other};
       }
-    } else if (record_.created_here && other.is_established && other.is_current &&
-               other.configuration.contains(settings_.name)) {
+    } else if (record_.created_here && other.is_established && other.is_current && claims_node) {
       if (is_alone) {
         // Only the stopped store shows for certain whether there was a write.
         const bool may_leave = view.is_running || !view.may_have_writes;

@@ -94,20 +94,20 @@ constexpr Text texts[] = {
      "this data directory was restored from a backup, but the cluster at {address} was not "
      "restored from that backup; stop all members and restore the same file on each, or start this "
      "one with an empty directory",
-     1},
+     exit_rejected},
     {Rule::lost_data,
      &Facts::always,
      refusal,
      "member {member_id:x} has already been bootstrapped, but this directory does not have its "
      "data; run `etcdctl member remove {member_id:x}` and `etcdctl member add`, then start it with "
      "--initial-cluster-state=existing",
-     1},
+     exit_rejected},
     {Rule::no_place,
      &Facts::always,
      refusal,
      "error validating peerURLs: the cluster at {address} has no member with the peer URL "
      "{peer_url}; run `etcdctl member add {name} --peer-urls={peer_url}` first",
-     1},
+     exit_rejected},
     {Rule::not_found,
      &Facts::has_evidence,
      refusal,

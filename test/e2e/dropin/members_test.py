@@ -97,7 +97,7 @@ class Forming(MembersTestCase):
             waiting = [member.start() for member in absent.members]
             self.assert_exits(cluster.start().new_member().start(), 1, "has no member with the peer URL")
             for member in waiting:
-                self.assert_exits(member, 3, "cannot fetch cluster info from peer urls")
+                self.assert_exits(member, 1, "cannot fetch cluster info from peer urls")
 
     def test_a_voter_that_never_started_can_be_removed_after_a_restart(self):
         with EtcdCluster(1) as cluster:
@@ -208,7 +208,7 @@ class Changing(MembersTestCase):
             shutil.rmtree(first.directory)
             self.assert_exits(first.start(), 1, "has already been bootstrapped")
             learner.kill()
-            self.assert_exits(first.start(), 3, "will not create an empty cluster")
+            self.assert_exits(first.start(), 1, "will not create an empty cluster")
 
     def test_a_removed_or_wiped_member_exits_and_returns_under_a_new_id(self):
         with EtcdCluster(3) as cluster:
