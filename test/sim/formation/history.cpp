@@ -35,6 +35,14 @@ void History::on_decision(const Machine& machine, const formation::Decision& dec
       (decision.rule != Rule::create && decision.rule != Rule::joined) || !machine.settings.force,
       "a force is not silently dropped",
       host);
+  const auto lists_store = [&](const auto& other) {
+    const Member* member = other->members().find(machine.settings.name);
+    return member != nullptr && member->storage_id == machine.node->disk().storage_id();
+  };
+  require(decision.rule != Rule::joined || has_wiped_ ||
+              std::ranges::any_of(world_.machines, lists_store),
+          "a node runs only after it was added",
+          host);
   const std::uint64_t backup_id = machine.record.lineage.backup_id;
   require(decision.rule != Rule::prepare || backup_id == 0 ||
               clusters.at(decision.evidence.cluster).backup_id == backup_id,
@@ -45,14 +53,13 @@ void History::on_decision(const Machine& machine, const formation::Decision& dec
 // A node can notice a member that it lists, or that lists it and therefore dials it. A survey that
 // waits for its timeout may have begun long ago.
 bool History::could_reach_data(const Machine& machine) const {
-  const bool is_partitioned = std::ranges::any_of(world_.machines, [&](const auto& other) {
-    return other->partition != 0 ||
-           world_.scheduler.now() - other->changed_at < std::chrono::milliseconds(100);
-  });
-  const Duration period = is_partitioned ? std::chrono::seconds(5) : contact_period;
+  const Duration now = world_.scheduler.now();
+  constexpr Duration period = std::chrono::seconds(3);
   return std::ranges::any_of(world_.machines, [&](const auto& other) {
     return other->is_running() && !clusters.at(other->cluster).keys.empty() &&
-           world_.have_been_in_contact(machine, *other, period) && !other->members().is_forming &&
+           other->partition == machine.partition &&
+           now - std::max(other->changed_at, machine.partitioned_at) >= period &&
+           !other->members().is_forming &&
            (lists(machine, *other) || other->members().contains(machine.settings.name));
   });
 }

@@ -257,6 +257,13 @@ void Operator::follow_warning(Machine& machine) {
     machine.settings = make_settings(machine.host, hosts);
     machine.settings.may_create &= !(had_right_list && rule == Rule::other_list);
   } else if (rule == Rule::stalled) {
+    const Machine* established = leader();
+    require(established == nullptr || established->members().is_forming ||
+                established->record.lineage.backup_id != machine.record.lineage.backup_id ||
+                world_.history.lists_disagree ||
+                world_.scheduler.now() - established->changed_at < seconds(10),
+            "a forming cluster gives way to an established one",
+            [&] { return machine.host; });
     const ClusterId stalled = machine.cluster;
     for (Machine* other : members) {
       if (other->cluster == stalled) {

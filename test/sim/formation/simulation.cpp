@@ -87,6 +87,12 @@ class Episodes {
     if (operator_.style != Style::join && rng_.chance(300'000)) {
       world_.history.lists_disagree = true;
       make_lists_stale();
+      if (rng_.chance(500'000)) {
+        for (Machine* machine : members_) {
+          world_.start(*machine);
+        }
+        operator_.run_for(seconds(3));
+      }
       return operator_.run_with_faults(members_);
     }
     if (operator_.style != Style::join && rng_.chance(400'000)) {
@@ -165,10 +171,10 @@ class Episodes {
     operator_.run_with_faults(members_);
   }
 
-  // The first node lists only itself, and starts empty while the others are down.
+  // The first node lists only itself, and starts empty usually while the others are down.
   void empty_the_first_nodes() {
     Machine& first = *members_[0];
-    stop_all();
+    rng_.chance(700'000) ? stop_all() : operator_.run_for(seconds(3));
     operator_.wipe(first);
     first.settings = operator_.make_settings(first.host, {first.host});
     world_.start(first);
@@ -271,7 +277,7 @@ class Episodes {
     machine.settings = settings;
     operator_.settle();
     world_.stop(machine);
-    operator_.run_for(seconds(3));
+    operator_.run_for(rng_.duration(std::chrono::milliseconds(800), seconds(3)));
     const Directory latest = world_.copy_directory(machine);
     world_.install(machine, forced);
     const std::uint64_t& warnings =

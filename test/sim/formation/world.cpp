@@ -74,7 +74,7 @@ void World::stop(Machine& machine) {
 void World::set_partition(Machine& machine, int partition) {
   if (std::exchange(machine.partition, partition) != partition) {
     trace(fmt::format("{} is in partition {}", machine.host, partition));
-    machine.changed_at = scheduler.now();
+    machine.changed_at = machine.partitioned_at = scheduler.now();
   }
 }
 

@@ -36,6 +36,7 @@ struct Machine {
   std::optional<formation::Formation> formation{};  // Set while the process exists.
   std::uint64_t generation = 0;  // Changes when the process ends or its replica starts or stops.
   Duration changed_at{};         // When the generation or the machine's connectivity last changed.
+  Duration partitioned_at{};     // When its connectivity last changed.
   bool is_listening = false;     // A newcomer answers queries.
   Configuration joined_members{};
   formation::Rule last_rule = formation::Rule::listen;  // The latest decision.
