@@ -114,6 +114,20 @@ TEST_CASE("a node does not support a candidate that was restored from another ba
   CHECK(formation.report({}).candidate == "b");
 }
 
+TEST_CASE("a member does not exit because of one report that omits it") {
+  const View leaderless{.cluster = {"c"}, .storage_id = {1}, .has_data = true, .is_running = true};
+  const Report omitting{.node = {"b"},
+                        .cluster = {"c"},
+                        .is_committed = true,
+                        .is_current = true,
+                        .endpoint = {"b:2380"}};
+  Formation formation(settings_of("a", "abc"), {.has_seen_cluster = true});
+  CHECK(formation.decide(Instant(1s), leaderless, {omitting}).rule == Rule::suspect);
+  CHECK(formation.decide(Instant(2s), leaderless, {}).rule == Rule::stay);
+  CHECK(formation.decide(Instant(3s), leaderless, {omitting}).rule == Rule::suspect);
+  CHECK(formation.decide(Instant(5s), leaderless, {omitting}).rule == Rule::removed);
+}
+
 TEST_CASE("an interrupted force has no effect once the flag is removed") {
   const View member{.cluster = {"old"}, .storage_id = {1}, .has_data = true};
   Settings settings = settings_of("a", "abc");

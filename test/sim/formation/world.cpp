@@ -55,6 +55,7 @@ void World::start(Machine& machine) {
     delete_store(machine);
   }
   machine.formation.emplace(machine.settings, machine.record);
+  machine.started_at = scheduler.now();
   machine.has_exited = false;
   machine.last_rule = formation::Rule::listen;
   advance_generation(machine);
@@ -142,7 +143,9 @@ formation::View World::view_of(const Machine& machine) const {
 
 bool World::have_been_in_contact(const Machine& a, const Machine& b, Duration duration) const {
   return a.is_up() && b.is_up() && a.partition == b.partition &&
-         scheduler.now() - std::max(a.changed_at, b.changed_at) >= duration;
+         scheduler.now() -
+                 std::max({a.started_at, a.partitioned_at, b.started_at, b.partitioned_at}) >=
+             duration;
 }
 
 void World::trace(const std::string& text) const {

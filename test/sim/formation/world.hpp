@@ -37,6 +37,7 @@ struct Machine {
   std::uint64_t generation = 0;  // Changes when the process ends or its replica starts or stops.
   Duration changed_at{};         // When the generation or the machine's connectivity last changed.
   Duration partitioned_at{};     // When its connectivity last changed.
+  Duration started_at{};         // When the process started.
   bool is_listening = false;     // A newcomer answers queries.
   Configuration joined_members{};
   formation::Rule last_rule = formation::Rule::listen;  // The latest decision.
@@ -82,7 +83,7 @@ class World : private NodeObserver {
 
   // Returns the machine's view of its store or its replica.
   formation::View view_of(const Machine& machine) const;
-  // Returns true if both processes have been in their current state, and connected, for `duration`.
+  // Returns true if both processes have been up and connected for `duration`.
   bool have_been_in_contact(const Machine& a, const Machine& b, Duration duration) const;
 
   void trace(const std::string& text) const;
