@@ -23,7 +23,7 @@ void remember(std::vector<ClusterId>& clusters, const ClusterId& cluster) {
   }
 }
 
-// Returns the peer addresses of the members, or of all but `excluded`.
+// Returns the peer addresses of the members other than `excluded`, which may be empty.
 std::vector<Endpoint> endpoints_of(const Configuration& configuration, const NodeId& excluded) {
   std::vector<Endpoint> endpoints;
   for (const auto& [name, member] : configuration.members) {

@@ -85,10 +85,10 @@ std::optional<Decision> Formation::check_membership(const View& view,
     if (!view.is_running && other.storage_id == view.storage_id) {
       return Decision{Rule::clone, other};
     }
-    // A second voter alone may be a promotion that this node sent but did not store before a crash.
+    // This node may have sent one promotion that it did not store before a crash.
     const bool has_moved_on = other.configuration_index > view.last_index &&
                               (other.is_committed || other.configuration.voters().size() > 2);
-    if (!view.is_running && has_moved_on &&
+    if (!view.is_running && has_moved_on && lists_store(view.configuration, view) &&
         view.configuration.voters() == std::vector{settings_.name}) {
       return Decision{Rule::outdated, other};
     }

@@ -128,6 +128,27 @@ TEST_CASE("a member does not exit because of one report that omits it") {
   CHECK(formation.decide(Instant(5s), leaderless, {omitting}).rule == Rule::removed);
 }
 
+TEST_CASE("a rejoined first node that restarts while it replays the log is not an old copy") {
+  const auto with_storage = [](std::uint64_t id) {
+    return Configuration{.members = {{{"a"}, {.role = MemberRole::voter, .storage_id = {id}}},
+                                     {{"b"}, {.role = MemberRole::learner}}}};
+  };
+  const View replaying{.cluster = {"c"},
+                       .storage_id = {2},
+                       .configuration = with_storage(1),
+                       .has_data = true,
+                       .last_index = {2}};
+  const Report member{.node = {"b"},
+                      .cluster = {"c"},
+                      .configuration = with_storage(2),
+                      .configuration_index = {9},
+                      .is_committed = true,
+                      .is_current = true,
+                      .endpoint = {"b:2380"}};
+  Formation formation(settings_of("a", "abc"), {.has_seen_cluster = true});
+  CHECK(formation.decide({}, replaying, {member}).rule == Rule::run);
+}
+
 TEST_CASE("an interrupted force has no effect once the flag is removed") {
   const View member{.cluster = {"old"}, .storage_id = {1}, .has_data = true};
   Settings settings = settings_of("a", "abc");

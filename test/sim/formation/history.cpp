@@ -118,7 +118,7 @@ void History::on_write_acknowledged(const ClusterId& id, const std::string& key,
     for (auto newer = older + 1; newer != creation_order_.end(); ++newer) {
       const Cluster& first = clusters.at(*older);
       const Cluster& second = clusters.at(*newer);
-      // Of two clusters that form at the same time, either may be the one that was in the dark.
+      // Of two clusters that form at the same time, either may have the excuse.
       const bool is_excused =
           !second.excuse.empty() || (!first.excuse.empty() && first.excuse != "restored" &&
                                      !second.writable_at_creation.contains(*older));
