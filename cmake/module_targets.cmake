@@ -13,7 +13,7 @@ endif()
 
 # These modules parse command lines and print results, and are compiled with -O1. -O2 would take 50%
 # longer to compile and give no noticeable speedup.
-set(graftd_cold cmd/restore cmd/cert cmd/chaos cmd/cli cmd/client cmd/migrate cmd/modelcheck
+set(graftd_cold cmd/restore cmd/cert cmd/chaos cmd/cli cmd/client cmd/modelcheck
                 cmd/etcd cmd/help cmd/lessons cmd/vizor)
 set(graftd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

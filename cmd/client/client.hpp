@@ -22,7 +22,7 @@
 //   snapshot.cpp            snapshot save, snapshot inspect
 //   check_linearizable.cpp  check linearizable
 //   etcd_check.cpp          check etcd, implemented in cmd/modelcheck
-//   bench.cpp, migrate.cpp  bench and migrate, implemented in cmd/bench and cmd/migrate
+//   bench.cpp               bench, implemented in cmd/bench
 //   subprocess.hpp          runs the user's program for watch, lock and elect
 //   supervised_process.hpp  stops that program before the lease of a lock expires
 //

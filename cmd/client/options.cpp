@@ -174,13 +174,6 @@ void declare_other_flags(cli::Command& command, Flags& flags) {
     command.option("role", options.roles, "also create the user, with these roles")
         ->type_name("ROLE,...");
   }
-  if (is_one_of(command, {"migrate"})) {
-    command
-        .option("from", flags.etcd_endpoints, "client addresses of the etcd cluster to copy from")
-        ->type_name("HOST:PORT,...");
-    command.flag(
-        "overwrite", options.overwrite, "delete keys that exist in graftd but not in etcd");
-  }
   if (is_one_of(command, {"check"})) {
     command.flag("compact",
                  options.compact,

@@ -36,8 +36,6 @@ struct Options {
   std::string if_revision;      // put, del: the mod revision that the key must have, or empty.
   bool if_absent = false;       // put: write only if the key does not exist.
   std::optional<Duration> repeat_interval;  // -w: the interval; nullopt to run once.
-  std::vector<HostPort> etcd_endpoints;     // migrate -from: client addresses of the source etcd.
-  bool overwrite = false;                   // migrate: replace the contents of a non-empty store.
   bool compact = false;                     // check etcd: the workload may compact the store.
   std::uint64_t quota_bytes = 0;       // check etcd: the store's quota, or 0 not to fill the store.
   std::string roles;                   // token new -role: comma-separated role names.

@@ -197,19 +197,6 @@ cli::CommandSpec compact_spec() {
           .examples = "graftd client compact 4711"};
 }
 
-cli::CommandSpec migrate_spec() {
-  return {
-      .name = "migrate",
-      .summary = "copy the keys of a running etcd and mirror changes until cutover",
-      .description =
-          "After the initial copy, mirrors changes and leases until interrupted, and prints the "
-          "last etcd revision copied. To cut over, stop the applications that write to etcd, wait "
-          "until this command prints etcd's current revision, and restart them with graftd's "
-          "endpoints. Keys get new "
-          "revisions; to preserve revisions, use `graftd restore` with an etcd snapshot.",
-      .examples = "graftd client migrate -from 10.0.0.1:2379,10.0.0.2:2379"};
-}
-
 cli::CommandSpec bench_spec() {
   return {
       .name = "bench",
@@ -249,7 +236,6 @@ std::vector<Subcommand> make_subcommands() {
       {compact_spec(), run_compact},
       {check_spec(), run_check},
       {snapshot_spec(), run_snapshot},
-      {migrate_spec(), run_migrate},
       {{.name = "status",
         .aliases = {"health"},
         .summary = "show the status and problems of each endpoint",

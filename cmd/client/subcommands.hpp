@@ -72,10 +72,6 @@ int run_status(Context& context);
 // Runs `graftd client snapshot`, which saves a backup of the store to a file or verifies such a
 // file. Returns the exit code.
 int run_snapshot(Context& context);
-// Runs `graftd client migrate`, which copies a running etcd into the cluster and then mirrors its
-// changes. Returns only on failure: 1 if the store is not empty and -overwrite is not set,
-// otherwise 3.
-int run_migrate(Context& context);
 // Runs `graftd client bench`, which measures throughput and latency. Returns 0 if all requests
 // succeeded, 1 if some failed, and 3 if none succeeded.
 int run_bench(Context& context);
