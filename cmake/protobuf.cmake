@@ -1,11 +1,11 @@
-# Generates the protobuf messages of the etcd API and of etcd snapshots with protoc. The generated code
+# Generates the protobuf messages of the etcd API and of etcd's files with protoc. The generated code
 # is compiled without graftd's warning options.
 find_package(Protobuf REQUIRED)
 
 set(messages ${PROJECT_BINARY_DIR}/messages)
 file(MAKE_DIRECTORY ${messages})
 set(sources "")
-foreach(path net/etcd/etcd net/etcd/health store/etcd/etcd_records)
+foreach(path net/etcd/etcd net/etcd/health net/backup/etcd_records store/etcd/etcd_log)
   cmake_path(GET path FILENAME name)
   cmake_path(GET path PARENT_PATH directory)
   add_custom_command(

@@ -23,6 +23,8 @@
 //   graftd vizor        cmd/vizor     serves the web UI
 //   graftd chaos        cmd/chaos     injects faults
 //   graftd restore      cmd/restore   creates a new cluster from a backup
+//   graftd export       cmd/restore   writes a backup from a stopped node
+//   graftd etcdutl      cmd/restore   inspects and restores backups with etcd's flags
 //   graftd cert         cmd/cert      creates and renews TLS certificates
 //   graftd help, ...    cmd/help      help, the man page, shell completion and the version
 //
@@ -62,6 +64,8 @@ Arguments expand_shorthands(const cli::Command& graftd,
     arguments.insert(arguments.begin() + 1, "--");  // The rest is the line being completed.
   } else if (is_version_request(arguments)) {
     arguments = {"version"};
+  } else if (executable == "etcdutl") {
+    arguments.insert(arguments.begin(), executable);
   } else if (executable == "raftnode" || executable == "vizor") {
     // The original Go demo had separate programs with these names, which are links to graftd.
     arguments.insert(arguments.begin(), executable == "raftnode" ? "node" : "vizor");
@@ -95,6 +99,8 @@ int run(const std::string& executable, const Arguments& arguments) {
   lessons::add_lessons_command(vizor::add_vizor_command(graftd));
   chaos::add_sim_command(chaos::add_chaos_command(graftd));
   restore::add_restore_command(graftd);
+  restore::add_export_command(graftd);
+  restore::add_etcdutl_command(graftd);
   cert::add_cert_command(graftd);
   help::add_help_commands(graftd);
 

@@ -31,6 +31,10 @@ void add_client_command(cli::Command& graftd);
 namespace graftd::restore {
 // Adds `graftd restore`, which creates a new cluster from a backup, to the root command.
 void add_restore_command(cli::Command& graftd);
+// Adds `graftd export`, which writes a backup from a stopped node, to the root command.
+void add_export_command(cli::Command& graftd);
+// Adds `graftd etcdutl`, which has the snapshot commands of etcd's etcdutl, to the root command.
+void add_etcdutl_command(cli::Command& graftd);
 }  // namespace graftd::restore
 
 namespace graftd::cert {

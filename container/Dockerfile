@@ -23,6 +23,7 @@ RUN --mount=type=bind,source=container/offline,target=/offline \
     ln -s /usr/bin/etcdctl /image/usr/local/bin/etcdctl && \
     install -D -m 644 container/debian/copyright /image/usr/share/doc/graftd/copyright && \
     install -m 755 /graftd /image/usr/local/bin/graftd && \
+    ln -s graftd /image/usr/local/bin/etcdutl && \
     ln -s /usr/local/bin/graftd /image/raftnode
 
 FROM ${BASE} AS runtime

@@ -49,7 +49,7 @@ if $is_server && ! has_security_setting "$@"; then
 fi
 
 case "${1:-}" in
-  bash | sh | curl | ping | tc | ip | nft | graftd | etcd | etcdctl) exec "$@" ;;
+  bash | sh | curl | ping | tc | ip | nft | graftd | etcd | etcdctl | etcdutl) exec "$@" ;;
   /*) [ ! -f "$1" ] || [ ! -x "$1" ] || exec "$@" ;;
 esac
 [ "$subcommand" != etcd ] || exec etcd "$@"
@@ -71,7 +71,7 @@ chown_data_directories() {
   [ "$(stat -c %u /data 2>/dev/null)" != 0 ] || chown 10001:10001 /data || true
   for argument; do
     if [ -d "$argument" ] && [ "$(stat -c %u "$argument")" = 0 ] &&
-      { [ -e "$argument/identity" ] || [ -z "$(ls -A "$argument")" ]; }; then
+      { [ -e "$argument/member/identity" ] || [ -z "$(ls -A "$argument")" ]; }; then
       chown -R 10001:10001 "$argument" || true # graftd reports any permission error.
     fi
   done

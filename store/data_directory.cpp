@@ -4,7 +4,6 @@
 
 #include <cerrno>
 #include <cstdlib>
-#include <dirent.h>
 #include <fcntl.h>
 #include <memory>
 #include <sys/file.h>
@@ -102,13 +101,13 @@ std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
   return bytes;
 }
 
-// Durably creates the directory `path` with `mode`, and any missing parents with 0755. An existing
-// directory is left unchanged.
-void create_directories(const std::string& path, mode_t mode) {
+// Durably creates the directory `path`, and any missing parents with `parent_mode` and then 0755.
+// An existing directory is left unchanged.
+void create_directories(const std::string& path, mode_t mode, mode_t parent_mode) {
   const std::string parent = parent_path(path);
   int result = mkdir(path.c_str(), mode);
   if (result != 0 && errno == ENOENT && parent != path) {
-    create_directories(parent, 0755);
+    create_directories(parent, parent_mode, 0755);
     result = mkdir(path.c_str(), mode);
   }
   if (result == 0) {
@@ -140,14 +139,26 @@ FileDescriptor& FileDescriptor::operator=(FileDescriptor&& other) noexcept {
   return *this;
 }
 
+std::string member_directory(const std::string& data_directory) {
+  return without_trailing_slashes(data_directory) + "/member";
+}
+
 DataDirectory::DataDirectory(const std::string& path) : path_(without_trailing_slashes(path)) {
   open_or_create();
-  acquire_lock();
-  restrict_permissions();
+  if (flock(directory_.get(), LOCK_EX | LOCK_NB) == 0) {
+    return;
+  }
+  if (errno != EWOULDBLOCK) {
+    throw_io_error(path_, errno);
+  }
+  throw StoreError(
+      fmt::format("cannot use {}: another process has locked it; find it with `lslocks` and stop "
+                  "it, or give this node its own data directory",
+                  path_));
 }
 
 void DataDirectory::open_or_create() {
-  create_directories(path_, 0700);
+  create_directories(path_, 0700, 0700);
   directory_ = FileDescriptor(open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!directory_) {
     struct stat info {};
@@ -163,78 +174,23 @@ void DataDirectory::open_or_create() {
   real_path_ = resolved.get();
 }
 
-// Uses flock, because an fcntl lock is released when the process closes any descriptor of the file.
-void DataDirectory::acquire_lock() {
-  lock_ = open_file("lock", O_RDWR | O_CREAT);
-  if (!lock_) {
-    throw_io_error(path_of("lock"), errno);
-  }
-  if (flock(lock_.get(), LOCK_EX | LOCK_NB) != 0) {
-    const int error = errno;
-    const std::string owner = read_all(lock_.get(), 20).value_or("");
-    if (error != EWOULDBLOCK) {
-      throw_io_error(path_of("lock"), error);
-    }
-    throw StoreError(
-        fmt::format("cannot use {}: process {} has locked it; stop that process, or give this node "
-                    "its own data directory",
-                    path_,
-                    owner.empty() ? "(PID unknown)" : owner.substr(0, owner.find('\n'))));
-  }
-  const std::string pid = fmt::format("{}\n", getpid());
-  if (ftruncate(lock_.get(), 0) != 0 || !write_all(lock_.get(), pid)) {
-    throw_io_error(path_of("lock"), errno);
-  }
-}
-
-// Sets the mode to 0700, because a directory that the user created usually has 0755. A directory
-// with unrelated files, such as /tmp, keeps its mode, and is rejected if other users can write to
-// it. A failed chmod is only a warning: a volume may belong to root and be accessible through a
+// A failed chmod is only a warning: a volume may belong to another user and be accessible through a
 // group (fsGroup in Kubernetes), and the node has no other place for its data.
-void DataDirectory::restrict_permissions() {
+std::string DataDirectory::restrict_permissions() {
   struct stat info {};
 
   if (fstat(directory_.get(), &info) != 0) {
     throw_io_error(path_, errno);
   }
-  if ((info.st_mode & 077) == 0) {
-    return;
+  if ((info.st_mode & 077) == 0 || fchmod(directory_.get(), 0700) == 0) {
+    return "";
   }
-  if (is_empty_or_initialized()) {
-    if (fchmod(directory_.get(), 0700) != 0) {
-      warning_ = fmt::format(
-          "cannot restrict the permissions of {} ({}), so anyone with access to that directory may "
-          "be able to read or damage the data; its files are accessible only to {}",
-          path_,
-          errno_message(errno),
-          current_user());
-    }
-  } else if ((info.st_mode & 022) != 0) {
-    throw StoreError(
-        fmt::format("cannot use {}: it contains unrelated files and is writable by other users; "
-                    "use a dedicated directory",
-                    path_));
-  }
-}
-
-bool DataDirectory::is_empty_or_initialized() const {
-  if (contains("identity")) {
-    return true;
-  }
-  const std::unique_ptr<DIR, int (*)(DIR*)> stream(opendir(real_path_.c_str()), closedir);
-  if (!stream) {
-    throw_io_error(path_, errno);
-  }
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread uses this directory stream.
-  while (const dirent* entry = readdir(stream.get())) {
-    const std::string_view name = entry->d_name;
-    // `graftd restore` writes beside "member", which holds the data of etcd.
-    if (name != "." && name != ".." && name != "lock" && name != "member" && name != "lost+found" &&
-        !name.starts_with("formation")) {
-      return false;
-    }
-  }
-  return true;
+  return fmt::format(
+      "cannot restrict the permissions of {} ({}), so anyone with access to that directory may be "
+      "able to read or damage the data; its files are accessible only to {}",
+      path_,
+      errno_message(errno),
+      current_user());
 }
 
 std::string DataDirectory::path_of(std::string_view name) const {

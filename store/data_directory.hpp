@@ -10,7 +10,7 @@
 #include <utility>
 
 // The store module holds the building blocks of a node's persistent storage. A node keeps all its
-// data in one directory, in two SQLite databases:
+// data in the directory DATA-DIR/member, as etcd does, in two SQLite databases:
 //
 //   raft.db    the Raft log, term and vote (store/log/log.hpp)
 //   state.db   the snapshot of the state machine (store/state/state.hpp)
@@ -86,18 +86,26 @@ struct LoadProgress {
   std::atomic<std::uint64_t> loaded_bytes = 0;
 };
 
-// The data directory of one node, locked against other processes for the lifetime of this object.
-// The lock is an flock on the file `lock`, which contains the owner's PID.
+// Returns the directory in which a node with the data directory `data_directory` keeps its files.
+std::string member_directory(const std::string& data_directory);
+
+// The end of every message about stored data that fails verification.
+constexpr const char* damage_advice =
+    ". Nothing was changed. The node cannot start, because it may have lost acknowledged writes. "
+    "If other members have the data, move this directory aside and add the node to its cluster "
+    "again. Otherwise, `graftd export -salvage` recovers what is intact";
+
+// The directory with the files of one node, which is locked against other processes, by an flock
+// on the directory itself, for the lifetime of this object.
 //
-// The directory gets mode 0700 where possible, and its files get mode 0600. Neither the directory
-// nor a file in it may be a symbolic link. Every `name` parameter is relative to the directory.
-// Failures throw StoreError, or its subclass NoSpaceError if the disk is full. The file operations
-// are virtual so that tests can replace them.
+// Its files get mode 0600. Neither the directory nor a file in it may be a symbolic link. Every
+// `name` parameter is relative to the directory. Failures throw StoreError, or its subclass
+// NoSpaceError if the disk is full. The file operations are virtual so that tests can replace them.
 class DataDirectory {
  public:
-  // Opens and locks the directory at `path`, creating it and its parents if they are missing.
-  // Throws StoreError if the directory is inaccessible, is locked by another process, or contains
-  // unrelated files and is writable by other users.
+  // Opens and locks the directory at `path`, creating it and its parents with mode 0700 if they are
+  // missing. Changes nothing in an existing one. Throws StoreError if the directory is inaccessible
+  // or is locked by another process.
   explicit DataDirectory(const std::string& path);
   virtual ~DataDirectory() = default;
   DataDirectory(const DataDirectory&) = delete;
@@ -107,9 +115,9 @@ class DataDirectory {
   // messages.
   const std::string& path() const { return path_; }
 
-  // Returns a warning for the operator if the directory's mode could not be restricted to 0700,
+  // Sets the directory's mode to 0700. If that fails, returns a warning for the operator, and
   // otherwise an empty string.
-  const std::string& warning() const { return warning_; }
+  std::string restrict_permissions();
 
   // Returns the progress of the thread that is loading the databases.
   LoadProgress& load_progress() const { return load_progress_; }
@@ -148,10 +156,6 @@ class DataDirectory {
 
  private:
   void open_or_create();
-  void acquire_lock();
-  void restrict_permissions();
-  // Returns true if the directory holds a node's data, or no files unrelated to graftd.
-  bool is_empty_or_initialized() const;
   // Opens a file without following a symbolic link. On failure, returns an invalid descriptor and
   // leaves errno set.
   FileDescriptor open_file(const std::string& name, int flags) const;
@@ -159,9 +163,7 @@ class DataDirectory {
 
   std::string path_;
   std::string real_path_;
-  std::string warning_;
   FileDescriptor directory_;
-  FileDescriptor lock_;
   mutable LoadProgress load_progress_;
 };
 

@@ -41,8 +41,8 @@
 //   client_events.hpp   reports operations to vizor for the linearizability check
 //
 // The remaining files are helpers for output (streams, output, quoting), the operating system
-// (system_info, log_reopen, loopback) and backups (backup_file). Man pages and shell completion are
-// in cmd/help.
+// (system_info, log_reopen, loopback) and files (input_file, private_file). Man pages and shell
+// completion are in cmd/help.
 //
 // Include this header only in source files, because CLI11 is slow to compile.
 namespace graftd::cli {

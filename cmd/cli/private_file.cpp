@@ -42,6 +42,11 @@ void PrivateFileWriter::write(std::string_view bytes) {
   }
 }
 
+const std::string& PrivateFileWriter::flush() {
+  check(std::fflush(file_) == 0);
+  return temp_path_;
+}
+
 void PrivateFileWriter::commit() {
   sync();
   check(std::rename(temp_path_.c_str(), path_.c_str()) == 0);

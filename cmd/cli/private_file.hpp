@@ -24,6 +24,8 @@ class PrivateFileWriter {
   // Appends `bytes`. Calls fsync after each MiB, because one large fsync at the end would stall the
   // log of a node on the same disk.
   void write(std::string_view bytes);
+  // Returns the path of the temporary file, after flushing what was written.
+  const std::string& flush();
   // Fsyncs the file and renames it to its final path. Call it at most once.
   void commit();
 

@@ -15,7 +15,6 @@ namespace graftd::client {
 namespace {
 
 constexpr std::uint16_t default_port = 11000;
-constexpr std::uint16_t default_etcd_port = 2379;
 constexpr Duration timeout_min = std::chrono::milliseconds(10);
 constexpr Duration timeout_max = std::chrono::hours(1);
 
@@ -23,7 +22,6 @@ constexpr Duration timeout_max = std::chrono::hours(1);
 struct Flags {
   Options options;
   std::string endpoints = "127.0.0.1:11000";
-  std::string etcd_endpoints;
 };
 
 Duration parse_interval(const std::string& flag, const std::string& text) {
@@ -211,11 +209,6 @@ void reject_conflicts(const Flags& flags) {
   }
   cli::require_certs_for("-endpoints", flags.endpoints, options.credentials.certs);
   cli::require_certs_for("-vizor", options.vizor_url, options.credentials.certs);
-  if (flags.etcd_endpoints.find("https://") != std::string::npos) {
-    throw cli::UsageError(
-        "-from: TLS connections to etcd are not supported; use an http:// address, or pass an etcd "
-        "snapshot to `graftd restore`");
-  }
   if (options.bench.api == bench::Api::etcd && options.bench.sessions) {
     throw cli::UsageError("-sessions cannot be used with -api etcd");
   }
@@ -231,9 +224,6 @@ Options validate(const Flags& flags, const cli::Invocation& invocation) {
   options.endpoints = cli::parse_endpoints("-endpoints", flags.endpoints, default_port);
   options.has_explicit_endpoints = client.count("--endpoints") > 0;
   options.has_explicit_timeout = client.count("--timeout") > 0;
-  if (!flags.etcd_endpoints.empty()) {
-    options.etcd_endpoints = cli::parse_endpoints("-from", flags.etcd_endpoints, default_etcd_port);
-  }
   reject_conflicts(flags);
   const std::vector<std::string> path = invocation.command.path();
   options.arguments.assign(path.begin() + std::ssize(client.path()), path.end());

@@ -153,20 +153,22 @@ cli::CommandSpec lease_spec() {
 }
 
 cli::CommandSpec snapshot_spec() {
-  return {.name = "snapshot",
-          .operands = "COMMAND FILE",
-          .summary = "save a backup of the store to a file, or inspect one",
-          .description =
-              "The backup is a consistent point-in-time copy, taken while the cluster keeps "
-              "serving requests. `graftd restore` creates a new cluster from it.",
-          .examples =
-              "graftd client snapshot save store.backup\n"
-              "graftd client snapshot inspect store.backup",
-          .commands = {{.name = "save", .operands = "FILE", .summary = "save a backup to FILE"},
-                       {.name = "inspect",
-                        .aliases = {"status"},
-                        .operands = "FILE",
-                        .summary = "verify a backup and print a summary"}}};
+  return {
+      .name = "snapshot",
+      .operands = "COMMAND FILE",
+      .summary = "save a backup of the store to a file, or inspect one",
+      .description =
+          "The backup is a consistent point-in-time copy, taken while the cluster keeps "
+          "serving requests. It is an etcd snapshot, from which `graftd restore` or etcd's etcdutl "
+          "creates a new cluster.",
+      .examples =
+          "graftd client snapshot save store.backup\n"
+          "graftd client snapshot inspect store.backup",
+      .commands = {{.name = "save", .operands = "FILE", .summary = "save a backup to FILE"},
+                   {.name = "inspect",
+                    .aliases = {"status"},
+                    .operands = "FILE",
+                    .summary = "verify a backup and print a summary"}}};
 }
 
 cli::CommandSpec check_spec() {

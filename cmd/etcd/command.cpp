@@ -52,7 +52,8 @@ Settings resolve_settings(Settings settings) {
 // The values are not logged, because they may be secrets.
 void log_unused_settings(const Settings& settings) {
   for (const auto& [name, value] : settings.given()) {
-    if (const Flag& flag = *find_flag(name); flag.handling == Handling::ignored) {
+    if (const Flag& flag = *find_flag(name);
+        flag.handling == Handling::ignored || flag.handling == Handling::refused_without_data) {
       logging::log_warning("ignoring etcd flag",
                            {{"flag", "--" + name}, {"detail", std::string(flag.help)}});
     }
@@ -66,6 +67,11 @@ int run_member(const Settings& command_line) {
   logging::initialize("etcd", logging::Level::info, logging::Format::json);
   try {
     const Settings settings = resolve_settings(command_line);
+    for (const node::Finding& finding : check_flags(settings)) {
+      if (finding.severity == node::Severity::error) {
+        throw cli::UsageError(finding.message);
+      }
+    }
     const node::Options options = translate(settings, cli::process_environment);
     logging::initialize(options.id.text, options.log_level, options.log_format);
     log_unused_settings(settings);
@@ -76,18 +82,38 @@ int run_member(const Settings& command_line) {
   }
 }
 
+int run_check(const Settings& command_line) {
+  logging::initialize("etcd", logging::Level::warn, logging::Format::text);
+  node::Findings findings;
+  try {
+    const Settings settings = resolve_settings(command_line);
+    findings = check_flags(settings);
+    for (const std::string& name : settings.unknown) {
+      findings.push_back({node::Severity::warning, name + " is ignored: etcd has no such setting"});
+    }
+    return node::run_preflight_checks(translate(settings, cli::process_environment), findings);
+  } catch (const std::exception& error) {
+    findings.push_back({node::Severity::error, cli::redact_url_credentials(error.what())});
+    node::print_findings("flags", findings, false);
+    return 1;
+  }
+}
+
 }  // namespace
 
 cli::Command& add_etcd_command(cli::Command& graftd) {
   return graftd.add_command(
       {.name = "etcd",
-       .operands = "[flags of etcd]",
+       .operands = "[check] [flags of etcd]",
        .summary = "run a member from etcd's flags, variables or YAML file",
        .description =
            "A binary or link named etcd runs this command. Each flag of etcd is honored, refused "
            "with the reason, or ignored with one log line; `graftd etcd --help` lists them. Every "
            "flag can also be set in the environment, such as ETCD_DATA_DIR. A setting of `graftd "
-           "node` that etcd lacks is read from its variable, such as GRAFTD_VIZOR.",
+           "node` that etcd lacks is read from its variable, such as GRAFTD_VIZOR.\n"
+           "The data directory may be that of a stopped etcd member. With `check` before the "
+           "flags, "
+           "the command only reports what would prevent that, and can run beside etcd.",
        .examples = "graftd etcd --name kv1 --data-dir /var/lib/etcd",
        .env_prefix = ""},
       [](const cli::Invocation& invocation) {
@@ -96,9 +122,10 @@ cli::Command& add_etcd_command(cli::Command& graftd) {
 }
 
 int run_etcd_command(const cli::Command& command, const std::vector<std::string>& arguments) {
+  const bool only_checks = !arguments.empty() && arguments.front() == "check";
   Settings settings;
   try {
-    settings = parse_command_line(arguments);
+    settings = parse_command_line({arguments.begin() + (only_checks ? 1 : 0), arguments.end()});
   } catch (const cli::UsageError& error) {
     std::cerr << "graftd etcd: " << cli::redact_url_credentials(error.what())
               << "\nTry: graftd etcd --help\n";
@@ -114,7 +141,7 @@ int run_etcd_command(const cli::Command& command, const std::vector<std::string>
         "etcd Version: {}\nImplemented by graftd {}\n", net::etcd_server_version, GRAFTD_VERSION);
     return 0;
   }
-  return run_member(settings);
+  return only_checks ? run_check(settings) : run_member(settings);
 }
 
 }  // namespace graftd::etcdmain

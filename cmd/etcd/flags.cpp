@@ -36,6 +36,8 @@ constexpr std::string_view ignored_by_etcd = "etcd ignores this flag too";
 constexpr Flag rows[] = {
     {"name", &FlagValues::name, "name of this member", "default"},
     {"data-dir", &FlagValues::data_dir, "data directory (default NAME.etcd)"},
+    {"wal-dir", &FlagValues::wal_dir, "where etcd has its log; graftd's is in the data directory"},
+    {"enable-v2", &FlagValues::enable_v2, "refuse etcd's data if it has keys of the v2 API"},
     {"config-file",
      &FlagValues::config_file,
      "YAML file that replaces all other flags and variables"},
@@ -164,18 +166,18 @@ constexpr Flag rows[] = {
     {"log-level", &FlagValues::log_level, "debug, info, warn, error, panic or fatal", "info"},
     {"log-format", &FlagValues::log_format, "json or console", "json"},
 
-    {"discovery", text, refused, no_discovery},
-    {"discovery-srv", text, refused, no_discovery},
-    {"discovery-srv-name", text, refused, no_discovery},
-    {"discovery-endpoints", text, refused, no_discovery},
-    {"discovery-token", text, refused, no_discovery},
     {"proxy", text, refused, "graftd has no proxy mode; use a load balancer", "off"},
-    {"wal-dir", text, refused, "the log is in the data directory; put --data-dir on that disk"},
     {"host-whitelist",
      text,
      refused,
      "graftd does not filter requests by their Host header; use TLS or a proxy",
      "*"},
+
+    {"discovery", text, refused_without_data, no_discovery},
+    {"discovery-srv", text, refused_without_data, no_discovery},
+    {"discovery-srv-name", text, refused_without_data, no_discovery},
+    {"discovery-endpoints", text, refused_without_data, no_discovery},
+    {"discovery-token", text, refused_without_data, no_discovery},
 
     {"snapshot-count", integer, ignored, own_storage},
     {"max-snapshots", integer, ignored, own_storage},
@@ -226,7 +228,6 @@ constexpr Flag rows[] = {
     {"[experimental-]distributed-tracing-service-name", text, ignored, no_tracing},
     {"[experimental-]distributed-tracing-instance-id", text, ignored, no_tracing},
     {"[experimental-]distributed-tracing-sampling-rate", integer, ignored, no_tracing},
-    {"enable-v2", boolean, ignored, only_v3},
     {"experimental-enable-v2v3", text, ignored, only_v3},
     {"v2-deprecation", text, ignored, only_v3},
     {"[experimental-]downgrade-check-time", duration, ignored, only_v3},
@@ -293,13 +294,17 @@ const Flag* find_flag(std::string_view name) {
 }
 
 std::string flags_help() {
-  constexpr std::array<std::string_view, 3> titles = {"Honored", "Refused", "Ignored"};
+  constexpr std::array<std::string_view, 4> titles = {
+      "Honored flags",
+      "Refused flags",
+      "Flags that are refused for an empty data directory",
+      "Ignored flags"};
   std::string help;
   std::optional<Handling> section;
   for (const Flag& flag : table::rows) {
     if (section != flag.handling) {
       section = flag.handling;
-      help += fmt::format("\n{} flags:\n", titles.at(static_cast<std::size_t>(flag.handling)));
+      help += fmt::format("\n{}:\n", titles.at(static_cast<std::size_t>(flag.handling)));
     }
     help += fmt::format("  --{}", flag.pattern);
     if (!flag.default_value.empty()) {

@@ -34,6 +34,8 @@ using Urls = std::vector<std::string>;
 struct FlagValues : node::TlsFlags {
   std::string name;
   std::string data_dir;
+  std::string wal_dir;
+  bool enable_v2 = false;
   std::string config_file;
   bool version = false;
   Urls listen_client_urls;
@@ -78,7 +80,12 @@ using Field = std::variant<std::string FlagValues::*,
                            Urls FlagValues::*>;
 
 // The way in which graftd treats a flag that is set.
-enum class Handling : std::uint8_t { honored, refused, ignored };
+enum class Handling : std::uint8_t {
+  honored,
+  refused,
+  refused_without_data,  // With data, etcd ignores the flag too.
+  ignored,
+};
 
 // One flag of etcd.
 struct Flag {

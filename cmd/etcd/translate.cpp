@@ -11,6 +11,8 @@
 #include "core/kv/quota.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/tls/files.hpp"
+#include "store/data_directory.hpp"
+#include "store/etcd/fence.hpp"
 
 #include <fmt/core.h>
 
@@ -29,24 +31,33 @@ using namespace std::chrono_literals;
 using Listeners = std::vector<net::ListenAddress>;
 using UrlsField = Urls FlagValues::*;
 
-void reject_refused_flags(const Settings& settings) {
-  for (const auto& [name, value] : settings.given()) {
-    const Flag& flag = *find_flag(name);
-    if (flag.handling == Handling::refused && value != flag.default_value) {
-      throw cli::UsageError(fmt::format("--{} is not supported: {}", name, flag.help));
-    }
-  }
+std::string data_directory_of(const Settings& settings) {
+  return settings.has(&Settings::data_dir) ? settings.data_dir : settings.name + ".etcd";
+}
+
+// graftd's fence has the name of etcd's database.
+bool has_data(const Settings& settings) {
+  std::error_code ignored;
+  return std::filesystem::exists(
+      store::member_directory(data_directory_of(settings)) + "/" + store::etcd::database_file,
+      ignored);
 }
 
 void set_identity(const Settings& settings, node::Options& options) {
   options.id = {settings.name};
   node::validate_etcd_name("--name", options.id.text);
-  const std::string directory =
-      settings.has(&Settings::data_dir) ? settings.data_dir : options.id.text + ".etcd";
-  // etcd follows a symbolic link, which a node would reject.
-  std::error_code error;
-  const std::filesystem::path resolved = std::filesystem::canonical(directory, error);
-  options.data_directory = error ? directory : resolved.string();
+  options.data_directory = data_directory_of(settings);
+  options.etcd_wal_directory = settings.wal_dir;
+  options.etcd_serves_v2 = settings.enable_v2;
+  if (!settings.wal_dir.empty()) {
+    options.warnings.emplace_back(
+        "--wal-dir: graftd only reads etcd's log there, and keeps its own in the data directory; "
+        "empty that "
+        "directory before you restore a snapshot for etcd");
+  }
+  if (settings.enable_v2) {
+    options.warnings.emplace_back("--enable-v2: graftd serves only the v3 API");
+  }
 }
 
 bool has_ipv6() {
@@ -372,7 +383,9 @@ void read_graftd_variables(const cli::Environment& environment, node::Options& o
 
 // The scripts of Bitnami's image act on these variables. Without the scripts, the store would be
 // open or empty although the operator requested the opposite.
-void reject_bitnami_variables(const cli::Environment& environment, const node::Options& options) {
+void reject_bitnami_variables(const Settings& settings,
+                              const cli::Environment& environment,
+                              const node::Options& options) {
   const bool is_exposed = std::ranges::any_of(options.http_listen, [&](const auto& listen) {
     return !node::is_local_listener(listen) && (listen.plaintext || options.client_tls.ca.empty());
   });
@@ -386,9 +399,7 @@ void reject_bitnami_variables(const cli::Environment& environment, const node::O
     }
   }
   const std::string restores = to_lowercase(environment("ETCD_START_FROM_SNAPSHOT").value_or(""));
-  if (std::error_code ignored;
-      (restores == "yes" || restores == "true" || restores == "1") &&
-      !std::filesystem::exists(options.data_directory + "/identity", ignored)) {
+  if ((restores == "yes" || restores == "true" || restores == "1") && !has_data(settings)) {
     throw cli::UsageError(
         fmt::format("ETCD_START_FROM_SNAPSHOT is not supported: only Bitnami's scripts act on it, "
                     "so the store would be empty; first run `graftd restore -id {} SNAPSHOT {}`",
@@ -399,8 +410,23 @@ void reject_bitnami_variables(const cli::Environment& environment, const node::O
 
 }  // namespace
 
+node::Findings check_flags(const Settings& settings) {
+  node::Findings findings;
+  for (const auto& [name, value] : settings.given()) {
+    const Flag& flag = *find_flag(name);
+    const bool is_about_first_start = flag.handling == Handling::refused_without_data;
+    if (flag.handling == Handling::ignored || (is_about_first_start && has_data(settings))) {
+      findings.push_back(
+          {node::Severity::warning, fmt::format("--{} is ignored: {}", name, flag.help)});
+    } else if (flag.handling != Handling::honored && value != flag.default_value) {
+      findings.push_back(
+          {node::Severity::error, fmt::format("--{} is not supported: {}", name, flag.help)});
+    }
+  }
+  return findings;
+}
+
 node::Options translate(const Settings& settings, const cli::Environment& environment) {
-  reject_refused_flags(settings);
   node::Options options;
   options.policy = node::etcd_policy;
   set_identity(settings, options);
@@ -412,7 +438,7 @@ node::Options translate(const Settings& settings, const cli::Environment& enviro
   set_observability(settings, options);
   read_graftd_variables(environment, options);
   set_sizes(settings, options);
-  reject_bitnami_variables(environment, options);
+  reject_bitnami_variables(settings, environment, options);
   return options;
 }
 

@@ -61,9 +61,10 @@ NodeId choose_node_id(const Options& options, store::DataDirectory& directory) {
   if (options.id.text.empty()) {
     return store::log::LogStore::stored_node_id(directory);
   }
-  const formation::Record::Stage stage = read_record(directory).stage;
-  if (!options.policy.prefers_stored_id || stage == formation::Record::Stage::discarding ||
-      stage == formation::Record::Stage::restoring || !store::log::LogStore::exists(directory)) {
+  const formation::Record record = read_record(directory);
+  if (!options.policy.prefers_stored_id || record.has_obsolete_store() ||
+      record.stage == formation::Record::Stage::restoring ||
+      !store::log::LogStore::exists(directory)) {
     return options.id;
   }
   NodeId stored = store::log::LogStore::stored_node_id(directory);
@@ -84,24 +85,15 @@ int run_node(const Options& initial_options) {
   for (const std::string& warning : initial_options.warnings) {
     report_command_problem(logging::Level::warn, "configuration problem", warning);
   }
-  if (has_etcd_data(initial_options.data_directory)) {
-    report_command_problem(logging::Level::error,
-                           "cannot run node",
-                           etcd_data_message(initial_options.data_directory));
-    // The steps are plain text in every log format, so that the commands can be copied.
-    std::cerr << migration_steps(initial_options) << "\n";
-    return 1;
-  }
   try {
     const std::string unrelated_files = unrelated_files_message(initial_options.data_directory);
-    store::DataDirectory directory(initial_options.data_directory);
+    reject_member_directory(initial_options);
+    store::DataDirectory directory(initial_options.member_directory());
     Options options = initial_options;
     options.id = choose_node_id(options, directory);
     logging::initialize(options.id.text, options.log_level, options.log_format);
-    for (const std::string& warning : {unrelated_files, directory.warning()}) {
-      if (!warning.empty()) {
-        logging::log_warning("data directory problem", {{"detail", warning}});
-      }
+    if (!unrelated_files.empty()) {
+      logging::log_warning("data directory problem", {{"detail", unrelated_files}});
     }
     raise_fd_limit(options);
     load_certificates(options);

@@ -20,6 +20,7 @@
 #include "net/tls/certificates.hpp"
 #include "net/url_userinfo.hpp"
 #include "store/data_directory.hpp"
+#include "store/etcd/fence.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -165,30 +166,77 @@ std::string format_latency(Duration duration) {
   return fmt::format("{}.{} ms", tenths / 10, tenths % 10);
 }
 
-bool is_in_use(const std::string& directory) {
-  const store::FileDescriptor lock(open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
-  return lock && flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+// The files of a running etcd can change while they are read.
+Findings check_etcd_directory(const Options& options, const std::string& database) {
+  constexpr int attempts_max = 3;
+  const EtcdDirectory directory(options, database);
+  Findings findings;
+  const auto add = [&](Severity severity, const std::vector<std::string>& messages) {
+    for (const std::string& message : messages) {
+      findings.push_back({severity, message});
+    }
+  };
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    try {
+      const EtcdDirectory::Contents contents = directory.read();
+      add(Severity::ok, {options.data_directory + " has etcd's " + contents.description});
+      add(Severity::error, contents.refusals);
+      add(Severity::warning, contents.warnings);
+      if (!contents.obstacle.empty()) {
+        add(Severity::error, {contents.obstacle});
+      } else if (contents.refusals.empty()) {
+        add(Severity::ok,
+            {directory.is_in_use()
+                 ? "the data fits the memory and the disk; that is an estimate, because etcd is "
+                   "running and its last writes were not replayed"
+                 : "the data fits the memory and the disk, and converts exactly"});
+      }
+      return findings;
+    } catch (const std::runtime_error&) {
+      if (!directory.is_in_use()) {
+        throw;
+      }
+    }
+  }
+  std::error_code ignored;
+  const std::uint64_t bytes = files::file_size(database, ignored);
+  add(Severity::warning,
+      {fmt::format(
+          "etcd's files could not be read while it runs, so v2 keys and alarms are unknown, and "
+          "the data "
+          "is estimated at {} from the size of its database; check again when etcd is less busy",
+          format_bytes(bytes))});
+  add(Severity::warning, find_size_problems(options, {bytes, bytes}));
+  return findings;
 }
 
-// Opens the existing data directory as a node would, then restores its permissions and removes a
-// newly created lock file. Returns the error message, or an empty string if a node could start.
-std::string dry_run_open(const Options& options) {
-  const files::path path = options.data_directory;
-  std::error_code ignored;
-  const bool had_lock = files::exists(path / "lock", ignored);
-  const files::perms permissions = files::status(path, ignored).permissions();
-  std::string store_error;
+// Examines the data directory as a node would. Returns nothing unless it has etcd's data or a
+// problem.
+Findings check_contents(const Options& options) {
   try {
-    store::DataDirectory directory(path);
-    check_store(options, directory);
+    reject_member_directory(options);
+    std::optional<store::DataDirectory> directory;
+    if (std::error_code ignored; files::exists(options.member_directory(), ignored)) {
+      directory.emplace(options.member_directory());
+    }
+    const std::string database =
+        find_etcd_database(options, directory ? read_record(*directory) : formation::Record{});
+    if (!database.empty()) {
+      return check_etcd_directory(options, database);
+    }
+    if (directory) {
+      check_store(options, *directory);
+    }
+    return {};
   } catch (const std::runtime_error& error) {
-    store_error = error.what();
+    return {{Severity::error, error.what()}};
   }
-  if (!had_lock) {
-    files::remove(path / "lock", ignored);
-  }
-  files::permissions(path, permissions, ignored);
-  return store_error;
+}
+
+bool has_running_etcd(const Options& options) {
+  const std::string database = options.member_directory() + "/" + store::etcd::database_file;
+  const store::FileDescriptor lock(open(database.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  return lock && flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 Finding check_free_space(const std::string& directory, std::uint64_t reserve_bytes) {
@@ -554,17 +602,20 @@ Findings check_events(const Options& options) {
   return findings;
 }
 
-int run_preflight_checks(const Options& options) {
-  const auto print_finding = options.json ? print_json : print_text;
-  bool passed = true;
-  for (const std::string& warning : options.warnings) {
-    print_finding("flags", {Severity::warning, warning});
+bool print_findings(std::string_view check_name, const Findings& findings, bool as_json) {
+  for (const Finding& finding : findings) {
+    (as_json ? print_json : print_text)(check_name, finding);
   }
+  return std::ranges::count(findings, Severity::error, &Finding::severity) == 0;
+}
+
+int run_preflight_checks(const Options& options, Findings flag_findings) {
+  for (const std::string& warning : options.warnings) {
+    flag_findings.push_back({Severity::warning, warning});
+  }
+  bool passed = print_findings("flags", flag_findings, options.json);
   for (const Check& check : preflight_checks) {
-    for (const Finding& finding : check.run(options)) {
-      print_finding(check.name, finding);
-      passed = passed && finding.severity != Severity::error;
-    }
+    passed = print_findings(check.name, check.run(options), options.json) && passed;
   }
   return passed ? 0 : 1;
 }
@@ -573,10 +624,8 @@ std::string unrelated_files_message(const std::string& directory) {
   constexpr std::size_t listed_max = 3;
   constexpr std::size_t counted_max = 1000;  // Counting more would take too long.
   std::error_code error;
-  for (const char* store_file : {"identity", "raft.db"}) {
-    if (files::exists(files::path(directory) / store_file, error)) {
-      return "";
-    }
+  if (!files::is_empty(store::member_directory(directory), error) && !error) {
+    return "";
   }
   error.clear();
   std::vector<std::string> names;
@@ -584,8 +633,8 @@ std::string unrelated_files_message(const std::string& directory) {
        !error && entry != end && names.size() < counted_max;
        entry.increment(error)) {
     const std::string name = entry->path().filename().string();
-    // A file system creates "lost+found", and a node that failed to start leaves its own files.
-    if (name != "lost+found" && name != "lock" && name != record_file) {
+    // A file system creates "lost+found", and a node that failed to start leaves "member".
+    if (name != "lost+found" && name != "member") {
       names.push_back(name);
     }
   }
@@ -621,23 +670,16 @@ Findings check_directory(const Options& options) {
                          exists ? "use " + path : fmt::format("create {} in {}", path, existing),
                          std::generic_category().message(errno))}};
   }
-  if (has_etcd_data(path)) {
-    return {{Severity::error, etcd_data_message(path) + "\n" + migration_steps(options)}};
-  }
-  if (exists && is_in_use(path)) {
-    return {{Severity::error,
-             fmt::format("another process is using {}; is this node already running?", path)}};
-  }
-  if (const std::string store_error = exists ? dry_run_open(options) : ""; !store_error.empty()) {
-    return {{Severity::error, store_error}};
+  if (Findings findings = check_contents(options); !findings.empty()) {
+    return findings;
   }
   if (const std::string unrelated_files = unrelated_files_message(path); !unrelated_files.empty()) {
     return {{Severity::warning, unrelated_files},
             check_free_space(existing, options.replica.disk_reserve)};
   }
-  const char* state = !exists                                      ? " will be created"
-                      : files::exists(path + "/identity", ignored) ? " contains a node's data"
-                                                                   : " can be used";
+  const char* state = !exists                                       ? " will be created"
+                      : has_store_files(options.member_directory()) ? " contains a node's data"
+                                                                    : " can be used";
   return {{Severity::ok, path + state}, check_free_space(existing, options.replica.disk_reserve)};
 }
 
@@ -697,24 +739,30 @@ Findings check_disk(const Options& options) {
 }
 
 Findings check_addresses(const Options& options) {
-  Findings findings = {check_advertised_address("-raddr", options.raft_advertised, options)};
+  Findings findings = {
+      check_advertised_address(options.name_of(Setting::raddr), options.raft_advertised, options)};
   if (options.http_advertised.host != options.raft_advertised.host) {
-    findings.push_back(check_advertised_address("-haddr", options.http_advertised, options));
+    findings.push_back(check_advertised_address(
+        options.name_of(Setting::haddr), options.http_advertised, options));
   }
   return findings;
 }
 
 Findings check_ports(const Options& options) {
+  if (has_running_etcd(options)) {
+    return {{Severity::ok, "not checked, because etcd is running"}};
+  }
   Findings findings;
-  const auto check_all = [&](const char* flag, const std::vector<net::ListenAddress>& addresses) {
+  const auto check_all = [&](const std::string& flag,
+                             const std::vector<net::ListenAddress>& addresses) {
     for (const net::ListenAddress& listen : addresses) {
       if (listen.path.empty()) {
         findings.push_back(check_port(flag, listen.address));
       }
     }
   };
-  check_all("-haddr", options.http_listen);
-  check_all("-raddr", options.raft_listen);
+  check_all(options.name_of(Setting::haddr), options.http_listen);
+  check_all(options.name_of(Setting::raddr), options.raft_listen);
   check_all("-listen-metrics", options.metrics_listen);
   return findings;
 }
@@ -737,9 +785,7 @@ Findings check_members(const Options& options) {
     findings.push_back(
         {Severity::error, "no -join address passed the check, so this node may be unable to join"});
   }
-  std::error_code ignored;
-  const bool is_member = std::filesystem::exists(options.data_directory + "/identity", ignored);
-  if (any_reachable && !is_member) {
+  if (any_reachable && !has_store_files(options.member_directory())) {
     check_member_conflicts(options, findings);
   }
   return findings;

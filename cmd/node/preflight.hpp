@@ -7,10 +7,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
-// `graftd node check`: finds problems that would keep a node from starting or working on this
-// machine. Each check_*() function examines one aspect, may block, and leaves no files behind.
+// `graftd node check` and `graftd etcd check`: find problems that would keep a node from starting
+// or working on this machine. Each check_*() function examines one aspect, may block, and leaves no
+// files behind.
 namespace graftd::node {
 
 // How serious the result of a preflight check is. Only `error` makes `graftd node check` fail.
@@ -36,7 +38,8 @@ Findings check_ports(const Options& options);
 // credentials, which later checks use to contact other nodes.
 Findings check_certificates(const Options& options);
 // Checks the data directory: its permissions, that no other process has locked it, that a node
-// could start on its contents, and the free disk space.
+// could start on its contents, and the free disk space. Of etcd's data, even while etcd runs,
+// checks that it can be converted.
 Findings check_directory(const Options& options);
 // Returns a warning if `directory` contains other files but no node data, which suggests a wrong
 // path such as a home directory. Returns an empty string otherwise, or if the directory cannot be
@@ -71,8 +74,12 @@ std::optional<std::vector<Duration>> measure_fsync_latencies(const std::string& 
 // warning if the maximum does or if the median exceeds 10 ms. Requires: `latencies` is not empty.
 Finding evaluate_fsync_latencies(std::vector<Duration> latencies, Duration election_timeout);
 
-// Runs all preflight checks and prints one line per finding to standard output. Returns the exit
+// Prints one line per finding to standard output. Returns false if one is an error.
+bool print_findings(std::string_view check_name, const Findings& findings, bool as_json);
+
+// Runs all preflight checks and prints one line per finding to standard output, beginning with
+// `flag_findings`. Returns the exit
 // code: 1 if any finding is an error, otherwise 0.
-int run_preflight_checks(const Options& options);
+int run_preflight_checks(const Options& options, Findings flag_findings = {});
 
 }  // namespace graftd::node

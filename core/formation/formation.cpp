@@ -43,6 +43,9 @@ std::vector<Endpoint> endpoints_of(const Configuration& configuration, const Nod
 Formation::Formation(Settings settings, Record record)
     : settings_(std::move(settings)), record_(std::move(record)) {
   ensure(record_.stage != Record::Stage::restoring, "a node does not start on a partial restore");
+  if (record_.stage == Record::Stage::converting) {
+    record_ = {.stage = Record::Stage::converting};
+  }
   record_.has_forced = record_.has_forced && settings_.force;
   for (const auto* members : {&settings_.members, &record_.backup_members}) {
     std::ranges::transform(*members, std::back_inserter(known_names_), &UnstartedMember::name);
@@ -54,6 +57,10 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   surveyed_at_ = now;
   if (!searching_since_) {
     searching_since_ = hopeful_at_ = now;
+  }
+  if (view.etcd) {
+    etcd_members_ = etcd_members_.empty() ? view.etcd->members : etcd_members_;
+    return {.endpoints = etcd_endpoints(*view.etcd), .timeout = survey_timeout};
   }
   // While it catches up, a node passes through configurations from before it was added.
   const bool is_listed = lists_store(view.configuration, view);
@@ -94,12 +101,14 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
   // A dialer proves nothing by its handshake, but its cluster may really list this node.
   Reports reports = all_reports;
   std::erase_if(reports, [&](const Report& other) {
-    return is_dialer(other.endpoint) && !other.configuration.contains(settings_.name) &&
-           last_rule_ != Rule::join;
+    return !view.etcd && is_dialer(other.endpoint) &&
+           !other.configuration.contains(settings_.name) && last_rule_ != Rule::join;
   });
   const bool wants_force = settings_.force && !view.is_running;
   Decision decision{Rule::run};
-  if (wants_force && !view.has_data) {
+  if (view.etcd) {
+    decision = confirm(now, decide_as_etcd_member(now, view, reports));
+  } else if (wants_force && !view.has_data) {
     decision = {Rule::nothing_to_force};
   } else if (view.is_running || (view.has_data && (!is_restored() || wants_force))) {
     decision = confirm(now, decide_as_member(view, reports));
@@ -133,7 +142,7 @@ Decision Formation::confirm(Instant now, Decision decision) {
 void Formation::apply(Instant now, const View& view, const Decision& decision) {
   const Report& evidence = decision.evidence;
   const Action action = decision.action();
-  if (!view.has_data && settings_.may_create && evidence.is_established &&
+  if (!view.has_data && !view.etcd && settings_.may_create && evidence.is_established &&
       evidence.configuration.contains(settings_.name) && record_.lineage.backup_id == 0) {
     // The members stop dialing this node if it is removed, while its supervisor keeps restarting
     // it.
@@ -148,10 +157,13 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     known_members_ = {};
     was_listed_ = false;
     hopeful_at_ = now;
+  } else if (action == Action::fence) {
+    record_ = make_conversion_record(*view.etcd);
   } else if (action == Action::prepare) {
+    record_.stage = Record::Stage::ordinary;  // A node with etcd's data gives that up.
     record_.has_seen_cluster = evidence.is_established;
   } else if (action == Action::create) {
-    record_.created_here = !is_restored();
+    record_.created_here = !is_restored() && !view.etcd;
     record_.has_seen_cluster = false;
     record_.lineage.admits_any_copy =
         is_restored() && settings_.members.size() == 1 && record_.backup_members.empty();
@@ -219,8 +231,9 @@ Report Formation::report(const View& view) const {
       }
     }
     own.listed_as = settings_.listed_as;
-    own.can_create = can_create() && !own.is_starting;
+    own.can_create = can_create() && !own.is_starting && !view.etcd;
     own.candidate = candidate_;
+    own.etcd = view.etcd;
     return own;
   }
   own.cluster = view.cluster;
@@ -250,6 +263,11 @@ bool Formation::admits(const View& view, const Query& query, bool is_sender_trus
 Query Formation::join_query(const Decision& decision, kv::JoinRequest self) const {
   self.member_id = decision.member_id;
   self.add_only = true;
+  const auto& places = decision.evidence.configuration.unstarted;
+  if (const auto place = places.find(record_.etcd_member_id);
+      place != places.end() && !place->second.peer_urls.empty()) {
+    self.raft_address = address_of_url(place->second.peer_urls.front());  // The flags may be stale.
+  }
   return {.join = std::move(self),
           .cluster = decision.evidence.cluster,
           .backup_id = record_.lineage.backup_id};

@@ -29,6 +29,11 @@
 // Data from elsewhere enters as a store in Record::Stage::restored. Such a node is a newcomer that
 // is preferred as the candidate. The others give up their copies and receive the candidate's.
 //
+// The directories of stopped etcd members are no copies: only the most advanced log has every
+// acknowledged write. Its node converts it once all voters have named that node and have *fenced*
+// their directories, so that etcd cannot go on beside the new cluster. Until a replica runs, each
+// start begins again from etcd's files.
+//
 // The class performs no I/O and reads no clock. Not thread-safe.
 
 #include "core/formation/record.hpp"
@@ -82,6 +87,7 @@ struct Decision {
   Report evidence{};  // The report that the rule rests on, if there is one.
   // With Rule::join, the reserved place to claim. With Rule::lost_data, the member that has it.
   std::uint64_t member_id = 0;
+  std::vector<std::string> missing{};  // With Rule::await_etcd_members, the voters to wait for.
 
   Action action() const { return info_of(rule).action; }
 };
@@ -90,7 +96,7 @@ struct Decision {
 class Formation {
  public:
   // `record` is the stored one. Requires: its stage is not `restoring`, and the store has been
-  // deleted if the stage is `discarding`.
+  // deleted if Record::has_obsolete_store().
   Formation(Settings settings, Record record);
 
   // Returns whom to ask, and what, before the next decide(). There are no endpoints while a running
@@ -148,6 +154,14 @@ class Formation {
   Decision elect(Instant now, const View& view, Reports reports);
   bool can_create() const;
 
+  // etcd_member.cpp
+  Decision decide_as_etcd_member(Instant now, const View& view, const Reports& reports);
+  Decision enter_converted(const View& view, const Report& cluster) const;
+  Decision compare_logs(Instant now, const View& view, Reports reports);
+  Record make_conversion_record(const EtcdLog& own) const;
+  bool is_fenced(const View& view) const;
+  std::vector<Endpoint> etcd_endpoints(const EtcdLog& own) const;
+
   // member.cpp
   Decision decide_as_member(const View& view, const Reports& reports) const;
   std::optional<Decision> check_replaced(const View& view, const Reports& reports) const;
@@ -179,6 +193,8 @@ class Formation {
   std::set<Endpoint> rivals_;
   std::string candidate_;
   Instant candidate_seen_at_;
+  std::map<std::uint64_t, UnstartedMember> etcd_members_;  // Those of the most advanced log.
+  std::optional<Report> mixed_source_;                     // Kept, because that member exits too.
   std::optional<Instant> searching_since_;
   Instant surveyed_at_;
   Instant hopeful_at_;  // When waiting last had a prospect of success.

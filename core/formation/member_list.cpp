@@ -21,10 +21,18 @@ bool includes(const std::vector<UnstartedMember>& members, const UnstartedMember
 
 }  // namespace
 
-// etcd ignores its member list once it has data, so the list of a migrated member may be stale. The
+// etcd ignores its member list once it has data, so the list of a restored member may be stale. The
 // members of the backup are the same in every restored copy.
 void Formation::adopt_backup_members() {
   std::vector<UnstartedMember> backup = record_.backup_members;
+  if (record_.etcd_member_id != 0) {
+    return;
+  }
+  if (record_.has_chosen_members &&
+      std::ranges::count(backup, settings_.listed_as, &UnstartedMember::name) > 0) {
+    settings_.members = std::move(backup);
+    return;
+  }
   const UnstartedMember* own = own_entry();
   // A single member must not create a cluster alone if its list has further ones.
   if (backup.size() < 2 || own == nullptr) {
@@ -37,7 +45,7 @@ void Formation::adopt_backup_members() {
     defers_to_backup_members_ = 2 * listed > std::ssize(backup);
     return;
   }
-  // The migration may turn peer TLS on or off.
+  // The restore may turn peer TLS on or off.
   const std::string scheme = own->peer_urls.front().substr(0, own->peer_urls.front().find(':'));
   for (UnstartedMember& member : backup) {
     for (std::string& url : member.peer_urls) {
@@ -68,6 +76,11 @@ std::uint64_t Formation::listed_member_id(const std::string& name) const {
 
 std::vector<Endpoint> Formation::configured_endpoints() const {
   std::vector<Endpoint> endpoints = settings_.join;
+  if (record_.etcd_member_id != 0) {
+    for (const UnstartedMember& member : record_.backup_members) {
+      endpoints.push_back({address_of_url(member.peer_urls.front())});
+    }
+  }
   for (const UnstartedMember& member : settings_.members) {
     if (member.name == settings_.listed_as) {
       continue;
@@ -84,6 +97,9 @@ std::vector<Endpoint> Formation::configured_endpoints() const {
 
 // Returns the ID of the started or unstarted member that is meant to be this node, or 0.
 std::uint64_t Formation::find_place(const Configuration& configuration) const {
+  if (const std::uint64_t id = record_.etcd_member_id; id != 0) {
+    return configuration.unstarted.contains(id) || configuration.find_name(id) != nullptr ? id : 0;
+  }
   if (const UnstartedMember* own = own_entry()) {
     if (const std::uint64_t id = listed_member_id(own->name);
         configuration.unstarted.contains(id)) {
@@ -100,10 +116,16 @@ std::uint64_t Formation::find_place(const Configuration& configuration) const {
 
 Configuration Formation::first_configuration(Member self, const HashKey& hash_key) const {
   Configuration first{.members = {}, .hash_key = hash_key};
-  for (const UnstartedMember& member : settings_.members) {
-    first.unstarted[listed_member_id(member.name)] = member;
+  if (record_.etcd_member_id != 0) {
+    first.unstarted = etcd_members_;
+    self.member_id = record_.etcd_member_id;
+    self.raft_address = address_of_url(etcd_members_.at(self.member_id).peer_urls.front());
+  } else {
+    for (const UnstartedMember& member : settings_.members) {
+      first.unstarted[listed_member_id(member.name)] = member;
+    }
+    self.member_id = listed_member_id(settings_.listed_as);
   }
-  self.member_id = listed_member_id(settings_.listed_as);
   self.peer_urls = first.unstarted.extract(self.member_id).mapped().peer_urls;
   first.members[settings_.name] = std::move(self);
   first.is_forming = first.awaits_voters();

@@ -152,7 +152,7 @@ void Formation::update_rivals(const Reports& reports) {
         other.voters, [&](const std::string& name) { return !fellows.contains(name); }));
     const bool may_win_with_other_list =
         other.can_create && other.list_id != own.list_id && is_majority(strangers, other.voters);
-    if (other.is_established || other.is_current || may_win_with_other_list) {
+    if (other.is_established || other.is_current || may_win_with_other_list || other.etcd) {
       rivals_.insert(other.endpoint);
     } else if (!other.is_starting) {
       rivals_.erase(other.endpoint);
@@ -163,7 +163,11 @@ void Formation::update_rivals(const Reports& reports) {
 Decision Formation::elect(Instant now, const View& view, Reports reports) {
   if (!rivals_.empty()) {
     candidate_.clear();
-    return {Rule::await_rival, {.node = {}, .endpoint = *rivals_.begin()}};
+    const auto rival = std::ranges::find(reports, *rivals_.begin(), &Report::endpoint);
+    return {Rule::await_rival,
+            {.node = {},
+             .etcd = rival != reports.end() ? rival->etcd : std::nullopt,
+             .endpoint = *rivals_.begin()}};
   }
   if (surveyed_at_ - *searching_since_ < listen_period) {
     return {Rule::listen};

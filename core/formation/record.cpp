@@ -36,13 +36,17 @@ void write_lineage(ByteWriter& out, const Lineage& lineage) {
   write_urls(out, lineage.admitted);
   out.boolean(lineage.admits_any_copy);
   write_clusters(out, lineage.forced_from);
+  out.varint(lineage.etcd_term.value);
+  out.varint(lineage.etcd_index.value);
 }
 
 Lineage read_lineage(ByteReader& in) {
   return {.backup_id = in.fixed64(),
           .admitted = read_urls(in),
           .admits_any_copy = in.boolean(),
-          .forced_from = read_clusters(in)};
+          .forced_from = read_clusters(in),
+          .etcd_term = {in.varint()},
+          .etcd_index = {in.varint()}};
 }
 
 std::string encode_record(const Record& record) {
@@ -55,6 +59,8 @@ std::string encode_record(const Record& record) {
   out.boolean(record.is_forcing);
   write_clusters(out, record.outlived);
   write_lineage(out, record.lineage);
+  out.boolean(record.has_chosen_members);
+  out.fixed64(record.etcd_member_id);
   out.varint(record.backup_members.size());
   for (const UnstartedMember& member : record.backup_members) {
     write_unstarted_member(out, member);
@@ -71,13 +77,15 @@ std::optional<Record> decode_record(std::string_view bytes) {
                 .has_forced = in.boolean(),
                 .is_forcing = in.boolean(),
                 .outlived = read_clusters(in),
-                .lineage = read_lineage(in)};
+                .lineage = read_lineage(in),
+                .has_chosen_members = in.boolean(),
+                .etcd_member_id = in.fixed64()};
   record.backup_members.resize(in.list_size(3));
   for (UnstartedMember& member : record.backup_members) {
     member = read_unstarted_member(in);
   }
   // The comparison verifies the checksum.
-  const bool is_valid = in.ok() && record.stage <= Record::Stage::diverged &&
+  const bool is_valid = in.ok() && record.stage <= Record::Stage::converting &&
                         encode_record(record) == bytes &&
                         (!record.is_forcing || !record.lineage.forced_from.empty());
   return is_valid ? std::optional(record) : std::nullopt;

@@ -13,12 +13,15 @@ namespace graftd::formation {
 
 // Where the data of a cluster came from. A joining node copies this from a member.
 struct Lineage {
-  std::uint64_t backup_id = 0;  // The backup that the cluster was restored from, or 0.
+  // The backup that the cluster was restored from, or EtcdLog::source_id, or 0.
+  std::uint64_t backup_id = 0;
   // A node that was restored from that backup may join without a reserved place if it is named in
   // `admitted`, or if `admits_any_copy` is set because nothing names the cluster's members.
   std::vector<std::string> admitted{};
   bool admits_any_copy = false;
   std::vector<ClusterId> forced_from{};  // The clusters that a force has replaced, oldest first.
+  Term etcd_term{};                      // The last entry of the etcd log that was converted, or 0.
+  Index etcd_index{};
   bool operator==(const Lineage&) const = default;
 
   // Returns true if the node `name`, which was restored from `its_backup_id`, may join.
@@ -35,6 +38,7 @@ struct Record {
     restored,    // The store is a backup on which no replica has run yet.
     discarding,  // The store is being deleted. Finish that instead of opening it.
     diverged,    // The store has committed entries that its cluster has lost.
+    converting,  // etcd's files still have the data. A store is incomplete, and must be deleted.
   };
 
   Stage stage = Stage::ordinary;
@@ -46,9 +50,16 @@ struct Record {
   bool is_forcing = false;
   std::vector<ClusterId> outlived{};  // Forced copies beside which this cluster has had a leader.
   Lineage lineage{};
-  // The members that the restored backup names, sorted by name; empty if it names none.
+  // The members that the restored backup or etcd's log names; empty if it names none.
   std::vector<UnstartedMember> backup_members{};
+  bool has_chosen_members = false;   // The operator has given them, so they replace any other list.
+  std::uint64_t etcd_member_id = 0;  // The ID that this node had in etcd, or 0.
   bool operator==(const Record&) const = default;
+
+  // Returns true if a start must delete the store instead of opening it.
+  bool has_obsolete_store() const {
+    return stage == Stage::discarding || stage == Stage::converting;
+  }
 };
 
 // Returns the content of the record's file, which ends with a checksum.

@@ -21,6 +21,35 @@ bool is_valid_join(const kv::JoinRequest& join) {
          std::max(join.quota_bytes, join.strict_quota_bytes) <= kv::quota_bytes_max;
 }
 
+void write_etcd_log(ByteWriter& out, const EtcdLog& log) {
+  out.fixed64(log.source_id);
+  out.fixed64(log.member_id);
+  out.varint(log.last_term.value);
+  out.varint(log.last_index.value);
+  out.varint(log.commit_index.value);
+  write_configuration(out, {.members = {}, .unstarted = log.members});
+  out.boolean(log.is_restored);
+  out.boolean(log.is_convertible);
+  out.boolean(log.is_fenced);
+}
+
+EtcdLog read_etcd_log(ByteReader& in) {
+  EtcdLog log{.source_id = in.fixed64(),
+              .member_id = in.fixed64(),
+              .last_term = {in.varint()},
+              .last_index = {in.varint()},
+              .commit_index = {in.varint()},
+              .members = read_configuration(in).unstarted,
+              .is_restored = in.boolean(),
+              .is_convertible = in.boolean(),
+              .is_fenced = in.boolean()};
+  if (std::ranges::any_of(log.members,
+                          [](const auto& member) { return member.second.peer_urls.empty(); })) {
+    in.fail();
+  }
+  return log;
+}
+
 }  // namespace
 
 View view_of(const raft::Identity& identity, const replica::RecoveredState& stored) {
@@ -100,6 +129,10 @@ std::string encode_report(Report report) {
   out.text(report.listed_as);
   out.boolean(report.can_create);
   out.text(report.candidate);
+  out.boolean(report.etcd.has_value());
+  if (report.etcd) {
+    write_etcd_log(out, *report.etcd);
+  }
   out.text(report.cluster.text);
   out.fixed64(report.storage_id.value);
   write_configuration(out, report.configuration);
@@ -127,6 +160,7 @@ std::optional<Report> decode_report(std::string_view body) {
                 .listed_as = std::string(in.text()),
                 .can_create = in.boolean(),
                 .candidate = std::string(in.text()),
+                .etcd = in.boolean() ? std::optional(read_etcd_log(in)) : std::nullopt,
                 .cluster = {std::string(in.text())},
                 .storage_id = {in.fixed64()},
                 .configuration = read_configuration(in),

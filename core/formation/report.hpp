@@ -7,6 +7,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,22 @@
 
 namespace graftd::formation {
 
+// The Raft log of the stopped etcd member whose directory a node has.
+struct EtcdLog {
+  // Not 0. It is equal for the live members of one etcd cluster, and for those that were restored
+  // from one backup with one member list.
+  std::uint64_t source_id = 0;
+  std::uint64_t member_id = 0;
+  Term last_term{};
+  Index last_index{};
+  Index commit_index{};
+  // The members after the last entry, by ID. One that was added but has never started has no name.
+  std::map<std::uint64_t, UnstartedMember> members{};
+  bool is_restored = false;     // `etcdutl snapshot restore` wrote it, and etcd has not run since.
+  bool is_convertible = false;  // The node could replay the log exactly.
+  bool is_fenced = false;       // etcd can no longer start on the directory.
+};
+
 // A node's own store or, while it runs, its replica. Without a store, it has the default value.
 struct View {
   ClusterId cluster{};
@@ -24,6 +41,7 @@ struct View {
   bool has_data = false;          // There is a log entry or a snapshot.
   bool may_have_writes = true;    // False only if no client can have written to this log.
   Index last_index{};
+  std::optional<EtcdLog> etcd{};  // Set while etcd's files have the node's data.
 
   // The other fields are set only while the replica runs.
   bool is_running = false;
@@ -70,6 +88,7 @@ struct Report {
   std::string listed_as{};            // Its own name in that list.
   bool can_create = false;
   std::string candidate{};  // The listed member that should create the cluster; may be empty.
+  std::optional<EtcdLog> etcd{};
 
   // These are set while the node runs. See View.
   ClusterId cluster{};

@@ -24,6 +24,12 @@ RuleInfo info_of(Rule rule) {
     case Rule::lost_data: return {"lost_data", Action::exit, confirmed};
     case Rule::no_place: return {"no_place", Action::exit, confirmed};
     case Rule::not_found: return {"not_found", Action::exit};
+    case Rule::await_etcd_members: return {"await_etcd_members", Action::wait};
+    case Rule::mixed_sources: return {"mixed_sources", Action::exit, confirmed};
+    case Rule::inconvertible: return {"inconvertible", Action::exit};
+    case Rule::fence: return {"fence", Action::fence};
+    case Rule::convert: return {"convert", Action::convert};
+    case Rule::other_source: return {"other_source", Action::exit, confirmed};
     case Rule::nothing_to_force: return {"nothing_to_force", Action::exit};
     case Rule::force: return {"force", Action::force};
     case Rule::ignore_force: return {"ignore_force", Action::run};

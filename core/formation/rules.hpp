@@ -10,6 +10,8 @@ namespace graftd::formation {
 enum class Action : std::uint8_t {
   wait,     // Change nothing; survey and decide again a little later.
   run,      // Start the replica on the store.
+  fence,    // Keep etcd from starting on the directory.
+  convert,  // Create a store with etcd's data, as a restore does.
   create,   // Append Formation::first_configuration() to the restored store, or to a new one.
   prepare,  // Create a store with an empty log for the cluster in Decision::evidence.
   join,     // Send Formation::join_query() to Decision::evidence, and pass on only the response.
@@ -39,6 +41,14 @@ enum class Rule : std::uint8_t {
   lost_data,       // This node's place was claimed with data that it no longer has.
   no_place,        // The cluster has no place for this node.
   not_found,       // This node may not create a cluster, and could join none in time.
+
+  // A node with etcd's data.
+  await_etcd_members,  // A voter has not answered, names another candidate, or is not fenced.
+  mixed_sources,       // A member has data from another source, or has the same name as another.
+  inconvertible,       // This node has the most advanced log, but cannot replay it exactly.
+  fence,               // All voters name one candidate, or its cluster exists.
+  convert,             // They name this node, and are fenced.
+  other_source,        // A cluster exists, but was not converted from this log or a later one.
 
   // A force.
   nothing_to_force,          // There is no data.

@@ -23,7 +23,7 @@ struct AuthRecord {
   Digest digest() const;
 };
 
-// Encodes an AuthRecord in the format used in log entries, snapshots and backups.
+// Encodes an AuthRecord in the format used in log entries and snapshots.
 void write_auth_record(ByteWriter& out, const AuthRecord& record);
 // Decodes the result of write_auth_record(). Malformed input fails the reader.
 AuthRecord read_auth_record(ByteReader& in);

@@ -179,7 +179,7 @@ struct LeasesRequest {
   // Only the leader knows the remaining TTLs, so a local read on another member omits them. A local
   // read returns the whole list, and a linearizable read returns one page of it.
   ReadConsistency consistency = ReadConsistency::linearizable;
-  // For a local read that starts a backup: the member pins LeasesResponse::revision for as long as
+  // For a local read that starts a backup: the member pins its whole history for as long as
   // the caller keeps replica::ClientResponse::pin.
   bool starts_backup = false;
   bool with_keys = true;    // Whether to list the keys of `lease`.

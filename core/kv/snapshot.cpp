@@ -24,10 +24,6 @@ std::string numbered_record_name(char prefix, std::uint64_t number) {
 
 }  // namespace
 
-StateRecord to_record(LeaseId id, Duration ttl) {
-  return {numbered_record_name(lease_prefix, id.value), Leases::encode({.ttl = ttl})};
-}
-
 StateRecord to_record(const AuthRecord& auth) {
   StateRecord record{std::string(auth_record_name), {}};
   ByteWriter out(record.bytes);

@@ -86,9 +86,6 @@ struct LoadTargets {
 // Decodes one StateRecord of a snapshot and adds it to the sessions, the leases or the store,
 // depending on its name. Returns false if the record is unknown, malformed or a duplicate.
 bool load_record(const LoadTargets& targets, std::string_view name, std::string_view bytes);
-// Returns the snapshot record for a lease that is restored from a backup, and so has no grant index
-// or checkpoint.
-StateRecord to_record(LeaseId id, Duration ttl);
 // Returns the snapshot record of the users, roles and tokens. Requires: its revision is not 0.
 StateRecord to_record(const AuthRecord& auth);
 // Returns all snapshot records of the sessions, leases and users, for a full snapshot.

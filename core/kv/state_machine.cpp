@@ -252,6 +252,21 @@ bool StateMachine::load_auth(AuthRecord record) {
   return true;
 }
 
+std::uint64_t StateMachine::detach_missing_leases(const Leases& leases) {
+  std::vector<KeyValue> orphans;
+  for (auto cursor = keys_.first(); cursor.item() != nullptr; cursor.advance()) {
+    const LeaseId lease = cursor.item()->versioned.metadata.lease;
+    if (lease != LeaseId{} && leases.find(lease) == nullptr) {
+      orphans.push_back({cursor.item()->key, cursor.item()->versioned});
+    }
+  }
+  for (KeyValue& orphan : orphans) {
+    orphan.versioned.metadata.lease = {};
+    load(orphan.key, std::move(orphan.versioned));
+  }
+  return orphans.size();
+}
+
 bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {
   revision_ = revisions.current;
   leases_ = std::move(leases);

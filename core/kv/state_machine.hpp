@@ -70,8 +70,8 @@
 // and the history. Local saves are incremental: a SnapshotDelta has only the changes since the last
 // save. A lagging follower gets a full snapshot in SnapshotChunks, which the leader reads with a
 // SnapshotReader while writes continue. The state hash is a sum over keys and records, so writes
-// update it cheaply, and loading a snapshot verifies it. A backup (backup.hpp) is a separate file
-// format with only keys, leases and users.
+// update it cheaply, and loading a snapshot verifies it. A backup has etcd's format instead
+// (net/backup).
 //
 // Invariants:
 //  * The state depends only on the log. Times and random IDs are chosen before a command is
@@ -265,6 +265,9 @@ class StateMachine {
   // Sets auth() while a snapshot is being loaded. Returns false if it is already set, or if
   // `record` has revision 0.
   bool load_auth(AuthRecord record);
+  // Removes the lease of each loaded key whose lease is not among `leases`. Returns the number of
+  // such keys. Call it before finish_loading() if the source may be inconsistent.
+  std::uint64_t detach_missing_leases(const Leases& leases);
   // Completes loading a snapshot, after all its keys and records: sets the revisions, adopts
   // `leases`, and attaches the keys to them. Returns false if a key's lease or part of the history
   // is missing; the store is then unusable.

@@ -31,14 +31,14 @@ std::string quote_key(std::string_view key) {
          (key.size() > quoted_bytes_max ? "...\"" : "\"");
 }
 
-// Checks that a transaction puts no key twice, and puts no key that it also deletes. A watch can
-// report only one change per key and revision.
+// Checks that a transaction puts no key twice, and puts no key that it also deletes. Like etcd, it
+// overlooks a delete that has no upper bound.
 class WriteSet {
  public:
   // Adds the operations, including nested ones. Returns the first conflict, or nullopt.
   std::optional<std::string> add(const std::vector<kv::Operation>& operations) {
     for (const kv::Operation& operation : operations) {
-      if (const auto* del = std::get_if<kv::DeleteRangeOp>(&operation)) {
+      if (const auto* del = std::get_if<kv::DeleteRangeOp>(&operation); del && del->range.to) {
         deleted_ranges_.add(del->range);
       }
     }

@@ -118,7 +118,7 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
     ctx.out.responses.back().pin = pins_.pin(pinned);
   } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&request.request);
              leases != nullptr && leases->starts_backup) {
-    ctx.out.responses.back().pin = pins_.pin_for_backup(state_.store().revisions().current);
+    ctx.out.responses.back().pin = pins_.pin_for_backup(state_.store().revisions().compacted);
   }
 }
 

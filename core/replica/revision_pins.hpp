@@ -28,8 +28,9 @@ class RevisionPins {
   // no store reaches if there is none. `has_room` is AutoCompactor::has_room_for_pins().
   Revision oldest_pinned(const kv::History& history, bool has_room, Instant now);
 
-  // Returns a pin for a backup at the current `revision`. A backup may take any time, so the limits
-  // above do not apply. The caller of oldest_backup_revision() bounds the memory instead.
+  // Returns a pin for a backup whose history begins at `revision`. A backup may take any time, so
+  // the limits above do not apply. The caller of oldest_backup_revision() bounds the memory
+  // instead.
   RevisionPin pin_for_backup(Revision revision);
 
   // Like oldest_pinned(), for backups. A backup's pin also ends once its revision has been freed.

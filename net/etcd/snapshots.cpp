@@ -1,49 +1,18 @@
 #include "net/etcd/snapshots.hpp"
 
-#include "core/ensure.hpp"
-#include "core/kv/backup.hpp"
 #include "net/etcd_version.hpp"
 #include "net/service/backup.hpp"
 
-#include <openssl/evp.h>
-
-#include <array>
-#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
-#include <variant>
 
 namespace graftd::etcd {
 
 namespace pb = etcdserverpb;
 
 namespace {
-
-// Computes the SHA-256 with which etcd ends a snapshot.
-class SnapshotChecksum {
- public:
-  SnapshotChecksum() {
-    check(context_ != nullptr ? EVP_DigestInit_ex(context_.get(), EVP_sha256(), nullptr) : 0);
-  }
-
-  void add(std::string_view bytes) {
-    check(EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size()));
-  }
-
-  std::string finish() {
-    std::array<unsigned char, kv::etcd_checksum_bytes> hash{};
-    check(EVP_DigestFinal_ex(context_.get(), hash.data(), nullptr));
-    return {hash.begin(), hash.end()};
-  }
-
- private:
-  static void check(int status) { ensure(status == 1, "OpenSSL computes SHA-256"); }
-
-  std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context_{EVP_MD_CTX_new(), EVP_MD_CTX_free};
-};
 
 // Reads the next chunk of the backup only when the client has received the previous one.
 class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::SnapshotResponse> {
@@ -59,17 +28,17 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
         };
     const WallInstant now = context().auth_context()->authorizer().wall_now();
     backup_ = std::make_shared<service::BackupStream>(submit, now.time_since_epoch().count());
-    backup_->start(if_alive([this](std::variant<std::string, replica::ClientResponse> header) {
-      if (const auto* error = std::get_if<replica::ClientResponse>(&header)) {
-        return finish(to_grpc_status(error->body));
+    backup_->start(if_alive([this](const replica::ClientResponse* failure) {
+      if (failure != nullptr) {
+        return finish(to_grpc_status(failure->body));
       }
-      has_sent_header_ = true;
-      send_blob(std::get<std::string>(std::move(header)), false);
+      has_started_ = true;
+      on_writable();
     }));
   }
 
   void on_writable() override {
-    if (has_sent_header_) {
+    if (has_started_) {
       backup_->next_chunk(
           if_alive([this](std::optional<http::Chunk> chunk) { on_chunk(std::move(chunk)); }));
     }
@@ -80,29 +49,18 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
       return finish({grpc::StatusCode::unavailable,
                      "graftd: the snapshot could not be read completely; try again"});
     }
-    send_blob(std::move(chunk->bytes), chunk->last);
+    pb::SnapshotResponse response;
+    response.set_remaining_bytes(backup_->remaining_bytes());
+    response.set_blob(std::move(chunk->bytes));
+    response.set_version(std::string(net::etcd_cluster_version));
+    send(response);
     if (chunk->last) {
       finish({});
     }
   }
 
-  void send_blob(std::string bytes, bool is_last) {
-    sent_bytes_ += bytes.size();
-    bytes.append(is_last ? kv::etcd_padding_bytes(sent_bytes_) : 0, '\0');
-    checksum_.add(bytes);
-    if (is_last) {
-      bytes += checksum_.finish();
-    }
-    pb::SnapshotResponse response;
-    response.set_blob(std::move(bytes));
-    response.set_version(std::string(net::etcd_cluster_version));
-    send(response);
-  }
-
-  SnapshotChecksum checksum_;
   std::shared_ptr<service::BackupStream> backup_;
-  bool has_sent_header_ = false;
-  std::size_t sent_bytes_ = 0;
+  bool has_started_ = false;
 };
 
 }  // namespace

@@ -14,16 +14,14 @@ void handle_backup(const RouteContext& route,
                    const http::Responder& respond) {
   const auto backup =
       std::make_shared<service::BackupStream>(submit, node.time.time_since_epoch().count());
-  backup->start([backup, route, node, respond](
-                    std::variant<std::string, replica::ClientResponse> header) {
-    if (const auto* failure = std::get_if<replica::ClientResponse>(&header)) {
+  backup->start([backup, route, node, respond](const replica::ClientResponse* failure) {
+    if (failure != nullptr) {
       return respond(render_response(route, *failure, node));
     }
     http::Response response;
     response.route = route.id;
     response.headers.emplace_back("Content-Type", "application/octet-stream");
     response.headers.emplace_back("X-Graftd-Revision", std::to_string(backup->revision().value));
-    response.body = std::move(std::get<std::string>(header));
     response.is_finite = true;
     response.next_chunk = [backup](const http::ChunkWriter& write_chunk) {
       backup->next_chunk([write_chunk](std::optional<http::Chunk> chunk) {

@@ -1,5 +1,7 @@
 #include "net/service/backup.hpp"
 
+#include "core/kv/state_machine.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -8,45 +10,35 @@ namespace graftd::service {
 
 namespace {
 
-// Chunks are small because concurrent reads and writes wait while one is assembled.
-constexpr std::uint64_t chunk_bytes_target = 64 << 10;
-// The number of keys is limited too, because a key that was written since the backup began has to
-// be traced back through the history, change by change.
-constexpr std::uint64_t chunk_keys_max = 500;
+// Pieces are small because concurrent reads and writes wait while one is assembled.
+constexpr std::uint64_t read_bytes_target = 64 << 10;
+// The number of keys is limited too, because a key has to be traced back through the history,
+// change by change.
+constexpr std::uint64_t read_keys_max = 500;
+// Below the 4 MiB that gRPC clients accept by default.
+constexpr std::size_t chunk_bytes_max = 1 << 20;
 constexpr Duration request_timeout = std::chrono::seconds(10);
 // A backup of gigabytes should outlast a period of overload.
-constexpr int chunk_retries_max = 300;
-constexpr Duration chunk_retry_delay = std::chrono::milliseconds(100);
+constexpr int retries_max = 300;
+constexpr Duration retry_delay = std::chrono::milliseconds(100);
 constexpr Duration leader_read_timeout = std::chrono::seconds(2);
+// At full speed a backup monopolizes the replica's event loop, so it pauses between two pieces
+// while clients write.
+constexpr Duration pause_duration = std::chrono::milliseconds(2);
+constexpr Duration total_pause_max = std::chrono::seconds(60);
+
+replica::ClientResponse unavailable(std::string message) {
+  return {.body = kv::Error{kv::ErrorCode::unavailable, std::move(message)}};
+}
 
 }  // namespace
 
-// Pausing ends when a quarter of the safety margin is gone: a quarter of the free quota has been
-// used, or a quarter of the initial history has been compacted.
-bool BackupThrottle::should_pause(const kv::StatusResponse& status) {
-  const std::uint64_t compacted = status.revisions.compacted.value;
-  const std::uint64_t history_length =
-      initial_revisions_.current.value - initial_revisions_.compacted.value;
-  const std::uint64_t initial_room =
-      initial_quota_.limit_bytes -
-      std::min(initial_quota_.limit_bytes, initial_quota_.used_bytes());
-  if (status.quota.used_bytes() > initial_quota_.used_bytes() + initial_room / 4 ||
-      compacted > initial_revisions_.compacted.value + history_length / 4) {
-    pause_budget_ = {};
-  }
-  const bool has_budget = pause_budget_ >= pause_duration;
-  pause_budget_ -= has_budget ? pause_duration : Duration{};
-  return has_budget;
-}
-
 BackupStream::BackupStream(SubmitFunction submit, std::int64_t time_us)
-    : submit_(std::move(submit)) {
-  header_.time_us = time_us;
-}
+    : submit_(std::move(submit)), manifest_{.time_us = time_us}, pause_budget_(total_pause_max) {}
 
 // The linearizable read brings this member up to date. Without a leader, this member's state is the
-// best backup available, so a failure of that read is ignored. The replica rejects the next read if
-// that state is only a snapshot from before a restart.
+// best backup available, so a failure of that read is ignored. The replica rejects the read of the
+// leases if that state is only a snapshot from before a restart.
 void BackupStream::start(StartCallback done) {
   on_started_ = std::move(done);
   const kv::RangeRequest barrier{.range = kv::single_key_range(""), .mode = kv::RangeMode::count};
@@ -56,7 +48,10 @@ void BackupStream::start(StartCallback done) {
             if (const auto* range = std::get_if<kv::RangeResponse>(&result.body)) {
               self->min_revision_ = range->revision;
             }
-            self->submit_step(kv::StatusRequest{}, &BackupStream::fetch_leases);
+            self->submit_step(
+                kv::LeasesRequest{
+                    .lease = {}, .consistency = kv::ReadConsistency::local, .starts_backup = true},
+                &BackupStream::on_leases);
           });
 }
 
@@ -65,108 +60,181 @@ void BackupStream::start(StartCallback done) {
 template <class Expected>
 // NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved.
 void BackupStream::submit_step(kv::Request request,
-                               void (BackupStream::*on_success)(const Expected&)) {
+                               void (BackupStream::*on_success)(const Expected&,
+                                                                const replica::ClientResponse&)) {
   submit_(std::move(request),
           request_timeout,
           [self = shared_from_this(), on_success](const replica::ClientResponse& result) {
             if (const auto* expected = std::get_if<Expected>(&result.body)) {
-              self->pin_ = result.pin;
-              (*self.*on_success)(*expected);
+              (*self.*on_success)(*expected, result);
             } else {
-              std::exchange(self->on_started_, nullptr)(result);
+              std::exchange(self->on_started_, nullptr)(&result);
             }
           });
 }
 
-void BackupStream::fetch_leases(const kv::StatusResponse& status) {
-  header_.cluster = status.cluster;
-  throttle_.emplace(status);
-  submit_step(
-      kv::LeasesRequest{
-          .lease = {}, .consistency = kv::ReadConsistency::local, .starts_backup = true},
-      &BackupStream::write_header);
-}
-
-void BackupStream::write_header(const kv::LeasesResponse& response) {
+void BackupStream::on_leases(const kv::LeasesResponse& response,
+                             const replica::ClientResponse& result) {
   if (response.revision < min_revision_) {
-    const kv::Error error{kv::ErrorCode::unavailable, "this member is lagging; try another member"};
-    return std::exchange(on_started_, nullptr)(replica::ClientResponse{.body = error});
+    const replica::ClientResponse failure =
+        unavailable("this member is lagging; try another member");
+    return std::exchange(on_started_, nullptr)(&failure);
   }
-  header_.revision = response.revision;
-  header_.auth = response.auth;
-  last_seen_revision_ = response.revision;
+  pin_ = result.pin;
+  manifest_.revisions = last_seen_ = result.revisions;
+  manifest_.auth = response.auth;
   for (const kv::LeaseStatus& lease : response.leases) {
-    header_.leases.emplace_back(lease.id, lease.ttl);
+    manifest_.leases.emplace_back(lease.id, lease.ttl);
   }
-  std::exchange(on_started_, nullptr)(writer_.begin(header_));
+  submit_step(kv::StatusRequest{}, &BackupStream::on_status);
 }
 
-void BackupStream::next_chunk(ChunkCallback on_chunk) {
-  if (!has_concurrent_writes_) {
-    return read_chunk(std::move(on_chunk));
+void BackupStream::on_status(const kv::StatusResponse& status,
+                             const replica::ClientResponse& /*result*/) {
+  manifest_.cluster = status.cluster;
+  manifest_.alarms = status.quota.alarms;
+  submit_step(kv::MembersRequest{.consistency = kv::ReadConsistency::local, .committed_only = true},
+              &BackupStream::on_members);
+}
+
+void BackupStream::on_members(const kv::MembersResponse& response,
+                              const replica::ClientResponse& /*result*/) {
+  for (const kv::MemberStatus& status : response.members) {
+    manifest_.configuration.members[status.id] = status.member;
   }
-  submit_(kv::StatusRequest{},
-          request_timeout,
-          [self = shared_from_this(), on_chunk](const replica::ClientResponse& result) {
-            const auto* status = std::get_if<kv::StatusResponse>(&result.body);
-            if (status == nullptr || !self->throttle_->should_pause(*status)) {
-              return self->read_chunk(on_chunk);
-            }
-            self->read_chunk_after(
-                BackupThrottle::pause_duration, result.revisions.current, on_chunk);
-          });
+  manifest_.configuration.unstarted = response.unstarted;
+  writer_.emplace(std::move(manifest_));
+  begin_pass();
+  measure();
+}
+
+// The first pass never pauses, because the client is waiting for its first byte.
+void BackupStream::measure() {
+  read([self = shared_from_this()](const replica::ClientResponse* failure) {
+    if (failure == nullptr && self->writer_->is_first_pass()) {
+      return self->measure();
+    }
+    std::exchange(self->on_started_, nullptr)(failure);
+  });
+}
+
+void BackupStream::begin_pass() {
+  unread_keys_ = writer_->base_revision() ? std::optional(kv::prefix_range("")) : std::nullopt;
+  next_revision_ = writer_->first_revision();
+}
+
+// After a compaction, the member keeps the history for the backup only up to a limit.
+void BackupStream::next_chunk(ChunkCallback on_chunk) {
+  if (output_offset_ < output_.size()) {
+    return deliver(on_chunk);
+  }
+  const auto read_chunk = [self = shared_from_this(), on_chunk = std::move(on_chunk)] {
+    self->read([self, on_chunk](const replica::ClientResponse* failure) {
+      self->output_ = self->writer_->take_output();
+      self->output_offset_ = 0;
+      failure != nullptr ? on_chunk(std::nullopt) : self->next_chunk(on_chunk);
+    });
+  };
+  if (!has_concurrent_writes_ || pause_budget_ < pause_duration ||
+      last_seen_.compacted != writer_->manifest().revisions.compacted) {
+    return read_chunk();
+  }
+  pause_budget_ -= pause_duration;
+  after(pause_duration, read_chunk);
+}
+
+void BackupStream::deliver(const ChunkCallback& on_chunk) {
+  http::Chunk chunk{.bytes = output_.substr(output_offset_, chunk_bytes_max)};
+  output_offset_ += chunk.bytes.size();
+  delivered_bytes_ += chunk.bytes.size();
+  chunk.last = remaining_bytes() == 0;
+  on_chunk(std::move(chunk));
 }
 
 // This class has no timer. It waits by watching an empty key range, which the replica responds to
 // when the timeout expires.
-void BackupStream::read_chunk_after(Duration delay, Revision current, ChunkCallback on_chunk) {
-  submit_(kv::WatchRequest{.range = {.from = "", .to = ""}, .start_revision = current.next()},
+void BackupStream::after(Duration delay, std::function<void()> action) {
+  submit_(kv::WatchRequest{.range = {.from = "", .to = ""}, .start_revision = {json_safe_limit}},
           delay,
-          [self = shared_from_this(), on_chunk = std::move(on_chunk)](
-              const replica::ClientResponse&) { self->read_chunk(on_chunk); });
+          [action = std::move(action)](const replica::ClientResponse&) { action(); });
 }
 
-void BackupStream::read_chunk(ChunkCallback on_chunk) {
-  kv::RangeRequest request{.range = remaining_, .limit = keys_per_chunk_};
-  request.consistency = kv::ReadConsistency::local;
-  request.paging = kv::Paging::pinned;
-  request.continue_at = kv::ReadPoint{header_.revision};
-  submit_(std::move(request),
-          request_timeout,
-          [self = shared_from_this(),
-           on_chunk = std::move(on_chunk)](const replica::ClientResponse& result) {
-            const auto* range = std::get_if<kv::RangeResponse>(&result.body);
-            const auto* error = std::get_if<kv::Error>(&result.body);
-            if (error != nullptr && error->code == kv::ErrorCode::busy &&
-                ++self->retries_ <= chunk_retries_max) {
-              return self->read_chunk_after(
-                  chunk_retry_delay,
-                  std::max(self->last_seen_revision_, result.revisions.current),
-                  on_chunk);
-            }
-            if (range == nullptr) {
-              self->pin_.reset();
-              return on_chunk(std::nullopt);
-            }
-            self->retries_ = 0;
-            self->has_concurrent_writes_ =
-                std::exchange(self->last_seen_revision_, result.revisions.current) !=
-                result.revisions.current;
-            const std::vector<kv::KeyValue>& kvs = range->result.kvs;
-            http::Chunk chunk{.bytes = kvs.empty() ? "" : self->writer_.add(kvs)};
-            self->keys_per_chunk_ = std::clamp<std::uint64_t>(
-                kvs.size() * chunk_bytes_target / std::max<std::size_t>(chunk.bytes.size(), 1),
-                1,
-                chunk_keys_max);
-            if (range->result.more) {
-              self->remaining_.from = *kv::single_key_range(kvs.back().key).to;
-            } else {
-              chunk.bytes += self->writer_.end();
-              chunk.last = true;
-              self->pin_.reset();
-            }
-            on_chunk(std::move(chunk));
-          });
+kv::Request BackupStream::next_request() const {
+  if (unread_keys_) {
+    return kv::RangeRequest{.range = *unread_keys_,
+                            .limit = keys_per_read_,
+                            .consistency = kv::ReadConsistency::local,
+                            .paging = kv::Paging::pinned,
+                            .continue_at = kv::ReadPoint{writer_->base_revision().value()}};
+  }
+  return kv::WatchRequest{.range = kv::prefix_range(""),
+                          .start_revision = next_revision_,
+                          .respond_immediately = true,
+                          .is_continuation = true,
+                          .bytes_max = read_bytes_target,
+                          .accepts_parts = true,
+                          .resume_at = resume_at_};
+}
+
+void BackupStream::read(StartCallback done) {
+  const auto on_response = [self = shared_from_this(),
+                            done = std::move(done)](const replica::ClientResponse& result) {
+    const auto* error = std::get_if<kv::Error>(&result.body);
+    if (error != nullptr && error->code == kv::ErrorCode::busy && ++self->retries_ <= retries_max) {
+      return self->after(retry_delay, [self, done] { self->read(done); });
+    }
+    self->retries_ = 0;
+    self->has_concurrent_writes_ =
+        std::exchange(self->last_seen_, result.revisions).current != result.revisions.current;
+    const auto* watch = std::get_if<kv::WatchResponse>(&result.body);
+    if (const auto* range = std::get_if<kv::RangeResponse>(&result.body)) {
+      self->add_keys(range->result);
+    } else if (watch == nullptr || !self->add_changes(watch->batch)) {
+      self->pin_.reset();
+      const replica::ClientResponse failure = unavailable(
+          "the history of the backup was compacted, or this member is overloaded; try again");
+      return done(&failure);
+    }
+    done(nullptr);
+  };
+  submit_(next_request(), request_timeout, on_response);
+}
+
+void BackupStream::add_keys(const kv::RangeResult& result) {
+  std::uint64_t bytes = 1;
+  for (const kv::KeyValue& kv : result.kvs) {
+    writer_->add(kv);
+    bytes += kv::approximate_bytes(kv.key, kv.versioned);
+  }
+  keys_per_read_ =
+      std::clamp<std::uint64_t>(result.kvs.size() * read_bytes_target / bytes, 1, read_keys_max);
+  if (result.more) {
+    unread_keys_->from = *kv::single_key_range(result.kvs.back().key).to;
+  } else {
+    unread_keys_.reset();
+  }
+}
+
+// Returns false if the two passes differ.
+bool BackupStream::add_changes(const kv::WatchBatch& batch) {
+  parts_.insert(parts_.end(), batch.events.begin(), batch.events.end());
+  next_revision_ = batch.next_revision;
+  resume_at_ = batch.resume_at;
+  if (resume_at_ != 0) {
+    return true;
+  }
+  if (batch.is_part) {
+    std::ranges::stable_sort(parts_, {}, &kv::WatchEvent::operation);
+  }
+  for (const kv::WatchEvent& event : std::exchange(parts_, {})) {
+    writer_->add(event);
+  }
+  if (next_revision_ <= revision()) {
+    return true;
+  }
+  const bool is_consistent = writer_->end_pass();
+  writer_->is_finished() ? pin_.reset() : begin_pass();
+  return is_consistent;
 }
 
 }  // namespace graftd::service

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/kv/backup.hpp"
 #include "core/kv/request.hpp"
+#include "net/backup/snapshot_writer.hpp"
 #include "net/http/server.hpp"
 #include "net/service/submit.hpp"
 
@@ -10,92 +10,86 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <variant>
+#include <vector>
 
 // Online backups, streamed by GET /v1/snapshot and by etcd's Snapshot RPC.
 
 namespace graftd::service {
 
-// Decides whether a backup pauses between two chunks to let concurrent writes through.
-//
-// At full speed a backup monopolizes the replica's event loop, and each write waits behind several
-// chunks. However, once the backup's revision is compacted, the member keeps the history for it
-// only up to a limit. The throttle therefore stops pausing when compaction approaches that
-// revision.
-class BackupThrottle {
- public:
-  // The length of one pause between two chunks of a backup.
-  static constexpr Duration pause_duration = std::chrono::milliseconds(2);
-  // The limit on the sum of all pauses of one backup.
-  static constexpr Duration total_pause_max = std::chrono::seconds(60);
-
-  // Creates a throttle for one backup. `initial` is the member's status at the start of the backup,
-  // from which should_pause() measures the growth and compaction of the MVCC history.
-  explicit BackupThrottle(const kv::StatusResponse& initial)
-      : initial_revisions_(initial.revisions), initial_quota_(initial.quota) {}
-
-  // Returns true if the backup should pause for `pause_duration` before its next chunk, to let
-  // writes through. Pausing ends for good once the pauses add up to `total_pause_max`, or once the
-  // member's current `status` shows that compaction is approaching the backup's revision.
-  bool should_pause(const kv::StatusResponse& status);
-
- private:
-  Revisions initial_revisions_;
-  kv::QuotaStatus initial_quota_;
-  Duration pause_budget_ = total_pause_max;
-};
-
-// Produces a consistent backup of the store at one revision, in the format of core/kv/backup.hpp.
-// It reads the MVCC history chunk by chunk, so it does not block other requests or copy the store
-// in advance. It pins its revision (replica::RevisionPins), so compactions do not interrupt it.
+// Produces a consistent backup of the store at one revision, as an etcd snapshot (net/backup). It
+// reads the keys and their history piece by piece, once to measure the file and once to write it,
+// so it neither blocks other requests nor copies the store. It pins the history
+// (replica::RevisionPins), so compactions do not interrupt it.
 //
 // Not thread-safe. Must be owned by a shared_ptr.
 class BackupStream : public std::enable_shared_from_this<BackupStream> {
  public:
-  // Receives the first bytes of the backup (its header), or the error response that explains why
-  // the backup could not start.
-  using StartCallback = std::function<void(std::variant<std::string, replica::ClientResponse>)>;
-  // Receives the next chunk of the backup; the final one has `last` set. Receives nullopt if the
-  // read failed, in which case the backup is incomplete and must be discarded.
+  // Receives null, or the response that explains why the backup could not start.
+  using StartCallback = std::function<void(const replica::ClientResponse* failure)>;
+  // Receives the next chunk of the backup; the final one has `last` set.
+  // Receives nullopt if a read failed, in which case the backup is incomplete and must be
+  // discarded.
   using ChunkCallback = std::function<void(std::optional<http::Chunk>)>;
 
-  // Creates a backup that reads from the replica through `submit`. `time_us`, in microseconds since
-  // the Unix epoch, is stored in the backup's header for information only.
+  // Creates a backup that reads from the replica through `submit`. `time_us` is the Unix time in
+  // microseconds.
   BackupStream(SubmitFunction submit, std::int64_t time_us);
 
-  // Chooses the backup's revision and passes the encoded header, or an error response, to `done`.
-  // If a leader is reachable, the backup contains all writes committed before this call; otherwise
-  // it contains this member's local state, unless the member is recovering. Call it once.
+  // Chooses the backup's revision and measures the file. If a leader is reachable, the backup
+  // contains all writes committed before this call; otherwise it contains this member's local
+  // state, unless the member is recovering. Call it once.
   void start(StartCallback done);
-  // Reads the next chunk of keys and passes it to `on_chunk`, after a short pause if clients are
-  // writing. Requires: start() has succeeded, and the previous chunk has been delivered and was not
-  // the last.
+  // Passes the next chunk to `on_chunk`, after a short pause if clients are writing. Requires:
+  // start() has succeeded, and the previous chunk has been delivered and was not the last.
   void next_chunk(ChunkCallback on_chunk);
 
-  // Returns the revision that the backup captures. Valid once start() has succeeded.
-  Revision revision() const { return header_.revision; }
+  // Return the revision that the backup captures, and the number of bytes that next_chunk() has yet
+  // to deliver. Valid once start() has succeeded.
+  Revision revision() const { return writer_->manifest().revisions.current; }
+
+  std::uint64_t remaining_bytes() const { return writer_->file_bytes() - delivered_bytes_; }
 
  private:
+  using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
+
   template <class Expected>
-  void submit_step(kv::Request request, void (BackupStream::*on_success)(const Expected&));
-  void fetch_leases(const kv::StatusResponse& status);
-  void write_header(const kv::LeasesResponse& response);
-  void read_chunk(ChunkCallback on_chunk);
-  // `current` is the store's latest known revision.
-  void read_chunk_after(Duration delay, Revision current, ChunkCallback on_chunk);
+  void submit_step(kv::Request request,
+                   void (BackupStream::*on_success)(const Expected&,
+                                                    const replica::ClientResponse&));
+  void on_status(const kv::StatusResponse& status, const replica::ClientResponse& result);
+  void on_members(const kv::MembersResponse& response, const replica::ClientResponse& result);
+  void on_leases(const kv::LeasesResponse& response, const replica::ClientResponse& result);
+  void measure();
+  void begin_pass();
+  // Passes the next piece of the store to the writer, and calls `done` with null or the failure.
+  void read(StartCallback done);
+  void after(Duration delay, std::function<void()> action);
+  kv::Request next_request() const;
+  void add_keys(const kv::RangeResult& result);
+  bool add_changes(const kv::WatchBatch& batch);
+  void deliver(const ChunkCallback& on_chunk);
 
   SubmitFunction submit_;
   StartCallback on_started_;
-  Revision min_revision_;  // From the linearizable read in start(); 0 if that read failed.
-  kv::BackupHeader header_;
+  Revision min_revision_;      // From the linearizable read in start(); 0 if that read failed.
+  backup::Manifest manifest_;  // Moved into the writer.
+  std::optional<backup::SnapshotWriter> writer_;
   replica::RevisionPin pin_;
-  int retries_ = 0;  // How often the current chunk was rejected.
-  kv::BackupWriter writer_;
-  std::optional<BackupThrottle> throttle_;
-  Revision last_seen_revision_;         // The store's revision at the previous chunk.
+  int retries_ = 0;  // How often the current piece was rejected.
+
+  // The position within a pass.
+  std::optional<kv::KeyRange> unread_keys_;
+  std::uint64_t keys_per_read_ = 16;  // Adapts to the size of the keys and values.
+  Revision next_revision_;
+  std::uint64_t resume_at_ = 0;
+  std::vector<kv::WatchEvent> parts_;  // The events so far of a revision that comes in parts.
+
+  std::string output_;
+  std::size_t output_offset_ = 0;  // The size of the part of output_ that has been delivered.
+  std::uint64_t delivered_bytes_ = 0;
+  Revisions last_seen_;                 // The store's revisions at the previous read.
   bool has_concurrent_writes_ = false;  // The revision changed between the last two reads.
-  std::uint64_t keys_per_chunk_ = 16;   // Adapts to the size of the keys and values.
-  kv::KeyRange remaining_ = kv::prefix_range("");  // The keys that have not been read yet.
+  Duration pause_budget_;
 };
 
 }  // namespace graftd::service

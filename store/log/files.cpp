@@ -24,15 +24,10 @@ constexpr std::size_t identity_file_bytes_max = 4096;
 // Far above the real size of a WAL, which is about 4 MiB plus one batch.
 constexpr std::size_t wal_bytes_max = std::size_t{1} << 30;
 
-constexpr const char* recovery_advice =
-    ". Nothing was changed. The node cannot start, because it may have lost votes or acknowledged "
-    "entries. Restore an intact copy of the whole directory as it was when the node last stopped, "
-    "or delete the directory and start the node with -join";
-
 [[noreturn]] void throw_corruption(const DataDirectory& directory,
                                    const std::string& name,
                                    const std::string& problem) {
-  throw StoreError(fmt::format("{} {}{}", directory.path_of(name), problem, recovery_advice));
+  throw StoreError(fmt::format("{} {}{}", directory.path_of(name), problem, damage_advice));
 }
 
 std::optional<IdentityFile> read_identity_file(const DataDirectory& directory) {

@@ -48,18 +48,6 @@ Position read_base(Statement& row) {
   return base;
 }
 
-HardStateRow read_hard_state(Statement& row) {
-  expect_row(row, "the hard state row (term and vote)");
-  HardStateRow state{.hard_state = {.term = {row.integer(0)}, .vote = std::nullopt},
-                     .end = {{row.integer(2)}, {row.integer(3)}, {row.integer(4)}}};
-  if (!row.is_null(1)) {
-    state.hard_state.vote = NodeId{std::string(row.text(1))};
-  }
-  verify_checksum(row_checksum(state), row.integer(5), "the hard state row (term and vote)");
-  expect_no_more_rows(row, "the hard state row (term and vote)");
-  return state;
-}
-
 void check_entry(const Entry& entry, std::uint64_t checksum, const Position& previous) {
   if (entry.index != previous.index.next()) {
     throw CorruptionError(fmt::format("{} is missing (the next stored entry is {})",
@@ -93,6 +81,18 @@ std::vector<Entry> read_entries(Statement& row, Position previous) {
 }
 
 }  // namespace
+
+HardStateRow read_hard_state(Statement& row) {
+  expect_row(row, "the hard state row (term and vote)");
+  HardStateRow state{.hard_state = {.term = {row.integer(0)}, .vote = std::nullopt},
+                     .end = {{row.integer(2)}, {row.integer(3)}, {row.integer(4)}}};
+  if (!row.is_null(1)) {
+    state.hard_state.vote = NodeId{std::string(row.text(1))};
+  }
+  verify_checksum(row_checksum(state), row.integer(5), "the hard state row (term and vote)");
+  expect_no_more_rows(row, "the hard state row (term and vote)");
+  return state;
+}
 
 void check_format(Database& database) {
   if (database.query_integer("PRAGMA application_id") != application_id) {

@@ -19,6 +19,9 @@ struct StoredLog {
 // mismatch.
 void check_format(Database& database);
 
+// Runs the query PreparedStatements::read_hard_state and verifies its row. Throws CorruptionError.
+HardStateRow read_hard_state(Statement& row);
+
 // Reads the identity, the hard state and all entries from raft.db. Verifies the checksum of each
 // row, that indexes are consecutive and terms never decrease, the log hash chain, and that the log
 // ends where the hard state row says. Throws CorruptionError at the first problem. Writes nothing.

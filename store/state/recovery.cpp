@@ -20,13 +20,8 @@ namespace graftd::store::state {
 
 namespace {
 
-constexpr const char* recovery_advice =
-    ". The file was not changed. The node cannot start, because its state may differ from the "
-    "cluster's. Restore an intact copy of the whole directory as it was when the node last "
-    "stopped, or delete the directory and start the node with -join";
-
 [[noreturn]] void throw_corruption(const DataDirectory& directory, const std::string& problem) {
-  throw StoreError(fmt::format("{} {}{}", directory.path_of("state.db"), problem, recovery_advice));
+  throw StoreError(fmt::format("{} {}{}", directory.path_of("state.db"), problem, damage_advice));
 }
 
 void check_header(const DataDirectory& directory) {
@@ -53,29 +48,6 @@ void check_format(Database& database) {
   if (format != format_version || log::read_schema(database) != expected_schema()) {
     throw CorruptionError("its schema is not that of a graftd state database");
   }
-}
-
-SnapshotRow read_snapshot_row(Statement& query) {
-  if (!query.step()) {
-    throw CorruptionError("the snapshot row is missing");
-  }
-  SnapshotRow row{.generation = query.integer(0),
-                  .node = {std::string(query.text(1))},
-                  .storage_id = {query.integer(2)},
-                  .metadata = {}};
-  const std::string bytes(query.blob(3));
-  if (row_checksum(row, bytes).value != query.integer(4)) {
-    throw CorruptionError("the snapshot row does not match its checksum");
-  }
-  ByteReader in(bytes);
-  row.metadata = kv::read_snapshot_metadata(in);
-  if (!in.finished()) {
-    throw CorruptionError("the snapshot row cannot be read");
-  }
-  if (query.step()) {
-    throw CorruptionError("the snapshot row is duplicated");
-  }
-  return row;
 }
 
 void read_records(VerifiedState& state) {
@@ -195,6 +167,29 @@ void check_origin(const DataDirectory& directory,
 }
 
 }  // namespace
+
+SnapshotRow read_snapshot_row(Statement& query) {
+  if (!query.step()) {
+    throw CorruptionError("the snapshot row is missing");
+  }
+  SnapshotRow row{.generation = query.integer(0),
+                  .node = {std::string(query.text(1))},
+                  .storage_id = {query.integer(2)},
+                  .metadata = {}};
+  const std::string bytes(query.blob(3));
+  if (row_checksum(row, bytes).value != query.integer(4)) {
+    throw CorruptionError("the snapshot row does not match its checksum");
+  }
+  ByteReader in(bytes);
+  row.metadata = kv::read_snapshot_metadata(in);
+  if (!in.finished()) {
+    throw CorruptionError("the snapshot row cannot be read");
+  }
+  if (query.step()) {
+    throw CorruptionError("the snapshot row is duplicated");
+  }
+  return row;
+}
 
 void create_state_database(DataDirectory& directory, const raft::Identity& identity) {
   create_database(directory, "state.db", [&](Database& database) {

@@ -37,6 +37,9 @@ struct VerifiedState {
 // after a crash the file is either complete or absent. Throws StoreError.
 void create_state_database(DataDirectory& directory, const raft::Identity& identity);
 
+// Runs the query PreparedStatements::read_snapshot and verifies its row. Throws CorruptionError.
+SnapshotRow read_snapshot_row(Statement& query);
+
 // Opens state.db, loads the whole snapshot into memory and verifies it, without changing the file.
 // Throws StoreError if the file is corrupt, belongs to a node or directory other than `identity`,
 // or ends before `log_base`, the position just before the Raft log's first entry.

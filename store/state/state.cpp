@@ -59,11 +59,10 @@ bool has_state_database(const DataDirectory& directory, Position log_base) {
     return true;
   }
   if (log_base.index.value > 0) {
-    throw StoreError(
-        fmt::format("{} is missing, and the log begins after entry {}; restore an intact copy of "
-                    "the whole directory, or delete the directory and start the node with -join",
-                    directory.path_of("state.db"),
-                    log_base.index.value));
+    throw StoreError(fmt::format("{} is missing, and the log begins after entry {}{}",
+                                 directory.path_of("state.db"),
+                                 log_base.index.value,
+                                 damage_advice));
   }
   return false;
 }

@@ -29,7 +29,8 @@
 //   blocks.hpp             the encoding of puts and deletes
 //   garbage_collector.hpp  removing the versions that compaction has made unreachable
 //   recovery.hpp           loading and verifying the snapshot at startup
-//   wipe.hpp               deleting or archiving the files of a node
+//   salvage.hpp            reading the state of a stopped node, even if it is damaged
+//   wipe.hpp               deleting the files of a node
 //
 // Invariants: the snapshot's log index only increases, and is never before the base of the log.
 // Every row has a checksum, and a hash of the whole state reveals missing or stale rows at startup.

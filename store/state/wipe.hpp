@@ -4,7 +4,19 @@
 
 // Deletes the files of a node, so that it can start over in the same data directory.
 
+#include <array>
+
 namespace graftd::store::state {
+
+// The files of the log and the snapshot, in the order in which they can be deleted.
+constexpr std::array store_files = {"state.db-shm",
+                                    "state.db-wal",
+                                    "state.db",
+                                    "raft.db-shm",
+                                    "raft.db-wal",
+                                    "raft.db",
+                                    "incarnations",
+                                    "identity"};
 
 // Deletes both databases, their WALs, and the `incarnations` and `identity` files, so that
 // `directory` can be initialized again. Other files are kept. The stores must be closed. Throws

@@ -1,96 +1,297 @@
 #include "cmd/node/cluster/etcd_directory.hpp"
 
-#include "cmd/cli/quoting.hpp"
+#include "cmd/cli/input_file.hpp"
+#include "cmd/node/cluster/etcd_replay.hpp"
+#include "cmd/node/cluster/open_store.hpp"
+#include "cmd/node/disk_threads.hpp"
+#include "cmd/node/options/sizing.hpp"
+#include "core/json_writer.hpp"
+#include "net/backup/snapshot_file.hpp"
+#include "store/etcd/fence.hpp"
+#include "store/etcd/raft_state.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
+#include <cerrno>
+#include <fcntl.h>
 #include <filesystem>
+#include <sys/file.h>
 #include <system_error>
+#include <utility>
 
 namespace graftd::node {
 namespace {
 
-// Returns true if `directory` is the one that etcd calls "member".
-bool is_member_directory(const std::string& directory) {
-  std::error_code ignored;
-  return std::filesystem::exists(directory + "/snap/db", ignored);
+namespace files = std::filesystem;
+using backup::SnapshotFile;
+using Contents = EtcdDirectory::Contents;
+using store::etcd::RaftState;
+
+[[noreturn]] void refuse(const Options& options, const std::string& problem) {
+  throw StartupError(
+      1, fmt::format("cannot use {}, which was not modified: {}", options.data_directory, problem));
 }
 
-// Returns the flags with which etcdctl reaches the etcd that ran with the settings of `options`.
-std::string etcdctl_flags(const Options& options) {
-  if (options.client_urls.empty()) {
-    return "";
-  }
-  const std::string& url = options.client_urls.front();
-  std::string flags = " --endpoints=" + cli::shell_quote(url);
-  if (const tls::Files& pem = options.client_tls; url.starts_with("https") && !pem.ca.empty()) {
-    flags += fmt::format(" --cacert={} --cert={} --key={}",
-                         cli::shell_quote(pem.ca),
-                         cli::shell_quote(pem.certificate),
-                         cli::shell_quote(pem.key));
-  }
-  return flags;
+std::string wal_directory(const Options& options) {
+  return options.etcd_wal_directory.empty() ? options.member_directory() + "/wal"
+                                            : options.etcd_wal_directory;
 }
 
-// A directory has the data of both servers after a return to etcd, or after etcd was started on it
-// by mistake. Only the operator knows which data is current.
-std::string choice_between_stores(const std::string& directory) {
-  std::error_code ignored;
-  if (!std::filesystem::exists(directory + "/raft.db", ignored)) {
+// etcd creates its database before its log, also in a start that fails.
+bool has_no_keys(const std::string& database) {
+  try {
+    const cli::InputFile file(database);
+    return SnapshotFile(file.bytes(), SnapshotFile::Checksum::ignore).summary().revisions.current ==
+           Revision{1};
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+void check_v2_keys(const Options& options, const RaftState& raft, Contents& contents) {
+  if (raft.v2_keys.empty()) {
+    return;
+  }
+  const std::string keys =
+      fmt::format("it has {} keys of the v2 API, such as {}",
+                  raft.v2_keys.size(),
+                  escape_controls(raft.v2_keys.begin()->first.substr(0, 200).erase(0, 2)));
+  if (options.etcd_serves_v2) {
+    contents.refusals.push_back(
+        keys +
+        ", which graftd cannot serve; move their clients to the v3 API (for Patroni, from "
+        "`etcd:` to `etcd3:`), and then remove --enable-v2");
+  } else {
+    contents.warnings.push_back(
+        keys + "; they are not converted, because without --enable-v2 no client can use them");
+  }
+}
+
+void check_contents(const Options& options,
+                    const backup::Summary& data,
+                    const RaftState& raft,
+                    Contents& contents) {
+  contents.refusals =
+      find_size_problems(options, raft.is_restored ? data.live : data.live + data.history);
+  check_v2_keys(options, raft, contents);
+  if (!data.alarms.all().empty() && !raft.is_restored) {
+    contents.refusals.push_back(
+        fmt::format("the alarm {} is active; with etcd running, remove its cause and run `etcdctl "
+                    "alarm disarm`",
+                    name_of(data.alarms.all().front().type)));
+  }
+  for (const auto& [id, member] : raft.members) {
+    if (!are_valid_peer_urls(member.peer_urls)) {
+      contents.refusals.push_back(fmt::format(
+          "member {0:x} has no peer URL of the form http://host:port; with etcd running, run "
+          "`etcdctl member update {0:x} --peer-urls=URL`",
+          id));
+    }
+  }
+  for (const std::string& user : data.users.dropped_passwords) {
+    contents.refusals.push_back(fmt::format(
+        "the password of user {} is not a bcrypt hash with a cost of at most {}; set it again on "
+        "etcd with a lower --bcrypt-cost",
+        escape_controls(user),
+        net::bcrypt_cost_max));
+  }
+}
+
+// Returns why the data cannot be converted exactly, or an empty string.
+std::string convert(const Options& options,
+                    const SnapshotFile& file,
+                    const RaftState& raft,
+                    kv::StateMachine& store) {
+  const backup::Summary& data = file.summary();
+  const Revision revision = data.revisions.current;
+  if (raft.is_restored) {
+    store = file.load(data.is_bumped
+                          ? revision
+                          : kv::restored_revision(revision, data.time_us, make_revision_bump(0)));
     return "";
   }
-  return fmt::format(
-      "The directory also contains graftd's data. To continue with graftd's data, move {0}/member\n"
-      "out of the directory. To migrate etcd's data instead, first set graftd's files aside:\n"
-      "    find {0}/ -maxdepth 1 -type f -exec mv -t \"$(mktemp -d {0}/graftd.XXXX)\" {{}} +\n",
-      cli::shell_quote(directory));
+  if (data.consistent_index < raft.snapshot_index || data.consistent_index > raft.last_index ||
+      (data.consistent_index == Index{} && revision > Revision{1})) {
+    return fmt::format("its database ends at entry {}, but its log has the entries {} to {}",
+                       data.consistent_index.value,
+                       raft.snapshot_index.value + 1,
+                       raft.last_index.value);
+  }
+  try {
+    store = file.load(std::nullopt);
+  } catch (const backup::CorruptFileError& error) {
+    return fmt::format("{}, which `etcdctl compaction {}` removes", error.what(), revision.value);
+  }
+  return replay_etcd_requests(raft.tail, data, options.replica.election_timeout, store);
+}
+
+Contents read_contents(const Options& options, const std::string& database, bool loads_data) {
+  const cli::InputFile input(database);
+  const SnapshotFile file(input.bytes(), SnapshotFile::Checksum::ignore);
+  const backup::Summary& data = file.summary();
+  const RaftState raft = store::etcd::read_raft_state(
+      files::path(database).parent_path(),
+      wal_directory(options),
+      data.consistent_index,
+      [&](std::uint64_t id) {
+        const std::string name = fmt::format("{:x}", id);
+        return data.members.contains(name) || data.removed_members.contains(name);
+      });
+  const Digest source =
+      combine_digests(raft.is_restored ? data.digest : Digest{}, {raft.cluster_id});
+  Contents contents{.log = {.source_id = source.value | 1,
+                            .member_id = raft.member_id,
+                            .last_term = raft.last_term,
+                            .last_index = raft.last_index,
+                            .commit_index = raft.commit_index,
+                            .members = raft.members,
+                            .is_restored = raft.is_restored,
+                            .is_fenced = database.ends_with(store::etcd::fenced_database_file)},
+                    .description = fmt::format("{}member {:x} of {} in cluster {:x}, with {} keys "
+                                               "at revision {} that need {} of memory; "
+                                               "its log ends at term {} and index {}",
+                                               raft.is_restored ? "restored " : "",
+                                               raft.member_id,
+                                               raft.members.size(),
+                                               raft.cluster_id,
+                                               data.key_count,
+                                               data.revisions.current.value,
+                                               format_bytes((data.live + data.history).memory),
+                                               raft.last_term.value,
+                                               raft.last_index.value),
+                    .alarms = data.alarms};
+  check_contents(options, data, raft, contents);
+  if (loads_data && contents.refusals.empty()) {
+    const std::string obstacle = convert(options, file, raft, contents.store);
+    contents.log.is_convertible = obstacle.empty();
+    contents.obstacle = obstacle.empty() ? ""
+                                         : obstacle +
+                                               "; start etcd on all members, stop its clients, put "
+                                               "any key, and stop etcd with SIGTERM";
+  }
+  return contents;
 }
 
 }  // namespace
 
-bool has_etcd_data(const std::string& directory) {
-  const auto may_exist = [&](const char* name) {
-    std::error_code error;
-    return std::filesystem::exists(directory + name, error) ||
-           error == std::errc::permission_denied;
-  };
+void reject_member_directory(const Options& options) {
   std::error_code ignored;
-  return is_member_directory(directory) ||
-         (std::filesystem::is_directory(directory + "/member", ignored) &&
-          (may_exist("/member/wal") || may_exist("/member/snap")));
-}
-
-std::string etcd_data_message(const std::string& directory) {
-  return fmt::format(
-      "{} contains etcd's data, which graftd cannot use in place, and was not modified; migrate it "
-      "with `etcdctl snapshot save` and `graftd restore`",
-      directory);
-}
-
-std::string migration_steps(const Options& options) {
-  if (is_member_directory(options.data_directory)) {
-    return "The parent of this directory is etcd's data directory. Start graftd on the parent to "
-           "see the steps.";
+  if (files::exists(files::path(options.data_directory) / store::etcd::database_file, ignored)) {
+    refuse(options, "it is the subdirectory `member` of a data directory; use its parent");
   }
-  const bool on_each = options.policy.restores_every_member;
-  const std::string steps = fmt::format(
-      "1. Run etcd again, stop the applications that write, and save one snapshot, adding the\n"
-      "   endpoint and credentials that etcdctl needs. If etcd had one member and was stopped\n"
-      "   cleanly, a copy of {0}/member/snap/db serves as the snapshot.\n"
-      "    etcdctl{1} snapshot save etcd-snapshot.db\n"
-      "2. Stop etcd on all members. {2}:\n"
-      "    graftd restore -id {3} etcd-snapshot.db {0} &&\n"
-      "    chown -R --reference={0}/member {0} &&\n"
-      "    mv {0}/member {0}/member.etcd\n"
-      "3. {4}.",
-      cli::shell_quote(options.data_directory),
-      etcdctl_flags(options),
-      on_each ? "Restore the same snapshot on each, with its own name and directory"
-              : "Restore the snapshot on the first node",
-      cli::shell_quote(options.id.text.empty() ? "NAME" : options.id.text),
-      on_each ? "Start graftd on all members, with their unchanged flags"
-              : "Start that node, and let the others join it with empty data directories");
-  return choice_between_stores(options.data_directory) + steps;
+}
+
+std::string find_etcd_database(const Options& options, const formation::Record& record) {
+  const std::string member = options.member_directory();
+  const std::string database = member + "/" + store::etcd::database_file;
+  std::error_code ignored;
+  const bool is_converting = record.stage == formation::Record::Stage::converting;
+  const bool has_store = !is_converting && has_store_files(member);
+  const bool is_unfenced = store::etcd::has_unfenced_database(member);
+  if (is_unfenced && has_store) {
+    refuse(options,
+           fmt::format(
+               "it has the data of both etcd and graftd, and only you know which is current; for "
+               "graftd's, "
+               "move {} out of it; for etcd's, move out everything in {} except `snap` and `wal`",
+               database,
+               member));
+  }
+  if (!is_unfenced && !is_converting && (has_store || files::exists(database, ignored))) {
+    return "";
+  }
+  const bool has_wal = store::etcd::has_wal(wal_directory(options));
+  if (!has_wal && !is_converting && (!is_unfenced || has_no_keys(database))) {
+    return "";
+  }
+  if (!options.policy.converts_etcd_data) {
+    refuse(options,
+           "it has etcd's data; start `graftd etcd` on it with etcd's flags, or restore a snapshot "
+           "into another directory");
+  }
+  if (!has_wal) {
+    refuse(options,
+           fmt::format("it has etcd's database, but {} has no log, so the latest writes may be "
+                       "missing; give the "
+                       "--wal-dir that etcd had, or accept that loss and pass the database to "
+                       "`graftd restore`",
+                       wal_directory(options)));
+  }
+  if (!is_unfenced && !is_converting) {
+    refuse(options,
+           fmt::format("{} has etcd's log, but there is no {}; check --data-dir, or move that log "
+                       "aside to start without data",
+                       wal_directory(options),
+                       database));
+  }
+  return is_unfenced ? database : member + "/" + store::etcd::fenced_database_file;
+}
+
+// SQLite's pages and its WAL add a little to the encoded size.
+std::vector<std::string> find_size_problems(const Options& options, kv::Cost size) {
+  std::vector<std::string> problems;
+  if (size.memory > options.quota_bytes) {
+    problems.push_back(fmt::format(
+        "the keys and their history need {} of memory, but {} ({}) has room for only {}; give the "
+        "member more memory, or compact etcd",
+        format_bytes(size.memory),
+        options.memory_limit.source,
+        format_bytes(options.memory_limit.bytes),
+        format_bytes(options.quota_bytes)));
+  }
+  const std::uint64_t needed = size.encoded + size.encoded / 8 + options.replica.disk_reserve;
+  if (const std::uint64_t free = free_disk_bytes(options.member_directory()); free < needed) {
+    problems.push_back(
+        fmt::format("graftd needs {} on the disk beside etcd's files, but only {} are free; free "
+                    "some space, or "
+                    "compact and defragment etcd",
+                    format_bytes(needed),
+                    format_bytes(free)));
+  }
+  return problems;
+}
+
+EtcdDirectory::EtcdDirectory(const Options& options, std::string database)
+    : options_(options),
+      database_(std::move(database)),
+      lock_(open(database_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)) {
+  std::error_code error(errno, std::generic_category());
+  if (!lock_ || !files::is_regular_file(database_, error)) {
+    throw StartupError(1,
+                       fmt::format("cannot read etcd's database {}: {}; check the file, and run "
+                                   "graftd as the user who ran etcd",
+                                   database_,
+                                   error ? error.message() : "it is not a regular file"));
+  }
+  is_in_use_ = flock(lock_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+Contents EtcdDirectory::read_for_conversion() const {
+  if (is_in_use_) {
+    refuse(options_, "etcd is still running on it; stop etcd first");
+  }
+  Contents contents = read();
+  if (!contents.refusals.empty()) {
+    refuse(options_, fmt::format("{}", fmt::join(contents.refusals, "; also, ")));
+  }
+  return contents;
+}
+
+Contents EtcdDirectory::read() const {
+  const auto unreadable = [&](const std::string& subject, const std::exception& error) {
+    return UnreadableEtcdError(fmt::format(
+        "{} is damaged, and was not modified: {}; start etcd, and replace this member there if it "
+        "fails too",
+        subject,
+        error.what()));
+  };
+  try {
+    return read_contents(options_, database_, !is_in_use_);
+  } catch (const backup::CorruptFileError& error) {
+    throw unreadable("etcd's database " + database_, error);
+  } catch (const store::CorruptionError& error) {
+    throw unreadable("etcd's directory " + options_.member_directory(), error);
+  }
 }
 
 }  // namespace graftd::node

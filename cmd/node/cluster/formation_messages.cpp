@@ -3,8 +3,9 @@
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/cluster/startup_error.hpp"
 #include "core/ensure.hpp"
+#include "store/etcd/fence.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string_view>
@@ -26,6 +27,8 @@ struct Facts {
   bool may_create;
   bool was_restored;
   bool wants_force;
+  bool has_peer_etcd_data;
+  bool has_same_source;
 };
 
 // The detail can refer to the values in explain(). For a removal, it is only the reason.
@@ -41,7 +44,7 @@ constexpr std::string_view refusal = "cannot start";
 constexpr std::string_view removal = "this node was removed from the cluster";
 constexpr std::string_view already_forced =
     "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this directory "
-    "is out of date; delete it and {join}, or stop that cluster to go back to this copy";
+    "is out of date; move it aside and {join}, or stop that cluster to go back to this copy";
 constexpr std::string_view leaving =
     "{peer} at {address} belongs to cluster {other}, which takes the place of {cluster}";
 
@@ -55,12 +58,18 @@ constexpr Text texts[] = {
     {Rule::await_majority,
      &Facts::was_restored,
      "waiting for a majority of the initial members",
-     "{errors}; start the other members, which an etcd snapshot may name instead of {list}; to "
-     "restore to fewer members, start exactly one with {force}"},
+     "{errors}; start the other members, which the backup may name instead of {list}; to "
+     "restore to fewer members, restore with -initial-cluster, or start exactly one with {force}"},
     {Rule::await_majority,
      &Facts::always,
      "waiting for a majority of the initial members",
      "{errors}; start the other members in {list}"},
+    {Rule::await_rival,
+     &Facts::has_peer_etcd_data,
+     "waiting for the cluster",
+     "{address} has etcd's data and this node has none, so it creates no cluster; check "
+     "--data-dir, or "
+     "remove this member with etcd first"},
     {Rule::await_rival,
      &Facts::is_peer_starting,
      "waiting for the cluster",
@@ -131,6 +140,38 @@ constexpr Text texts[] = {
      "cannot fetch cluster info from peer urls: {errors}; start the other members, or use "
      "--initial-cluster-state=new to create a cluster",
      exit_not_found},
+    {Rule::await_etcd_members,
+     &Facts::always,
+     "waiting for the other members of the etcd cluster",
+     "waiting for {missing} ({errors}); any voter may have the latest writes, so stop etcd and "
+     "start graftd on the "
+     "data directory of each; if one is lost for good, remove it with etcd first, or start "
+     "exactly one member with {force}; {undo}"},
+    {Rule::mixed_sources,
+     &Facts::has_same_source,
+     refusal,
+     "two members have the name {peer}; give each its own --name; {undo}",
+     exit_rejected},
+    {Rule::mixed_sources,
+     &Facts::always,
+     refusal,
+     "{peer} at {address} has other data than this member: the directories are a mixture of "
+     "restored and live ones, or come from different backups, member lists or clusters; restore "
+     "the same file with the same tool on every member, or on none; {undo}",
+     exit_rejected},
+    {Rule::inconvertible,
+     &Facts::always,
+     refusal,
+     "{directory} has the latest writes of the etcd cluster, but cannot be converted exactly "
+     "({undo}): ",
+     1},
+    {Rule::other_source,
+     &Facts::always,
+     refusal,
+     "{directory} has etcd's data, but {peer} at {address} runs cluster {other}, which was not "
+     "converted from it, or already has this member; if that cluster is the right one, move this "
+     "directory aside and {join}; otherwise stop that cluster",
+     exit_rejected},
     {Rule::nothing_to_force,
      &Facts::always,
      refusal,
@@ -157,7 +198,7 @@ constexpr Text texts[] = {
      &Facts::always,
      refusal,
      "{directory} is an old copy from when {name} was the only voter, but {peer} at {address} has "
-     "a later membership; delete that directory and {join}",
+     "a later membership; move that directory aside and {join}",
      exit_rejected},
     {Rule::evicted, &Facts::wants_force, refusal, already_forced, exit_rejected},
     {Rule::evicted, &Facts::always, removal, "{peer} has replaced that cluster with {force}"},
@@ -166,7 +207,7 @@ constexpr Text texts[] = {
      &Facts::always,
      "another cluster has replaced this one by force",
      "{peer} at {address} runs cluster {other}, which was forced from {cluster}; if that was a "
-     "mistake, stop it and start this node again; otherwise delete {directory} and {join}",
+     "mistake, stop it and start this node again; otherwise move {directory} aside and {join}",
      exit_rejected},
     {Rule::removed,
      &Facts::is_name_taken,
@@ -213,7 +254,10 @@ Explanation template_for(const formation::Decision& decision,
                     .may_only_join = !options.join.empty() || record.has_seen_cluster,
                     .may_create = options.may_create_cluster,
                     .was_restored = record.lineage.backup_id != 0,
-                    .wants_force = options.force_new_cluster && !view.is_running};
+                    .wants_force = options.force_new_cluster && !view.is_running,
+                    .has_peer_etcd_data = decision.evidence.etcd.has_value(),
+                    .has_same_source = view.etcd && decision.evidence.etcd &&
+                                       decision.evidence.etcd->source_id == view.etcd->source_id};
   const Text* text = std::ranges::find_if(
       texts, [&](const Text& row) { return row.rule == decision.rule && facts.*row.condition; });
   if (text == std::end(texts)) {
@@ -226,7 +270,7 @@ Explanation template_for(const formation::Decision& decision,
   return {options.policy.etcd_log_lines ? "the member has been permanently removed from the cluster"
                                         : std::string(removal),
           "{name} was removed from cluster {cluster} (" + std::string(text->detail) +
-              "), and is exiting; to rejoin, delete its data directory and {join}",
+              "), and is exiting; to rejoin, move its data directory aside and {join}",
           facts.has_join_flag && !view.is_running ? exit_rejected : 0};
 }
 
@@ -245,7 +289,7 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("name", options.id.text),
       fmt::arg("cluster", view.cluster.text),
       fmt::arg("directory", options.data_directory),
-      fmt::arg("record_file", options.data_directory + "/" + record_file),
+      fmt::arg("record_file", options.member_directory() + "/" + record_file),
       fmt::arg("peer_url", options.peer_urls.empty() ? "" : options.peer_urls.front()),
       fmt::arg("peer", evidence.node.text),
       fmt::arg("address", evidence.endpoint.address),
@@ -254,6 +298,14 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("member_id", decision.member_id),
       fmt::arg("errors", errors.empty() ? "no address belongs to a running member" : errors),
       fmt::arg("list", options.name_of(Setting::peers)),
+      fmt::arg("missing", fmt::to_string(fmt::join(decision.missing, ", "))),
+      fmt::arg("undo",
+               view.etcd && view.etcd->is_fenced
+                   ? fmt::format("to go back to etcd, rename {0}/{1} to {0}/{2}",
+                                 options.member_directory(),
+                                 store::etcd::fenced_database_file,
+                                 store::etcd::database_file)
+                   : "nothing was modified, so etcd can be started again"),
       fmt::arg("force", force),
       fmt::arg("confirm", options.name_of(Setting::confirm_force)),
       fmt::arg("no_leader",

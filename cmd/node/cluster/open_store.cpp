@@ -3,17 +3,21 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/clock.hpp"
+#include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
+#include "cmd/node/cluster/restored_store.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/nodelog/sd_notify.hpp"
 #include "core/ensure.hpp"
 #include "net/peers/network.hpp"
+#include "store/etcd/fence.hpp"
 #include "store/state/wipe.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <fmt/core.h>
 
 #include <chrono>
+#include <filesystem>
 #include <future>
 #include <optional>
 #include <utility>
@@ -53,6 +57,9 @@ class Opener {
         directory_(stored_formation.directory()) {
     if (store::log::LogStore::exists(directory_)) {
       open(store::log::LogStore::open(directory_, options_.id, next_incarnation()));
+      claim();
+    } else if (std::string database = formation_.take_etcd_database(); !database.empty()) {
+      read_etcd_directory(std::move(database));
     }
   }
 
@@ -71,10 +78,20 @@ class Opener {
           break;
         case Action::run:
           return finish(decision, std::move(survey));
+        case Action::fence:
+          claim();
+          view_.etcd->is_fenced = true;
+          survey = take_survey();
+          break;
+        case Action::convert:
+          convert();
+          break;
         case Action::create:
           create_cluster();
           break;
         case Action::prepare:
+          view_.etcd.reset();
+          etcd_.store = {};
           create_store(decision.evidence.cluster, store::log::random_storage_id(), {});
           break;
         case Action::join:
@@ -90,18 +107,22 @@ class Opener {
           ensure(false, "only a running replica is restarted");
           break;
         case Action::exit:
-          if (machine_.record().stage == Record::Stage::discarding) {
-            discard_store();
-          }
-          throw StartupError(explanation.exit_code,
-                             explanation.exit_code == 0
-                                 ? explanation.message + ": " + explanation.detail
-                                 : explanation.detail);
+          exit(decision, explanation);
       }
     }
   }
 
  private:
+  [[noreturn]] void exit(const formation::Decision& decision, const Explanation& explanation) {
+    if (machine_.record().stage == Record::Stage::discarding) {
+      discard_store();
+    }
+    throw StartupError(explanation.exit_code,
+                       (explanation.exit_code == 0 ? explanation.message + ": " : "") +
+                           explanation.detail +
+                           (decision.rule == Rule::inconvertible ? etcd_.obstacle : ""));
+  }
+
   void tell_operator(const formation::Decision& decision, const Explanation& explanation) {
     // The unit of the first node must become active, so that a script goes on to the next one.
     if (decision.rule == Rule::await_majority && !options_.peers.empty()) {
@@ -127,7 +148,11 @@ class Opener {
             },
         .on_query =
             [this](const peers::Query&, const peers::QueryResponder& respond) {
-              respond(formation::encode_report(machine_.report(view_)));
+              formation::Report report = machine_.report(view_);
+              report.is_starting =
+                  report.is_starting || (etcd_directory_ && etcd_.log.source_id == 0);
+              report.can_create = report.can_create && !etcd_directory_;
+              respond(formation::encode_report(std::move(report)));
             }};
   }
 
@@ -145,22 +170,56 @@ class Opener {
     loop_.run_for(duration);
   }
 
-  SurveyResult take_survey() {
-    const formation::Survey survey = machine_.begin_survey(instant_now(), view_);
-    auto result = std::async(
-        std::launch::async,
-        [&,
-         checks_for_etcd = !view_.has_data || machine_.record().stage == Record::Stage::restored] {
-          SurveyResult outcome = run_survey(options_, survey);
-          if (checks_for_etcd) {
-            reject_etcd_servers(options_, outcome.other_servers);
-          }
-          return outcome;
-        });
+  // Returns the result of `task`, and answers queries while it runs.
+  template <class Task>
+  auto listen_during(Task task) {
+    auto result = std::async(std::launch::async, std::move(task));
     do {
       pause(std::chrono::milliseconds(2));
     } while (result.wait_for(Duration::zero()) != std::future_status::ready);
     return result.get();
+  }
+
+  SurveyResult take_survey() {
+    const formation::Survey survey = machine_.begin_survey(instant_now(), view_);
+    const bool checks_for_etcd =
+        !view_.etcd && (!view_.has_data || machine_.record().stage == Record::Stage::restored);
+    return listen_during([&] {
+      SurveyResult outcome = run_survey(options_, survey);
+      if (checks_for_etcd) {
+        reject_etcd_servers(options_, outcome.other_servers);
+      }
+      return outcome;
+    });
+  }
+
+  // Empty nodes must not create a cluster while this one reads, so it answers them meanwhile.
+  void read_etcd_directory(std::string database) {
+    etcd_directory_.emplace(options_, std::move(database));
+    const auto read = [this] { return etcd_directory_->read_for_conversion(); };
+    etcd_ = etcd_directory_->is_in_use() ? read() : listen_during(read);
+    view_.etcd = etcd_.log;
+    logging::log_info("found etcd's data", {{"detail", etcd_.description}});
+    for (const std::string& warning : etcd_.warnings) {
+      logging::log_warning("data directory problem", {{"detail", warning}});
+    }
+  }
+
+  void convert() {
+    listener_.reset();
+    Member self = make_own_member(options_, {});
+    self.member_id = etcd_.log.member_id;
+    const Revision revision = etcd_.store.revisions().current;
+    stored_ =
+        create_restored_store(directory_, options_.id, self, std::move(etcd_.store), etcd_.alarms);
+    update_view();
+    logging::log_info("converted etcd's data", {{"revision", revision.value}});
+  }
+
+  void claim() {
+    if (const std::string warning = claim_directory(directory_); !warning.empty()) {
+      logging::log_warning("data directory problem", {{"detail", warning}});
+    }
   }
 
   SurveyResult join(const formation::Decision& decision) {
@@ -186,6 +245,13 @@ class Opener {
       stored_->known_members = cluster.configuration;
       stored_->mode = "join";
     }
+    if (directory_.contains(store::etcd::fenced_database_file)) {
+      logging::log_info("etcd's files remain, with the keys and secrets of the day of the move",
+                        {{"hint",
+                          fmt::format("once all members serve and you have a backup, delete {} and "
+                                      "etcd's *.snap and *.wal files",
+                                      directory_.path_of(store::etcd::fenced_database_file))}});
+    }
     stored_->reports = std::move(survey.reports);
     return *std::move(stored_);
   }
@@ -205,7 +271,10 @@ class Opener {
       create_store(cli::make_cluster_id(), storage_id, log);
     }
     stored_->mode = "bootstrap";
-    if (machine_.record().lineage.admits_any_copy && !options_.policy.joins_freely) {
+    const Record& record = machine_.record();
+    if (record.stage == Record::Stage::restored && !record.has_chosen_members &&
+        first.unstarted.empty() && record.backup_members.size() != 1 &&
+        !options_.policy.joins_freely) {
       logging::log_warning(
           "restored member lists only itself and creates its own cluster",
           {{"hint", "if there are other members, check that `etcdctl member list` shows them"}});
@@ -240,6 +309,7 @@ class Opener {
   }
 
   void create_store(const ClusterId& cluster, StorageId storage_id, const raft::RecoveredLog& log) {
+    claim();
     open(store::log::LogStore::create(
         directory_, {cluster, options_.id, storage_id, next_incarnation()}, log));
   }
@@ -257,7 +327,9 @@ class Opener {
   }
 
   void update_view() {
+    std::optional<formation::EtcdLog> etcd = std::move(view_.etcd);
     view_ = formation::view_of(stored_->stores.log.identity(), stored_->recovered);
+    view_.etcd = std::move(etcd);
   }
 
   const Options& options_;
@@ -266,6 +338,8 @@ class Opener {
   store::DataDirectory& directory_;
   std::optional<OpenedStore> stored_;
   formation::View view_;
+  std::optional<EtcdDirectory> etcd_directory_;
+  EtcdDirectory::Contents etcd_;
   const Instant started_at_ = instant_now();
   nodelog::SystemdNotifier systemd_{cli::process_environment};
   boost::asio::io_context loop_{1};
@@ -281,10 +355,7 @@ Record read_record(const store::DataDirectory& directory) {
   const std::optional<std::string> bytes = directory.read(record_file, bytes_max);
   const std::optional<Record> record = bytes ? formation::decode_record(*bytes) : Record{};
   if (!record) {
-    throw store::StoreError(
-        directory.path_of(record_file) +
-        " is damaged; restore this directory from a backup, or empty it and add "
-        "this node to its cluster again");
+    throw store::StoreError(directory.path_of(record_file) + " is damaged" + store::damage_advice);
   }
   return *record;
 }
@@ -293,15 +364,30 @@ void write_record(store::DataDirectory& directory, const Record& record) {
   directory.replace(record_file, formation::encode_record(record));
 }
 
+bool has_store_files(const std::string& member_directory) {
+  return std::ranges::any_of(store::state::store_files, [&](const char* name) {
+    std::error_code ignored;
+    return std::filesystem::exists(member_directory + "/" + name, ignored);
+  });
+}
+
+std::string claim_directory(store::DataDirectory& directory) {
+  store::etcd::fence(directory);
+  return directory.restrict_permissions();
+}
+
 StoredFormation::StoredFormation(const Options& options, store::DataDirectory& directory)
     : options_(options),
       directory_(directory),
       saved_(read_record_for_start(directory)),
+      etcd_database_(find_etcd_database(options, saved_)),
       machine_(make_formation_settings(options,
-                                       saved_.stage == Record::Stage::ordinary &&
-                                           store::log::LogStore::exists(directory)),
+                                       !etcd_database_.empty() || saved_.etcd_member_id != 0 ||
+                                           saved_.has_chosen_members ||
+                                           (saved_.stage == Record::Stage::ordinary &&
+                                            store::log::LogStore::exists(directory))),
                saved_) {
-  if (saved_.stage == Record::Stage::discarding) {
+  if (saved_.has_obsolete_store()) {
     store::state::remove_stores(directory);
   }
 }
@@ -322,8 +408,7 @@ OpenedStore open_store(const Options& options, StoredFormation& formation) {
 
 void check_store(const Options& options, store::DataDirectory& directory) {
   const Record record = read_record_for_start(directory);
-  const bool has_log =
-      record.stage != Record::Stage::discarding && store::log::LogStore::exists(directory);
+  const bool has_log = !record.has_obsolete_store() && store::log::LogStore::exists(directory);
   const auto refuse = [&](Rule rule) {
     throw StartupError(1, explain({rule}, {}, record, options, "").detail);
   };

@@ -18,7 +18,7 @@
 
 namespace graftd::node {
 
-// The name of the file in the data directory that holds the formation::Record.
+// The name of the file in DATA-DIR/member that holds the formation::Record.
 constexpr const char* record_file = "formation";
 
 // Returns the default record if there is no file. Throws store::StoreError if it is damaged.
@@ -26,12 +26,19 @@ formation::Record read_record(const store::DataDirectory& directory);
 // Durably stores `record`. Throws store::StoreError.
 void write_record(store::DataDirectory& directory, const formation::Record& record);
 
+// Returns true if `member_directory` has a log or a part of one.
+bool has_store_files(const std::string& member_directory);
+
+// Makes `directory` graftd's before a store is written or opened: fences it (store/etcd/fence.hpp)
+// and restricts its permissions. Returns a warning or an empty string. Throws store::StoreError.
+std::string claim_directory(store::DataDirectory& directory);
+
 // A Formation whose record is kept in a data directory. One thread at a time may use it.
 class StoredFormation {
  public:
-  // Finishes deleting a store that was discarded. Throws StartupError after an interrupted restore
-  // or if the member list is invalid, and store::StoreError. The arguments must outlive this
-  // object.
+  // Deletes a store that was discarded or not completely converted. Throws StartupError after an
+  // interrupted restore, if the member list is invalid or as find_etcd_database() does, and
+  // store::StoreError. The arguments must outlive this object.
   StoredFormation(const Options& options, store::DataDirectory& directory);
 
   // Calls Formation::decide() and makes the record durable. Throws store::StoreError.
@@ -42,10 +49,14 @@ class StoredFormation {
 
   store::DataDirectory& directory() { return directory_; }
 
+  // Returns the result of find_etcd_database() at the first call, and an empty string later.
+  std::string take_etcd_database() { return std::exchange(etcd_database_, {}); }
+
  private:
   const Options& options_;
   store::DataDirectory& directory_;
   formation::Record saved_;
+  std::string etcd_database_;
   formation::Formation machine_;
 };
 
@@ -59,9 +70,9 @@ struct OpenedStore {
   const char* mode = "restart";              // Or "bootstrap" or "join", for the log.
 };
 
-// Opens the node's store after creating, joining or forcing a cluster as `formation` decides.
-// Listens on the peer port meanwhile. Blocks, possibly forever, while the node waits for others.
-// Throws StartupError or store::StoreError if the node cannot start.
+// Opens the node's store after creating, converting, joining or forcing a cluster as `formation`
+// decides. Listens on the peer port meanwhile. Blocks, possibly forever, while the node waits for
+// others. Throws StartupError or store::StoreError if the node cannot start.
 OpenedStore open_store(const Options& options, StoredFormation& formation);
 
 // Checks that a node with `options` could start on the contents of `directory`, without modifying

@@ -2,7 +2,6 @@
 
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/startup_error.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "net/http/client.hpp"
@@ -119,11 +118,9 @@ void reject_etcd_servers(const Options& options,
       throw StartupError(
           1,
           fmt::format(
-              "{} is an etcd server, and graftd cannot be in one cluster with etcd\n"
-              "Migrate the existing members first. If this node was never one of them, use their "
-              "endpoint,\nnames and directories in these steps, and add this node afterward.\n{}",
-              endpoint.address,
-              migration_steps(options)));
+              "{} is an etcd server, and graftd cannot be in one cluster with etcd; first start "
+              "graftd on the data directories of all existing members, and add this node afterward",
+              endpoint.address));
     }
   }
 }

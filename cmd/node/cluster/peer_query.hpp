@@ -21,7 +21,7 @@ struct SurveyResult {
 // client address. Thread-safe.
 SurveyResult run_survey(const Options& options, const formation::Survey& survey);
 
-// Throws StartupError, with the steps for a migration, if one of `endpoints` is an etcd server.
+// Throws StartupError if one of `endpoints` is an etcd server.
 // Blocks, with timeouts of 500 ms.
 void reject_etcd_servers(const Options& options, const std::vector<formation::Endpoint>& endpoints);
 

@@ -62,7 +62,7 @@ nodelog::OperatorLog::StatusSample StatsCollector::status_sample(const kv::Statu
 
 http::Response StatsCollector::metrics() const {
   const Instant now = instant_now();
-  const std::string& directory = sources_.options.data_directory;
+  const std::string directory = sources_.options.member_directory();
   const MetricsInput input{
       .options = sources_.options,
       .status = sources_.replica.status(now),

@@ -8,6 +8,7 @@
 #include "cmd/node/options/flags.hpp"
 #include "cmd/node/options/limits.hpp"
 #include "cmd/node/options/sizing.hpp"
+#include "store/data_directory.hpp"
 
 #include <fmt/core.h>
 
@@ -62,7 +63,7 @@ void set_join(const Flags& flags, Options& options) {
   if (options.force_new_cluster && !options.join.empty()) {
     throw cli::UsageError(
         "-force-new-cluster and -join cannot be combined: start one node with -force-new-cluster, "
-        "then wipe the others and start them with -join");
+        "then start the others with -join and empty directories");
   }
   if (options.learner && options.join.empty()) {
     throw cli::UsageError("-learner requires -join: the first node of a cluster must be a voter");
@@ -189,6 +190,8 @@ void validate_etcd_name(const std::string& flag, const std::string& name) {
         name));
   }
 }
+
+std::string Options::member_directory() const { return store::member_directory(data_directory); }
 
 void declare_command(cli::Command& graftd,
                      cli::OptionsHandler<Options> run,

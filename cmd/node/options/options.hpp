@@ -169,6 +169,9 @@ struct Options {
   logging::Level log_level = logging::Level::info;
   logging::Format log_format = logging::Format::text;
   std::string data_directory;
+  // The flags --wal-dir and --enable-v2 of the etcd whose data is converted.
+  std::string etcd_wal_directory;
+  bool etcd_serves_v2 = false;
 
   // The replica's timeouts, trace level and limits. RunningNode sets the random `seed`.
   replica::Options replica;
@@ -176,6 +179,9 @@ struct Options {
   // Warnings for the operator that arose during parsing, such as an address that was chosen
   // automatically. Reported at startup.
   std::vector<std::string> warnings;
+
+  // Returns the subdirectory of `data_directory` that has the node's files.
+  std::string member_directory() const;
 
   // Returns the quota that the operator has set, or its default.
   std::uint64_t configured_quota_bytes() const {

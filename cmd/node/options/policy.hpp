@@ -10,9 +10,8 @@ struct Policy {
   auth::AccessRules access{};
   // The quota follows etcd's rules in the whole cluster; see core/kv/quota.hpp.
   bool strict_quota = false;
-  // Operators restore a backup on every member. If false, they restore it on one, which the others
-  // join.
-  bool restores_every_member = false;
+  // The node starts on the data directory of a stopped etcd member.
+  bool converts_etcd_data = false;
   // A node can join without a reserved place, and can replace a member that has lost its data.
   bool joins_freely = true;
   // A restart with another peer address changes the member's address, as MemberUpdate does.
@@ -34,7 +33,7 @@ struct Policy {
 constexpr Policy etcd_policy{
     .access = auth::etcd_access_rules,
     .strict_quota = true,
-    .restores_every_member = true,
+    .converts_etcd_data = true,
     .joins_freely = false,
     .follows_peer_address = false,
     .prefers_stored_id = true,

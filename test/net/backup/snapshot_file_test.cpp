@@ -1,6 +1,5 @@
-#include "store/etcd/snapshot.hpp"
-
 #include "store/etcd/bolt_file.hpp"
+#include "store/etcd/snapshot.hpp"
 
 #include <doctest/doctest.h>
 #include <openssl/sha.h>

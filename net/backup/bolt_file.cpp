@@ -1,4 +1,6 @@
-#include "store/etcd/bolt_file.hpp"
+#include "net/backup/bolt_file.hpp"
+
+#include "net/backup/bolt_format.hpp"
 
 #include <algorithm>
 #include <array>
@@ -6,17 +8,12 @@
 #include <iterator>
 #include <map>
 
-namespace graftd::store::etcd {
+namespace graftd::backup {
 
 namespace {
 
-constexpr std::uint32_t magic = 0xED0CDAED;
-constexpr std::size_t header_bytes = 16;  // The size of a page header.
-// The size of an element header in a branch or leaf page.
-constexpr std::size_t element_bytes = 16;
-constexpr std::uint16_t branch_flag = 1;
-constexpr std::uint16_t leaf_flag = 2;
-constexpr std::uint32_t bucket_flag = 1;  // A flag of a leaf element; the two above are page flags.
+using namespace bolt;
+
 // Limits the recursion. Branch pages have at least two children, so no real tree is this deep.
 constexpr std::size_t depth_max = 64;
 constexpr std::size_t key_bytes_max = 32768;  // bbolt's MaxKeySize.
@@ -28,7 +25,6 @@ std::string_view checked_slice(std::string_view bytes, std::size_t offset, std::
   return bytes.substr(offset, size);
 }
 
-// Reads an integer in native byte order, as bbolt writes it (little-endian on x86 and ARM).
 template <class Integer>
 Integer load_integer(std::string_view bytes, std::size_t offset) {
   Integer value = 0;
@@ -36,36 +32,27 @@ Integer load_integer(std::string_view bytes, std::size_t offset) {
   return value;
 }
 
-// FNV-1a, 64 bits.
-std::uint64_t fnv1a64(std::string_view bytes) {
-  std::uint64_t hash = 14695981039346656037U;
-  for (const char c : bytes) {
-    hash = (hash ^ static_cast<std::uint8_t>(c)) * 1099511628211U;
-  }
-  return hash;
-}
-
 // One of the two meta pages, which point to the root page. The valid one with the higher `txid` is
 // current.
 struct Meta {
   std::size_t page_bytes = 0;
   std::uint64_t root = 0;
+  std::uint64_t page_count = 0;
   std::uint64_t txid = 0;
 };
 
 std::optional<Meta> parse_meta(std::string_view bytes, std::size_t offset) {
-  constexpr std::size_t checksummed_bytes = 56;
-  if (bytes.size() < offset + header_bytes + checksummed_bytes + 8) {
+  if (bytes.size() < offset + header_bytes + meta_bytes + 8) {
     return std::nullopt;
   }
-  const std::string_view meta = bytes.substr(offset + header_bytes, checksummed_bytes + 8);
+  const std::string_view meta = bytes.substr(offset + header_bytes, meta_bytes + 8);
   if (load_integer<std::uint32_t>(meta, 0) != magic ||
-      load_integer<std::uint64_t>(meta, checksummed_bytes) !=
-          fnv1a64(meta.substr(0, checksummed_bytes))) {
+      load_integer<std::uint64_t>(meta, meta_bytes) != meta_checksum(meta.substr(0, meta_bytes))) {
     return std::nullopt;
   }
   return Meta{.page_bytes = load_integer<std::uint32_t>(meta, 8),
               .root = load_integer<std::uint64_t>(meta, 16),
+              .page_count = load_integer<std::uint64_t>(meta, 40),
               .txid = load_integer<std::uint64_t>(meta, 48)};
 }
 
@@ -172,6 +159,13 @@ BoltFile::BoltFile(std::string_view bytes) : bytes_(bytes) {
   }
   page_bytes_ = newest->page_bytes;
   root_ = newest->root;
+  size_ = newest->page_count * page_bytes_;
+}
+
+void BoltFile::for_each_bucket(const std::function<void(std::string_view)>& visit) const {
+  TreeWalk(bytes_, page_bytes_, [&](const Element& element) {
+    visit(element.key);
+  }).visit_subtree(root_, 0);
 }
 
 // A bucket's value begins with its root page ID. For a small bucket the ID is 0, and its only page
@@ -197,4 +191,4 @@ void BoltFile::for_each(std::string_view bucket, const KeyValueCallback& visit) 
   }
 }
 
-}  // namespace graftd::store::etcd
+}  // namespace graftd::backup

@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <string_view>
 
-namespace graftd::store::etcd {
+namespace graftd::backup {
 
 // Thrown when an etcd snapshot or bbolt file is truncated or malformed. what() names the defect.
 class CorruptFileError : public std::runtime_error {
@@ -15,10 +15,9 @@ class CorruptFileError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-// A read-only parser for a bbolt database held in memory. bbolt is etcd's storage engine: a B+ tree
-// of pages whose leaves hold key-value pairs and nested trees, called buckets (go.etcd.io/bbolt:
-// db.go, page.go, bucket.go). The input is untrusted, so all offsets are checked, and cycles,
-// shared pages, overlapping elements and unordered keys are errors.
+// A read-only parser for a bbolt database (bolt_format.hpp) held in memory. The input is untrusted,
+// so all offsets are checked, and cycles, shared pages, overlapping elements and unordered keys are
+// errors.
 class BoltFile {
  public:
   // Receives one key-value pair of a bucket. Both views point into the bytes of the file.
@@ -35,10 +34,17 @@ class BoltFile {
   // nothing if the bucket does not exist. Throws CorruptFileError if a page is malformed.
   void for_each(std::string_view bucket, const KeyValueCallback& visit) const;
 
+  // Calls `visit` with the name of each top-level bucket, in order. Throws like for_each().
+  void for_each_bucket(const std::function<void(std::string_view)>& visit) const;
+
+  // Returns the size of the database in bytes, without space that the file has in reserve.
+  std::uint64_t size() const { return size_; }
+
  private:
   std::string_view bytes_;
   std::size_t page_bytes_ = 0;
   std::uint64_t root_ = 0;
+  std::uint64_t size_ = 0;
 };
 
-}  // namespace graftd::store::etcd
+}  // namespace graftd::backup

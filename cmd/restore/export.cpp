@@ -1,0 +1,248 @@
+// `graftd export`: writes a backup from the directory of a stopped node.
+#include "cmd/cli/command.hpp"
+#include "cmd/cli/private_file.hpp"
+#include "cmd/node/cluster/open_store.hpp"
+#include "cmd/subcommands.hpp"
+#include "core/json_writer.hpp"
+#include "net/backup/snapshot_writer.hpp"
+#include "store/etcd/fence.hpp"
+#include "store/state/salvage.hpp"
+#include "store/state/wipe.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+#include <boost/json.hpp>
+#include <fmt/core.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <iostream>
+#include <system_error>
+
+namespace graftd::restore {
+namespace {
+
+namespace files = std::filesystem;
+using formation::Record;
+using store::state::FinalState;
+
+struct ExportFlags {
+  bool salvage = false;
+  bool json = false;
+};
+
+// A temporary copy of a node's files, on which SQLite can work without touching the original.
+class WorkingCopy {
+ public:
+  explicit WorkingCopy(const std::string& beside) : path_(beside + ".XXXXXX") {
+    if (mkdtemp(path_.data()) == nullptr) {
+      throw std::runtime_error(
+          fmt::format("cannot write {}: {}", beside, std::generic_category().message(errno)));
+    }
+  }
+
+  ~WorkingCopy() {
+    std::error_code ignored;
+    files::remove_all(path_, ignored);
+  }
+
+  WorkingCopy(const WorkingCopy&) = delete;
+  WorkingCopy& operator=(const WorkingCopy&) = delete;
+
+  void copy_from(const store::DataDirectory& source) const {
+    for (const char* name : store::state::store_files) {
+      std::error_code error;
+      const files::path copy = files::path(path_) / name;
+      if (source.contains(name) && files::copy_file(source.path_of(name), copy, error)) {
+        files::permissions(copy, files::perms::owner_read | files::perms::owner_write, error);
+      }
+      if (error) {
+        throw std::runtime_error(
+            fmt::format("cannot copy {} to {}: {}; an export needs room for a temporary copy of "
+                        "the directory beside FILE",
+                        source.path_of(name),
+                        path_,
+                        error.message()));
+      }
+    }
+  }
+
+  const std::string& path() const { return path_; }
+
+ private:
+  std::string path_;
+};
+
+void require_complete_store(const store::DataDirectory& directory, const ExportFlags& flags) {
+  Record record;
+  try {
+    record = node::read_record(directory);
+  } catch (const store::StoreError&) {
+    if (!flags.salvage) {
+      throw;
+    }
+  }
+  if (record.stage == Record::Stage::converting) {
+    throw std::runtime_error(
+        fmt::format("graftd has not served from {}, so etcd's files are still current; to go back, "
+                    "rename {} to {}",
+                    directory.path(),
+                    store::etcd::fenced_database_file,
+                    store::etcd::database_file));
+  }
+  if (record.stage == Record::Stage::restoring || record.has_obsolete_store()) {
+    throw std::runtime_error(
+        directory.path() +
+        " has only the remains of an interrupted restore or join; export another member");
+  }
+}
+
+FinalState read_state(const std::string& member,
+                      const std::string& file,
+                      const ExportFlags& flags,
+                      boost::json::array& losses) {
+  const store::DataDirectory original(member);
+  require_complete_store(original, flags);
+  const WorkingCopy copy(file);
+  copy.copy_from(original);
+  const auto about_original = [&](const std::string& message) {
+    return boost::replace_all_copy(message, copy.path(), member);
+  };
+  try {
+    store::DataDirectory directory(copy.path());
+    if (!flags.salvage) {
+      return store::state::read_final_state(directory);
+    }
+    return store::state::salvage_final_state(directory, [&](const std::string& loss) {
+      losses.emplace_back(to_valid_utf8(about_original(loss)));
+    });
+  } catch (const store::StoreError& error) {
+    throw std::runtime_error(about_original(error.what()));
+  }
+}
+
+void write_snapshot(const FinalState& state, const std::string& path) {
+  const kv::StateMachine& data = state.store;
+  backup::Manifest manifest{.cluster = state.cluster,
+                            .time_us = node::make_revision_bump(0).wall_us,
+                            .revisions = data.revisions(),
+                            .auth = data.auth(),
+                            .alarms = data.quota().status().alarms,
+                            .configuration = state.configuration};
+  for (const auto& [id, lease] : data.leases().all()) {
+    manifest.leases.emplace_back(id, lease.ttl);
+  }
+  backup::SnapshotWriter writer(std::move(manifest));
+  cli::PrivateFileWriter file(path);
+  const auto add = [&](const auto& items) {
+    for (const auto& item : items) {
+      writer.add(item);
+    }
+    file.write(writer.take_output());
+  };
+  while (!writer.is_finished()) {
+    kv::RangeOp keys{.range = kv::prefix_range(""), .revision = writer.first_revision()};
+    for (bool has_more = writer.base_revision().has_value(); has_more;) {
+      const kv::RangeResult page = data.range(keys);
+      add(page.kvs);
+      has_more = page.more;
+      keys.range.from = has_more ? *kv::single_key_range(page.kvs.back().key).to : "";
+    }
+    for (Revision next = writer.first_revision(); next <= data.revisions().current;) {
+      const kv::WatchBatch batch = data.watch_events(kv::prefix_range(""), next, false);
+      add(batch.events);
+      next = batch.next_revision;
+    }
+    writer.end_pass();
+  }
+  file.write(writer.take_output());
+  file.commit();
+}
+
+void print_result(const FinalState& state,
+                  const std::string& file,
+                  const ExportFlags& flags,
+                  const boost::json::array& losses) {
+  const std::uint64_t revision = state.store.revisions().current.value;
+  if (flags.json) {
+    std::cout << boost::json::object{{"cluster", to_valid_utf8(state.cluster.text)},
+                                     {"term", state.position.term.value},
+                                     {"index", state.position.index.value},
+                                     {"revision", revision},
+                                     {"keys", state.store.size()},
+                                     {"losses", losses}}
+              << "\n";
+    return;
+  }
+  for (const boost::json::value& loss : losses) {
+    std::cout << "Damage: " << escape_controls(loss.get_string()) << "\n";
+  }
+  std::cout << fmt::format(
+      "Exported {} {} at revision {} to {}.\nThe log ends at term {}, index {}.\n"
+      "To lose no write, stop all members and export each. Take the file with the highest term "
+      "and, "
+      "among those, the highest index, and restore that one file on every member.\n",
+      state.store.size(),
+      state.store.size() == 1 ? "key" : "keys",
+      revision,
+      file,
+      state.position.term.value,
+      state.position.index.value);
+}
+
+int run_export(const ExportFlags& flags, const std::vector<std::string>& operands) {
+  if (operands.size() != 2) {
+    throw cli::UsageError(
+        "export requires a data directory and a file: export ~/node0 store.backup");
+  }
+  const std::string member = store::member_directory(operands[0]);
+  const std::string& file = operands[1];
+  if (!node::has_store_files(member)) {
+    throw std::runtime_error(fmt::format(
+        "{} has no data of graftd, or is not readable; give the data directory of a stopped node",
+        member));
+  }
+  if (files::weakly_canonical(files::absolute(file))
+          .string()
+          .starts_with(files::canonical(member).string() + "/")) {
+    throw cli::UsageError(fmt::format(
+        "{} is in the directory to export, which is never modified; choose another file", file));
+  }
+  boost::json::array losses;
+  const FinalState state = read_state(member, file, flags, losses);
+  if (state.position.index == Index{} && state.store.size() == 0) {
+    throw std::runtime_error(member +
+                             " has not received its cluster's data yet; export another member");
+  }
+  write_snapshot(state, file);
+  print_result(state, file, flags, losses);
+  return 0;
+}
+
+}  // namespace
+
+void add_export_command(cli::Command& graftd) {
+  cli::Command& command = graftd.add_command(
+      {.name = "export",
+       .operands = "DATA-DIR FILE",
+       .summary = "write a backup from the data directory of a stopped node",
+       .description =
+           "Applies the node's whole log, writes an etcd snapshot, and prints the last term and "
+           "index. The directory is never modified. To lose no write, stop all members, and "
+           "restore "
+           "the file with the highest term and index on every member, with `graftd restore` or "
+           "with "
+           "etcd's own etcdutl.",
+       .examples = "graftd export ~/node0 store.backup\n"
+                   "graftd export -salvage ~/node0 store.backup"});
+  ExportFlags& flags = command.make_state<ExportFlags>();
+  command.flag("salvage",
+               flags.salvage,
+               "recover what is intact in a damaged directory, and list what is not");
+  command.json_flag(flags.json, "print the result as one JSON object");
+  command.set_action([&flags](const cli::Invocation& invocation) {
+    return run_export(flags, invocation.operands);
+  });
+}
+
+}  // namespace graftd::restore

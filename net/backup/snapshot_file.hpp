@@ -1,0 +1,86 @@
+#pragma once
+
+#include "core/kv/state_machine.hpp"
+#include "net/backup/bolt_file.hpp"
+#include "net/backup/users.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+// The net/backup module reads and writes graftd's only backup format, which is etcd's snapshot: a
+// bbolt database followed by its SHA-256. The file `db` of an etcd member is the same without the
+// checksum. The module does no I/O.
+//
+//   bolt_file.hpp, bolt_writer.hpp          the pages of bbolt
+//   snapshot_file.hpp, snapshot_writer.hpp  etcd's buckets
+//   users.hpp                               users and roles
+//
+// The buckets are:
+//
+//   key                         the changes by revision; rows before the compacted one are state
+//   meta                        the compacted revision, and the last applied entry of a member
+//   lease                       the ID and TTL of each lease; leases restart with their full TTL
+//   alarm                       the active alarms
+//   auth, authRoles, authUsers  whether authentication is enabled, the roles and the users
+//   members, members_removed    the members as JSON; before etcd 3.6, these may be wrong
+//   graftd                      API tokens, native permissions and the origin; etcd ignores it
+//
+// Files are untrusted: a malformed one causes a CorruptFileError, and one that loads yields a store
+// on which a node can run.
+
+namespace graftd::backup {
+
+// What a snapshot contains besides the keys and leases themselves.
+struct Summary {
+  Revisions revisions{};
+  bool is_bumped = false;  // The latest revision is the result of `etcdutl --bump-revision`.
+  std::uint64_t key_count = 0;
+  kv::Cost live{};            // The size of the current keys and the leases.
+  kv::Cost history{};         // The size of their history.
+  Digest digest{};            // A hash of the keys, their history, the leases and the users.
+  Index consistent_index{};   // The last log entry that an etcd member has applied to its `db`.
+  ClusterId cluster{"etcd"};  // The cluster that was backed up.
+  std::int64_t time_us = 0;   // The Unix time of the backup, or 0 if it is unknown.
+  Users users{};
+  std::uint64_t auth_revision = 0;  // As etcd counts it.
+  kv::Alarms alarms{};
+  std::map<std::string, std::string> members{};  // Unvalidated JSON records, by hexadecimal ID.
+  std::set<std::string> removed_members{};       // Hexadecimal IDs.
+};
+
+// A parsed snapshot. All methods throw CorruptFileError.
+class SnapshotFile {
+ public:
+  // What to do about the SHA-256 at the end of the file.
+  enum class Checksum : std::uint8_t { require, verify_if_present, ignore };
+
+  // Reads the whole file once, and keeps about 60 bytes for each key while it does. `bytes` must
+  // outlive this object.
+  SnapshotFile(std::string_view bytes, Checksum checksum);
+
+  const Summary& summary() const { return summary_; }
+
+  const BoltFile& bolt() const { return bolt_; }
+
+  // Returns the keys, leases and users. With `jump_to`, which must not be before the snapshot's
+  // revision, the store is at that revision and has no history. A key whose lease is missing has no
+  // lease.
+  kv::StateMachine load(std::optional<Revision> jump_to) const;
+
+ private:
+  void read_meta();
+  void read_keys();
+  void read_alarms();
+  void read_users_and_origin();
+  std::map<std::string, std::string> read_small_bucket(std::string_view name) const;
+  kv::Leases read_leases() const;
+
+  BoltFile bolt_;
+  Summary summary_;
+};
+
+}  // namespace graftd::backup

@@ -1,0 +1,195 @@
+#include "net/backup/snapshot_writer.hpp"
+
+#include "core/ensure.hpp"
+#include "core/json_writer.hpp"
+#include "net/backup/row_name.hpp"
+#include "net/backup/users.hpp"
+
+#include <boost/json.hpp>
+#include <fmt/core.h>
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <etcd_records.pb.h>
+
+namespace graftd::backup {
+
+namespace {
+
+// A new store is at revision 1, so this is the first revision with a change.
+constexpr Revision first_change{2};
+
+void check_openssl(int status) { ensure(status == 1, "OpenSSL computes SHA-256"); }
+
+boost::json::array to_urls(const std::vector<std::string>& urls, const std::string& address) {
+  return urls.empty() ? boost::json::array{"http://" + address}
+                      : boost::json::array(urls.begin(), urls.end());
+}
+
+std::map<std::string, std::string> encode_members(const Configuration& configuration) {
+  std::map<std::string, std::string> records;
+  const auto add = [&](std::uint64_t id,
+                       const std::string& name,
+                       bool is_learner,
+                       const boost::json::array& peer_urls,
+                       const boost::json::array& client_urls) {
+    records[fmt::format("{:x}", id)] =
+        boost::json::serialize(boost::json::object{{"id", id},
+                                                   {"peerURLs", peer_urls},
+                                                   {"isLearner", is_learner},
+                                                   {"name", to_valid_utf8(name)},
+                                                   {"clientURLs", client_urls}});
+  };
+  for (const auto& [name, member] : configuration.members) {
+    add(member_id_of(name, member),
+        name.text,
+        member.is_permanent_learner(),
+        to_urls(member.peer_urls, member.raft_address),
+        to_urls(member.client_urls, member.http_address));
+  }
+  for (const auto& [id, member] : configuration.unstarted) {
+    if (!member.peer_urls.empty()) {
+      add(id, member.name, member.is_learner, to_urls(member.peer_urls, ""), {});
+    }
+  }
+  return records;
+}
+
+// An automatic alarm is raised again if the data still does not fit.
+std::map<std::string, std::string> encode_alarms(const kv::Alarms& alarms) {
+  std::map<std::string, std::string> records;
+  for (const kv::Alarm& alarm : alarms.all()) {
+    etcd_records::Alarm record;
+    record.set_member_id(alarm.member_id);
+    record.set_type(static_cast<std::uint32_t>(alarm.type));
+    if (!alarm.is_automatic) {
+      records[record.SerializeAsString()] = "";
+    }
+  }
+  return records;
+}
+
+}  // namespace
+
+SnapshotWriter::SnapshotWriter(Manifest manifest)
+    : manifest_(std::move(manifest)), checksum_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
+  check_openssl(checksum_ ? EVP_DigestInit_ex(checksum_.get(), EVP_sha256(), nullptr) : 0);
+}
+
+std::optional<Revision> SnapshotWriter::base_revision() const {
+  return first_revision() > first_change ? std::optional(first_revision()) : std::nullopt;
+}
+
+Revision SnapshotWriter::first_revision() const {
+  return std::max(manifest_.revisions.compacted, first_change);
+}
+
+// etcd takes a key's revisions from the value of its row. The older keys therefore need no sorting:
+// all their rows are named after the revision before the compacted one.
+void SnapshotWriter::add(const kv::KeyValue& kv) {
+  if (kv.versioned.mod_revision < first_revision()) {
+    add_row(first_revision().prev(), kv.key, &kv.versioned);
+  }
+}
+
+void SnapshotWriter::add(const kv::WatchEvent& event) {
+  if (event.revision <= manifest_.revisions.current) {
+    add_row(event.revision, event.key, event.current ? &*event.current : nullptr);
+  }
+}
+
+void SnapshotWriter::add_row(Revision revision,
+                             const std::string& key,
+                             const kv::VersionedValue* value) {
+  row_position_ = std::exchange(row_revision_, revision) == revision ? row_position_ + 1 : 0;
+  etcd_records::KeyValue record;
+  record.set_key(key);
+  if (value != nullptr) {
+    record.set_create_revision(value->metadata.create_revision.value);
+    record.set_mod_revision(value->mod_revision.value);
+    record.set_version(value->metadata.version);
+    record.set_value(std::string(value->value.view()));
+    record.set_lease(value->metadata.lease.value);
+  }
+  bolt_.add(row_name(revision, row_position_) + (value != nullptr ? "" : "t"),
+            record.SerializeAsString());
+  collect_output();
+}
+
+void SnapshotWriter::add_bucket(const std::string& name,
+                                const std::map<std::string, std::string>& pairs) {
+  for (const auto& [key, value] : pairs) {
+    bolt_.add(key, value);
+  }
+  bolt_.end_bucket(name);
+}
+
+void SnapshotWriter::add_manifest() {
+  for (const auto& [id, ttl] : manifest_.leases) {
+    etcd_records::Lease lease;
+    lease.set_id(id.value);
+    lease.set_ttl(std::chrono::ceil<std::chrono::seconds>(ttl).count());
+    bolt_.add(to_big_endian(id.value), lease.SerializeAsString());
+  }
+  bolt_.end_bucket("lease");
+  if (const Revision compacted = manifest_.revisions.compacted; compacted != Revision{}) {
+    bolt_.add("finishedCompactRev", row_name(compacted, 0));
+    bolt_.add("scheduledCompactRev", row_name(compacted, 0));
+  }
+  bolt_.end_bucket("meta");
+  add_bucket("alarm", encode_alarms(manifest_.alarms));
+  add_bucket("members", encode_members(manifest_.configuration));
+
+  // A login that was ended after the backup must not be valid again.
+  const bool has_users = manifest_.auth.revision != Revision{};
+  auth::AuthState state =
+      has_users ? auth::decode_auth_state(manifest_.auth.bytes) : auth::AuthState{};
+  std::erase_if(state.tokens, [](const auto& token) { return token.second.from_login; });
+  const AuthBuckets buckets = to_etcd(state, manifest_.auth.revision);
+  add_bucket("auth", buckets.settings);
+  add_bucket("authRoles", buckets.roles);
+  add_bucket("authUsers", buckets.users);
+
+  etcd_records::Extension extension;
+  extension.set_revision(manifest_.revisions.current.value);
+  extension.set_cluster(manifest_.cluster.text);
+  extension.set_time_us(manifest_.time_us);
+  extension.set_auth_digest(buckets.digest().value);
+  extension.set_auth_state(auth::encode_auth_state(state));
+  add_bucket("graftd", {{"extension", extension.SerializeAsString()}});
+}
+
+bool SnapshotWriter::end_pass() {
+  bolt_.end_bucket("key");
+  add_manifest();
+  const BoltWriter::Layout layout = bolt_.finish();
+  collect_output();
+  if (is_first_pass()) {
+    layout_ = layout;
+    bolt_ = BoltWriter(layout);
+    row_revision_ = {};
+    return true;
+  }
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
+  check_openssl(EVP_DigestFinal_ex(checksum_.get(), hash.data(), nullptr));
+  output_.append(hash.begin(), hash.end());
+  is_finished_ = true;
+  return layout == layout_;
+}
+
+std::uint64_t SnapshotWriter::file_bytes() const {
+  return layout_.value().page_count * BoltWriter::page_bytes + SHA256_DIGEST_LENGTH;
+}
+
+void SnapshotWriter::collect_output() {
+  const std::string bytes = bolt_.take_output();
+  if (!is_first_pass() && !bytes.empty()) {
+    check_openssl(EVP_DigestUpdate(checksum_.get(), bytes.data(), bytes.size()));
+    output_ += bytes;
+  }
+}
+
+}  // namespace graftd::backup

@@ -1,0 +1,81 @@
+#pragma once
+
+#include "core/configuration.hpp"
+#include "core/kv/alarms.hpp"
+#include "core/kv/auth_record.hpp"
+#include "core/kv/transaction.hpp"
+#include "net/backup/bolt_writer.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+struct evp_md_ctx_st;
+
+namespace graftd::backup {
+
+// Everything in a snapshot except the keys and their history.
+struct Manifest {
+  ClusterId cluster{};
+  std::int64_t time_us = 0;  // The Unix time of the backup.
+  Revisions revisions{};
+  std::vector<std::pair<LeaseId, Duration>> leases{};  // IDs and TTLs, in ascending order of ID.
+  kv::AuthRecord auth{};
+  kv::Alarms alarms{};
+  Configuration configuration{};
+};
+
+// Encodes a store as an etcd snapshot (snapshot_file.hpp) with bounded memory.
+//
+// The caller passes the same content twice: first the keys at the compacted revision in key order,
+// then the changes from that revision on in the order of a watch, and then it calls end_pass().
+// Only the second pass produces output. Not thread-safe.
+class SnapshotWriter {
+ public:
+  explicit SnapshotWriter(Manifest manifest);
+
+  // Returns the revision at which to read the keys, or nullopt if the history contains all of them.
+  std::optional<Revision> base_revision() const;
+  // Returns the revision of the first change.
+  Revision first_revision() const;
+
+  const Manifest& manifest() const { return manifest_; }
+
+  // Adds the next key at base_revision().
+  void add(const kv::KeyValue& kv);
+  // Adds the next change, unless it is newer than the snapshot.
+  void add(const kv::WatchEvent& event);
+  // Returns false if this is the second pass and its content had another size than the first.
+  bool end_pass();
+
+  bool is_first_pass() const { return !layout_; }
+
+  bool is_finished() const { return is_finished_; }
+
+  // Returns the size of the file in bytes, including its checksum. Requires: !is_first_pass().
+  std::uint64_t file_bytes() const;
+
+  // Returns the bytes of the file that were produced since the previous call.
+  std::string take_output() { return std::exchange(output_, {}); }
+
+ private:
+  void add_row(Revision revision, const std::string& key, const kv::VersionedValue* value);
+  void add_bucket(const std::string& name, const std::map<std::string, std::string>& pairs);
+  void add_manifest();
+  void collect_output();
+
+  Manifest manifest_;
+  std::optional<BoltWriter::Layout> layout_;
+  BoltWriter bolt_{{}};
+  Revision row_revision_;
+  std::uint64_t row_position_ = 0;
+  std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> checksum_;
+  std::string output_;
+  bool is_finished_ = false;
+};
+
+}  // namespace graftd::backup

@@ -1,0 +1,56 @@
+#include "store/etcd/fence.hpp"
+
+#include <fmt/core.h>
+
+#include <cerrno>
+#include <fcntl.h>
+#include <filesystem>
+#include <system_error>
+#include <unistd.h>
+
+namespace graftd::store::etcd {
+
+namespace files = std::filesystem;
+
+// A file that cannot be examined counts, so that reading it reports the reason.
+bool has_unfenced_database(const std::string& member_directory) {
+  std::error_code ignored;
+  const files::file_type type =
+      files::status(files::path(member_directory) / database_file, ignored).type();
+  return type != files::file_type::not_found && type != files::file_type::directory;
+}
+
+void fence(DataDirectory& directory) {
+  const files::path database = directory.real_path_of(database_file);
+  const files::path snap = database.parent_path();
+  const files::path target = "used-by-graftd";
+  const auto sync = [](const files::path& path) {
+    const FileDescriptor file(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!file || fsync(file.get()) != 0) {
+      throw files::filesystem_error("fsync", path, {errno, std::generic_category()});
+    }
+  };
+  try {
+    if (!files::is_directory(database)) {
+      files::create_directories(snap / target);
+      if (files::exists(database)) {
+        files::remove(directory.real_path_of(fenced_database_file));
+        files::create_hard_link(database, directory.real_path_of(fenced_database_file));
+        sync(snap);
+      }
+      files::remove(snap / "db.new");
+      files::create_directory_symlink(target, snap / "db.new");
+      files::rename(snap / "db.new", database);
+    }
+    sync(snap);
+    sync(snap.parent_path());
+  } catch (const files::filesystem_error& error) {
+    throw StoreError(fmt::format(
+        "cannot replace {} with the link that keeps etcd from starting on graftd's data: {}; "
+        "check the owner of that directory and the free space",
+        directory.path_of(database_file),
+        error.code().message()));
+  }
+}
+
+}  // namespace graftd::store::etcd

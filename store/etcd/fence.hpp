@@ -1,0 +1,25 @@
+#pragma once
+
+#include "store/data_directory.hpp"
+
+#include <string>
+
+// The fence keeps etcd from serving an empty or outdated store from a directory that graftd uses.
+// In the place of etcd's database is a symbolic link to a directory, so etcd exits when it starts,
+// and a script that copies the database as a backup fails.
+
+namespace graftd::store::etcd {
+
+// etcd's database and its name behind the fence, relative to DATA-DIR/member.
+constexpr const char* database_file = "snap/db";
+constexpr const char* fenced_database_file = "snap/db.etcd";
+
+// Returns true if `member_directory` has a database on which etcd would start.
+bool has_unfenced_database(const std::string& member_directory);
+
+// Puts up the fence, unless it is there, and keeps etcd's database as `fenced_database_file`.
+// Renaming that file back undoes it. Durable on return; after a crash, etcd either starts on its
+// data or not at all. Throws StoreError.
+void fence(DataDirectory& directory);
+
+}  // namespace graftd::store::etcd

@@ -1,0 +1,344 @@
+#include "store/state/salvage.hpp"
+
+#include "core/json_writer.hpp"
+#include "core/replica/applied_state.hpp"
+#include "store/log/files.hpp"
+#include "store/state/recovery.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace graftd::store::state {
+
+namespace {
+
+// What remains of a log. The entries ascend, but may have gaps.
+struct Log {
+  raft::Identity identity{};
+  std::vector<Entry> entries{};
+  Index last_index{};
+};
+
+Log read_log(DataDirectory& directory) {
+  const auto verified = log::open_and_verify_log(directory, log::read_node_id(directory));
+  const Index last_index = log::last_position(verified->stored.recovered).index;
+  return {verified->stored.identity, std::move(verified->stored.recovered.entries), last_index};
+}
+
+kv::Snapshot release_snapshot(VerifiedState& state) {
+  return {state.row.metadata, std::move(state.state_machine), std::move(state.sessions)};
+}
+
+std::string quote(std::string_view key) {
+  std::string quoted;
+  append_ascii_json_string(quoted, key);
+  return quoted;
+}
+
+std::string without_advice(const StoreError& error) {
+  const std::string message = error.what();
+  return message.substr(0, message.find(damage_advice));
+}
+
+// Collects the keys that `txn` writes or not depending on the state.
+void collect_conditional_keys(const kv::Txn& txn,
+                              bool is_conditional,
+                              std::set<std::string>& keys) {
+  is_conditional = is_conditional || !txn.comparisons.empty();
+  for (const auto* branch : {&txn.then_ops, &txn.else_ops}) {
+    for (const kv::Operation& operation : *branch) {
+      const auto* del = std::get_if<kv::DeleteRangeOp>(&operation);
+      const std::string* key = del != nullptr ? &del->range.from : kv::key_written_by(operation);
+      if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
+        collect_conditional_keys(nested->nested.front(), is_conditional, keys);
+      } else if (key != nullptr && is_conditional) {
+        keys.insert(*key);
+      }
+    }
+  }
+}
+
+// Applies the entries after `snapshot`. Most entries create one revision, so a lost one counts as
+// that, and later comparisons of revisions usually have their original result.
+FinalState apply_log(kv::Snapshot snapshot,
+                     const Log& log,
+                     bool is_exact,
+                     const LossCallback& on_loss) {
+  FinalState result{
+      log.identity.cluster, snapshot.metadata.position, snapshot.metadata.configuration, {}};
+  replica::AppliedState state(snapshot, {});
+  const auto skip_to = [&](Index last) {
+    on_loss(
+        fmt::format("the log entries {} to {} are lost, with the writes that followed revision {}",
+                    state.index().value + 1,
+                    last.value,
+                    state.store().revisions().current.value));
+    state.store().apply(
+        {}, kv::encode_command(kv::BumpRevision{.amount = last.value - state.index().value}));
+    state.restore(last, std::move(state.store()), state.sessions(), {});
+    is_exact = false;
+  };
+  std::set<std::string> doubtful_keys;
+  for (const Entry& entry : log.entries) {
+    const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+    if (entry.index <= state.index() || !command) {
+      continue;
+    }
+    if (entry.index != state.index().next()) {
+      skip_to(entry.index.prev());
+    } else if (entry.log_hash !=
+               next_log_hash(result.position.log_hash, entry.term, entry.payload)) {
+      result.store = std::move(state.store());
+      return result;  // A snapshot from the leader has replaced this log.
+    }
+    result.configuration = decode_configuration_entry(entry.payload).value_or(result.configuration);
+    result.position = position_of(entry);
+    kv::WorkBudget unlimited;
+    const kv::Response response =
+        state.apply(entry, result.configuration.hash_key, unlimited, false).value().response;
+    if (const kv::Txn* txn = kv::find_txn(*command); txn != nullptr && !is_exact) {
+      collect_conditional_keys(*txn, std::holds_alternative<kv::Error>(response), doubtful_keys);
+    }
+  }
+  if (state.index() < log.last_index) {
+    skip_to(log.last_index);
+  }
+  for (const std::string& key : doubtful_keys) {
+    on_loss(fmt::format("a transaction on key {} may have depended on lost data", quote(key)));
+  }
+  result.store = std::move(state.store());
+  return result;
+}
+
+// Calls `visit` for each row of a query from the number `first` on, and goes on behind a damaged
+// row or page. `seek` starts the query at a number. `visit` returns the number of the row, or
+// throws CorruptionError. Returns true if nothing was skipped.
+bool for_each_readable_row(std::uint64_t first,
+                           const std::function<Statement&(std::uint64_t)>& seek,
+                           const std::function<std::uint64_t(Statement&)>& visit) {
+  constexpr int errors_max = 1'000'000;
+  for (int errors = 0; errors < errors_max; ++errors, ++first) {
+    Statement& query = seek(first);
+    try {
+      while (query.step()) {
+        first = visit(query) + 1;
+      }
+      return errors == 0;
+    } catch (const std::runtime_error&) {
+      query.reset();
+    }
+  }
+  return false;
+}
+
+Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_loss) {
+  try {
+    return read_log(directory);
+  } catch (const StoreError& error) {
+    on_loss(without_advice(error));
+  }
+  Log log;
+  const auto add_entry = [&](Statement& row) {
+    Entry entry{{row.integer(0)}, {row.integer(1)}, {row.integer(2)}, row.blob(3)};
+    if (log::row_checksum(entry).value != row.integer(4)) {
+      throw CorruptionError("an entry does not match its checksum");
+    }
+    return log.entries.emplace_back(std::move(entry)).index.value;
+  };
+  try {
+    Database database(directory.real_path_of("raft.db"));
+    Statement query(database,
+                    "SELECT idx, term, log_hash, payload, checksum FROM entry WHERE idx >= ?");
+    for_each_readable_row(
+        first.value,
+        [&](std::uint64_t index) -> Statement& { return query.bind(index); },
+        add_entry);
+    Statement hard_state(database,
+                         "SELECT term, vote, end_idx, end_term, end_log_hash, checksum FROM state");
+    log.last_index = log::read_hard_state(hard_state).end.index;
+  } catch (const std::runtime_error&) {
+    on_loss("it is unknown where the log ended, so the latest writes may be lost");
+  }
+  return log;
+}
+
+// Loads the latest intact version of each key from a damaged state.db, without the history.
+class StateSalvage {
+ public:
+  StateSalvage(const DataDirectory& directory, const LossCallback& on_loss)
+      : state_(Database(directory.real_path_of("state.db"))), on_loss_(on_loss) {}
+
+  // Without the row that describes the snapshot, the result is at log index 0.
+  kv::Snapshot run() {
+    kv::SnapshotMetadata& metadata = state_.row.metadata;
+    try {
+      state_.row = read_snapshot_row(state_.statements.read_snapshot);
+    } catch (const std::runtime_error&) {
+      state_.row.generation = static_cast<std::uint64_t>(
+          state_.database.query_integer("SELECT coalesce(max(generation), 0) FROM block"));
+      metadata.revisions.current = {json_safe_limit};
+    }
+    read_records();
+    read_blocks();
+    kv::StateMachine& store = state_.state_machine;
+    if (const std::uint64_t count = store.detach_missing_leases(state_.leases)) {
+      on_loss_(fmt::format("{} keys have lost their lease, and will not expire", count));
+    }
+    const Revision revision =
+        metadata.position.index != Index{} ? metadata.revisions.current : latest_;
+    store.finish_loading({revision, revision}, std::move(state_.leases));
+    const Digest hash = kv::compute_state_hash(store, state_.sessions);
+    if (std::exchange(metadata.state_hash, hash) != hash) {
+      report_lost_keys(revision);
+    }
+    return release_snapshot(state_);
+  }
+
+ private:
+  void read_records() {
+    const std::uint64_t generation = state_.row.generation;
+    const kv::LoadTargets targets{state_.sessions, state_.leases, state_.state_machine};
+    bool is_complete = true;
+    try {
+      for (Statement& row = state_.statements.read_records.bind(generation); row.step();) {
+        is_complete &=
+            record_checksum(generation, row.blob(0), row.blob(1)).value == row.integer(2) &&
+            kv::load_record(targets, row.blob(0), row.blob(1));
+      }
+    } catch (const SqliteError&) {
+      is_complete = false;
+    }
+    if (!is_complete) {
+      on_loss_(state_.state_machine.auth().revision != Revision{}
+                   ? "some leases or sessions are lost"
+                   : "some leases or sessions are lost, or else all users and roles; check after "
+                     "the restore whether authentication is enabled");
+    }
+  }
+
+  // SQLite does not return a row at all if one of its pages is damaged. The keys are on the first
+  // pages, so the values are read separately.
+  void read_blocks() {
+    const std::uint64_t generation = state_.row.generation;
+    Statement keys(state_.database,
+                   "SELECT number, oldest, checksum, values_checksum, keys, x'' FROM block "
+                   "WHERE generation = ? AND number >= ? ORDER BY number");
+    const auto visit = [&](Statement& row) {
+      const Block block = read_block(row, generation);
+      load(block);
+      return block.number;
+    };
+    has_unknown_keys_ = !for_each_readable_row(
+        0,
+        [&](std::uint64_t number) -> Statement& { return keys.bind(generation, number); },
+        visit);
+  }
+
+  void load(const Block& block) {
+    if (block.oldest > state_.row.metadata.revisions.current) {
+      return;  // Left by an interrupted save.
+    }
+    std::vector<kv::KeyVersion> versions;
+    bool has_values = true;
+    try {
+      Statement& row = state_.statements.read_blocks;
+      row.reset();
+      row.bind(block.generation, block.number).step();
+      versions = decode_versions(read_block(row, block.generation));
+    } catch (const std::runtime_error&) {
+      has_values = false;
+      for (const BlockEntry& entry : decode_entries(block)) {
+        versions.push_back(entry.header.with_value(""));
+      }
+    }
+    for (kv::KeyVersion& version : versions) {
+      latest_ = std::max(latest_, version.revision());
+      lost_keys_.erase(version.key);
+      if (!has_values && !std::exchange(version.deleted, true)) {
+        lost_keys_.insert(version.key);
+      }
+      state_.state_machine.load_compacted(std::move(version));
+    }
+  }
+
+  void report_lost_keys(Revision revision) {
+    for (const std::string& key : lost_keys_) {
+      on_loss_(fmt::format(
+          "the value that key {} had at revision {} is lost", quote(key), revision.value));
+    }
+    if (has_unknown_keys_ || lost_keys_.empty()) {
+      on_loss_(
+          fmt::format("the state at revision {} is incomplete: keys whose names are lost may be "
+                      "missing, or have an earlier value",
+                      revision.value));
+    }
+  }
+
+  VerifiedState state_;
+  const LossCallback& on_loss_;
+  Revision latest_{1};
+  std::set<std::string> lost_keys_;
+  bool has_unknown_keys_ = false;
+};
+
+// Verifies state.db on its own, because the log may be too damaged to say whose it is.
+kv::Snapshot read_snapshot(const DataDirectory& directory) {
+  raft::Identity owner;
+  try {
+    VerifiedState state(Database(directory.real_path_of("state.db")));
+    const SnapshotRow row = read_snapshot_row(state.statements.read_snapshot);
+    owner = {.node = row.node, .storage_id = row.storage_id};
+  } catch (const std::runtime_error& error) {
+    throw StoreError(
+        fmt::format("{} cannot be read: {}", directory.path_of("state.db"), error.what()));
+  }
+  return release_snapshot(*open_and_verify_state(directory, owner, {}));
+}
+
+}  // namespace
+
+FinalState read_final_state(DataDirectory& directory) {
+  const Log log = read_log(directory);
+  const Position base{.index = {log.last_index.value - log.entries.size()}};
+  const bool has_snapshot = directory.contains("state.db") || base.index != Index{};
+  return apply_log(has_snapshot
+                       ? release_snapshot(*open_and_verify_state(directory, log.identity, base))
+                       : kv::Snapshot{},
+                   log,
+                   true,
+                   [](const std::string& loss) { throw StoreError(loss); });
+}
+
+FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_loss) {
+  kv::Snapshot snapshot;
+  bool is_intact = true;
+  try {
+    snapshot = read_snapshot(directory);
+  } catch (const StoreError& error) {
+    on_loss(without_advice(error));
+    is_intact = false;
+  }
+  Log log = salvage_log(directory, snapshot.metadata.position.index.next(), on_loss);
+  const bool is_whole_log = !log.entries.empty() && log.entries.size() == log.last_index.value;
+  if (!is_intact && !is_whole_log) {
+    try {
+      snapshot = StateSalvage(directory, on_loss).run();
+    } catch (const SqliteError&) {
+      on_loss("nothing in state.db can be read");
+    }
+    if (snapshot.metadata.position.index == Index{} && snapshot.state_machine.size() > 0) {
+      on_loss("the members are lost, and the log is not applied because its place is unknown");
+      log = {log.identity};
+    }
+  }
+  FinalState result = apply_log(std::move(snapshot), log, is_intact || is_whole_log, on_loss);
+  if (result.position.index == Index{} && result.store.size() == 0) {
+    throw StoreError(fmt::format("no data in {} is intact; restore a backup", directory.path()));
+  }
+  return result;
+}
+
+}  // namespace graftd::store::state
