@@ -5,7 +5,9 @@
 #include <cerrno>
 #include <cstdlib>
 #include <fcntl.h>
+#include <fstream>
 #include <memory>
+#include <sstream>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <system_error>
@@ -101,6 +103,21 @@ std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
   return bytes;
 }
 
+// Returns the PID that has an flock on the file. See /proc/locks in proc(5).
+std::string find_lock_owner(int descriptor) {
+  struct stat info {};
+
+  fstat(descriptor, &info);
+  std::ifstream locks("/proc/locks");
+  for (std::string line, ignored, type, pid, file; std::getline(locks, line);) {
+    std::istringstream(line) >> ignored >> type >> ignored >> ignored >> pid >> file;
+    if (type == "FLOCK" && file.ends_with(fmt::format(":{}", info.st_ino))) {
+      return pid;
+    }
+  }
+  return "(PID unknown)";
+}
+
 // Durably creates the directory `path`, and any missing parents with `parent_mode` and then 0755.
 // An existing directory is left unchanged.
 void create_directories(const std::string& path, mode_t mode, mode_t parent_mode) {
@@ -152,9 +169,10 @@ DataDirectory::DataDirectory(const std::string& path) : path_(without_trailing_s
     throw_io_error(path_, errno);
   }
   throw StoreError(
-      fmt::format("cannot use {}: another process has locked it; find it with `lslocks` and stop "
-                  "it, or give this node its own data directory",
-                  path_));
+      fmt::format("cannot use {}: process {} has locked it; stop that process, or give this node "
+                  "its own data directory",
+                  path_,
+                  find_lock_owner(directory_.get())));
 }
 
 void DataDirectory::open_or_create() {

@@ -181,8 +181,8 @@ cli::CommandSpec check_spec() {
           "checks that the history is linearizable; with -local it reads stale values "
           "on purpose. `check etcd` compares the reads, transactions, leases and watches of any "
           "etcd-compatible store with a model of etcd's gRPC API. Both use temporary keys, and "
-          "both must pass while members are killed or partitioned. "
-          "A violation is printed, and the exit code is 1.",
+          "both must pass while members are killed or partitioned. A violation is printed, and the "
+          "exit code is 1.",
       .examples =
           "graftd client check linearizable -duration 60s\n"
           "graftd client -endpoints 10.0.0.1:2379,10.0.0.2:2379 check etcd -compact"};

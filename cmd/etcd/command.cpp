@@ -112,8 +112,7 @@ cli::Command& add_etcd_command(cli::Command& graftd) {
            "flag can also be set in the environment, such as ETCD_DATA_DIR. A setting of `graftd "
            "node` that etcd lacks is read from its variable, such as GRAFTD_VIZOR.\n"
            "The data directory may be that of a stopped etcd member. With `check` before the "
-           "flags, "
-           "the command only reports what would prevent that, and can run beside etcd.",
+           "flags, the command only reports what would prevent that, and can run beside etcd.",
        .examples = "graftd etcd --name kv1 --data-dir /var/lib/etcd",
        .env_prefix = ""},
       [](const cli::Invocation& invocation) {

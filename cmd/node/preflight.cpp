@@ -203,8 +203,8 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
   add(Severity::warning,
       {fmt::format(
           "etcd's files could not be read while it runs, so v2 keys and alarms are unknown, and "
-          "the data "
-          "is estimated at {} from the size of its database; check again when etcd is less busy",
+          "the data is estimated at {} from the size of its database; check again when etcd is "
+          "less busy",
           format_bytes(bytes))});
   add(Severity::warning, find_size_problems(options, {bytes, bytes}));
   return findings;

@@ -180,8 +180,7 @@ void print_result(const FinalState& state,
   std::cout << fmt::format(
       "Exported {} {} at revision {} to {}.\nThe log ends at term {}, index {}.\n"
       "To lose no write, stop all members and export each. Take the file with the highest term "
-      "and, "
-      "among those, the highest index, and restore that one file on every member.\n",
+      "and, among those, the highest index, and restore that one file on every member.\n",
       state.store.size(),
       state.store.size() == 1 ? "key" : "keys",
       revision,
@@ -229,10 +228,8 @@ void add_export_command(cli::Command& graftd) {
        .description =
            "Applies the node's whole log, writes an etcd snapshot, and prints the last term and "
            "index. The directory is never modified. To lose no write, stop all members, and "
-           "restore "
-           "the file with the highest term and index on every member, with `graftd restore` or "
-           "with "
-           "etcd's own etcdutl.",
+           "restore the file with the highest term and index on every member, with `graftd "
+           "restore` or with etcd's own etcdutl.",
        .examples = "graftd export ~/node0 store.backup\n"
                    "graftd export -salvage ~/node0 store.backup"});
   ExportFlags& flags = command.make_state<ExportFlags>();

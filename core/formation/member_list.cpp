@@ -97,8 +97,9 @@ std::vector<Endpoint> Formation::configured_endpoints() const {
 
 // Returns the ID of the started or unstarted member that is meant to be this node, or 0.
 std::uint64_t Formation::find_place(const Configuration& configuration) const {
-  if (const std::uint64_t id = record_.etcd_member_id; id != 0) {
-    return configuration.unstarted.contains(id) || configuration.find_name(id) != nullptr ? id : 0;
+  if (const std::uint64_t id = record_.etcd_member_id;
+      id != 0 && (configuration.unstarted.contains(id) || configuration.find_name(id) != nullptr)) {
+    return id;
   }
   if (const UnstartedMember* own = own_entry()) {
     if (const std::uint64_t id = listed_member_id(own->name);

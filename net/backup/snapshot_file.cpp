@@ -93,6 +93,9 @@ std::string_view verify(std::string_view file, SnapshotFile::Checksum checksum) 
     throw CorruptFileError("it is not a snapshot of graftd or etcd");
   }
   if (file.size() % 512 != digest.size()) {
+    if (checksum != SnapshotFile::Checksum::ignore && file.size() % 512 != 0) {
+      throw CorruptFileError("it is truncated");
+    }
     if (checksum == SnapshotFile::Checksum::require) {
       throw CorruptFileError("it has no checksum, so it is truncated or a copy of a member's db");
     }

@@ -192,8 +192,8 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
     refuse(options,
            fmt::format(
                "it has the data of both etcd and graftd, and only you know which is current; for "
-               "graftd's, "
-               "move {} out of it; for etcd's, move out everything in {} except `snap` and `wal`",
+               "graftd's, move {} out of it; for etcd's, move out everything in {} except `snap` "
+               "and `wal`",
                database,
                member));
   }
@@ -212,9 +212,8 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
   if (!has_wal) {
     refuse(options,
            fmt::format("it has etcd's database, but {} has no log, so the latest writes may be "
-                       "missing; give the "
-                       "--wal-dir that etcd had, or accept that loss and pass the database to "
-                       "`graftd restore`",
+                       "missing; give the --wal-dir that etcd had, or accept that loss and pass "
+                       "the database to `graftd restore`",
                        wal_directory(options)));
   }
   if (!is_unfenced && !is_converting) {
@@ -243,8 +242,7 @@ std::vector<std::string> find_size_problems(const Options& options, kv::Cost siz
   if (const std::uint64_t free = free_disk_bytes(options.member_directory()); free < needed) {
     problems.push_back(
         fmt::format("graftd needs {} on the disk beside etcd's files, but only {} are free; free "
-                    "some space, or "
-                    "compact and defragment etcd",
+                    "some space, or compact and defragment etcd",
                     format_bytes(needed),
                     format_bytes(free)));
   }

@@ -68,8 +68,7 @@ constexpr Text texts[] = {
      &Facts::has_peer_etcd_data,
      "waiting for the cluster",
      "{address} has etcd's data and this node has none, so it creates no cluster; check "
-     "--data-dir, or "
-     "remove this member with etcd first"},
+     "--data-dir, or remove this member with etcd first"},
     {Rule::await_rival,
      &Facts::is_peer_starting,
      "waiting for the cluster",
@@ -144,8 +143,7 @@ constexpr Text texts[] = {
      &Facts::always,
      "waiting for the other members of the etcd cluster",
      "waiting for {missing} ({errors}); any voter may have the latest writes, so stop etcd and "
-     "start graftd on the "
-     "data directory of each; if one is lost for good, remove it with etcd first, or start "
+     "start graftd on the data directory of each; if one is lost for good, remove it with etcd first, or start "
      "exactly one member with {force}; {undo}"},
     {Rule::mixed_sources,
      &Facts::has_same_source,
@@ -301,7 +299,7 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("missing", fmt::to_string(fmt::join(decision.missing, ", "))),
       fmt::arg("undo",
                view.etcd && view.etcd->is_fenced
-                   ? fmt::format("to go back to etcd, rename {0}/{1} to {0}/{2}",
+                   ? fmt::format("if graftd has not served on any member, `mv -T {0}/{1} {0}/{2}` lets etcd start again",
                                  options.member_directory(),
                                  store::etcd::fenced_database_file,
                                  store::etcd::database_file)

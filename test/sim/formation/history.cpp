@@ -4,6 +4,7 @@
 #include "test/sim/formation/world.hpp"
 
 #include <algorithm>
+#include <span>
 
 namespace graftd::sim::life_cycle {
 
@@ -21,9 +22,74 @@ bool lists(const Machine& machine, const Machine& other) {
   });
 }
 
+bool starts_with(const std::vector<EtcdEntry>& log, std::span<const EtcdEntry> prefix) {
+  return std::ranges::mismatch(log, prefix).in2 == prefix.end();
+}
+
 }  // namespace
 
+void History::on_start(const Machine& machine) {
+  if (machine.has_etcd_data) {
+    etcd_sources[machine.etcd->source_id].swapped.insert(machine.etcd->member_id);
+  }
+}
+
+void History::on_etcd_commit(const EtcdFiles& leader) {
+  EtcdSource& source = etcd_sources[leader.source_id];
+  const auto size = [&] { return std::to_string(leader.log.size()); };
+  require(starts_with(leader.log, source.committed), "the model of etcd is correct", size);
+  require(!source.has_served_as_graftd || source.is_overruled,
+          "etcd does not go on beside its conversion",
+          size);
+  source.committed = leader.log;
+}
+
+void History::check_conversion(const Machine& machine, const formation::Decision& decision) {
+  const auto host = [&] { return machine.host; };
+  const EtcdFiles& files = *machine.etcd;
+  EtcdSource& source = etcd_sources[files.source_id];
+  source.is_overruled = source.is_overruled || machine.settings.force;
+  const auto cluster = clusters.find(decision.evidence.cluster);
+  if (decision.rule == Rule::fence && !files.is_restored && !source.is_overruled) {
+    const auto is_unswapped = [&](const Machine* other) {
+      return other->etcd && !source.swapped.contains(other->etcd->member_id);
+    };
+    const auto is_voter = [&](const Machine* other, const EtcdEntry& entry) {
+      const auto member = entry.members.find(other->etcd->member_id);
+      return member != entry.members.end() && !member->second.is_learner;
+    };
+    for (const auto& other : world_.machines) {
+      const auto lists_other = [&](const auto& third) {
+        return !third->etcd || is_voter(other.get(), third->etcd->log.back());
+      };
+      require(!is_unswapped(other.get()) || !is_voter(other.get(), files.log.front()) ||
+                  !std::ranges::all_of(world_.machines, lists_other),
+              "nothing changes until every voter has been swapped",
+              host);
+    }
+  } else if (decision.rule == Rule::convert) {
+    require(files.is_convertible && files.is_fenced, "only a fenced, exact log is converted", host);
+    require(source.is_overruled || starts_with(files.log, source.committed),
+            "a conversion has every write that etcd has acknowledged",
+            host);
+    source.has_served_as_graftd = true;
+  } else if (decision.rule == Rule::prepare) {
+    require(files.is_fenced && cluster->second.backup_id == files.source_id &&
+                starts_with(cluster->second.etcd_log, std::span(files.log).first(files.committed)),
+            "etcd's data is given up only for a cluster that has it",
+            host);
+  } else if (decision.rule == Rule::other_source || decision.rule == Rule::no_place) {
+    require(source.is_overruled || cluster->second.backup_id != files.source_id ||
+                !cluster->second.etcd_log.back().members.contains(files.member_id) || has_wiped_,
+            "a member of etcd keeps its place",
+            host);
+  }
+}
+
 void History::on_decision(const Machine& machine, const formation::Decision& decision) {
+  if (machine.has_etcd_data) {
+    check_conversion(machine, decision);
+  }
   const auto host = [&] { return machine.host; };
   require(decision.action() != Action::exit || !must_stay.contains(&machine),
           "a member of a healthy cluster stays",
@@ -66,6 +132,9 @@ bool History::could_reach_data(const Machine& machine) const {
 
 void History::on_created(const Machine& machine) {
   Cluster cluster{.backup_id = machine.record.lineage.backup_id};
+  if (machine.has_etcd_data) {
+    cluster.etcd_log = machine.etcd->log;
+  }
   bool is_first_of_backup = cluster.backup_id != 0;
   for (const auto& [id, other] : clusters) {
     is_first_of_backup = is_first_of_backup && other.backup_id != cluster.backup_id;
@@ -93,7 +162,8 @@ void History::on_forced(const Machine& machine, const ClusterId& old_cluster) {
   });
   clusters[machine.cluster] = {.forced_from = old_cluster,
                                .backup_id = machine.record.lineage.backup_id,
-                               .excuse = "forced"};
+                               .excuse = "forced",
+                               .etcd_log = machine.etcd.value_or(EtcdFiles{}).log};
   creation_order_.push_back(machine.cluster);
 }
 

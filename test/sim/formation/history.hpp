@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/formation/formation.hpp"
+#include "test/sim/formation/etcd.hpp"
 
 #include <map>
 #include <set>
@@ -24,10 +25,21 @@ class History {
     std::set<ClusterId> writable_at_creation{};
     std::vector<std::string> keys{};  // Those of the acknowledged writes.
     Index first_write{};
+    std::vector<EtcdEntry> etcd_log{};  // The log that was converted, if any.
+  };
+
+  // An etcd cluster, or one restore of a backup by etcdutl.
+  struct EtcdSource {
+    std::vector<EtcdEntry> committed{};
+    std::set<std::uint64_t> swapped{};  // The members on whose files graftd has started.
+    bool has_served_as_graftd = false;
+    bool is_overruled = false;  // The operator has forced a cluster or taken fences down.
   };
 
   explicit History(const World& world) : world_(world) {}
 
+  void on_start(const Machine& machine);
+  void on_etcd_commit(const EtcdFiles& leader);
   void on_decision(const Machine& machine, const formation::Decision& decision);
   // Call this when `machine` has the store of the new cluster, before the first entry is appended.
   void on_created(const Machine& machine);
@@ -44,12 +56,14 @@ class History {
 
   // By ID, and thus in the order of creation, except for restored ones.
   std::map<ClusterId, Cluster> clusters;
-  std::set<const Machine*> may_force;  // Each force uses up the machine's entry.
+  std::map<std::uint64_t, EtcdSource> etcd_sources;  // By EtcdLog::source_id.
+  std::set<const Machine*> may_force;                // Each force uses up the machine's entry.
   std::set<const Machine*> must_stay;  // These are in a healthy cluster, and must not exit.
   std::set<const Machine*> strangers;  // These must not be admitted to a cluster.
   bool lists_disagree = false;
 
  private:
+  void check_conversion(const Machine& machine, const formation::Decision& decision);
   bool could_reach_data(const Machine& machine) const;
 
   const World& world_;

@@ -198,7 +198,14 @@ bool Operator::is_settled() const {
 void Operator::follow_refusal(Machine& machine) {
   const Rule rule = machine.has_exited ? machine.last_rule : Rule::run;
   const bool is_cluster_lost = has_lost_quorum(wanted_cluster());
-  if (rule == Rule::lost_data) {
+  if (rule == Rule::inconvertible) {
+    std::ranges::for_each(members, [&](Machine* other) { world_.stop(*other); });
+    run_etcd_term(world_, members);
+    machine.etcd->is_convertible = true;
+  } else if (rule == Rule::other_source || (rule == Rule::no_place && machine.has_etcd_data)) {
+    wipe(machine);
+    machine.settings.may_create = false;
+  } else if (rule == Rule::lost_data) {
     remove_member(machine);
   } else if (rule == Rule::no_place && leader() != nullptr) {
     world_.submit(*leader(),
@@ -256,6 +263,12 @@ void Operator::follow_warning(Machine& machine) {
         machine.settings.members == make_settings(machine.host, hosts).members;
     machine.settings = make_settings(machine.host, hosts);
     machine.settings.may_create &= !(had_right_list && rule == Rule::other_list);
+  } else if (const Member* own = machine.members().find(machine.settings.name);
+             own != nullptr && own->role == MemberRole::learner && leader() != nullptr) {
+    world_.submit(*leader(),
+                  kv::MemberChangeRequest{.action = kv::MemberChangeRequest::Action::promote,
+                                          .member_id = own->member_id},
+                  [](const kv::Response&) {});
   } else if (rule == Rule::stalled) {
     const Machine* established = leader();
     require(established == nullptr || established->members().is_forming ||

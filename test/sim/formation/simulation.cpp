@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 
 namespace graftd::sim::life_cycle {
 
@@ -38,7 +39,11 @@ class Episodes {
                                      &Episodes::start_abandoned_force,
                                      &Episodes::restore_cold_copies,
                                      &Episodes::diverge,
-                                     &Episodes::start_clone};
+                                     &Episodes::start_clone,
+                                     &Episodes::leave_etcd,
+                                     &Episodes::leave_etcd,
+                                     &Episodes::leave_etcd,
+                                     &Episodes::restore_with_etcdutl};
     form();
     for (std::uint64_t count = rng_.between(1, 2); count > 0; --count) {
       operator_.settle();
@@ -360,6 +365,127 @@ class Episodes {
     }
     world_.start(clone);
     await_exit(clone, "a second process of a member exits");
+  }
+
+  void install_etcd_files(Machine& machine, std::uint64_t source_id, bool is_restored) {
+    const auto own = std::ranges::find(members_, &machine) - members_.begin();
+    machine.settings = operator_.make_settings(machine.host, operator_.hosts);
+    EtcdFiles files =
+        make_etcd_files(source_id, machine.settings.members, static_cast<std::size_t>(own));
+    files.is_restored = is_restored;
+    world_.install(machine, {.etcd = files});
+  }
+
+  void run_etcd(std::uint64_t terms) {
+    for (; terms > 0; --terms) {
+      run_etcd_term(world_, members_);
+    }
+  }
+
+  // Wherever graftd is down, a tool puts etcd back.
+  void swap_with_faults() {
+    const auto is_swapping = std::make_shared<bool>(true);
+    for (Duration delay{}; delay < seconds(60); delay += rng_.duration({}, seconds(1))) {
+      world_.scheduler.after(delay, [this, is_swapping] { run_etcd(*is_swapping ? 1 : 0); });
+    }
+    operator_.run_with_faults(members_);
+    *is_swapping = false;
+  }
+
+  void leave_etcd() {
+    if (operator_.style != Style::initial_cluster) {
+      return restore();
+    }
+    const std::uint64_t source_id = ++last_backup_id_;
+    for (Machine* machine : members_) {
+      install_etcd_files(*machine, source_id, false);
+    }
+    run_etcd(rng_.between(2, 40));
+    if (rng_.chance(500'000)) {
+      make_lists_stale();
+    }
+    if (rng_.chance(100'000)) {
+      force_etcd_member();
+    } else if (rng_.chance(200'000)) {
+      take_fences_down(source_id);
+    } else {
+      swap_with_faults();
+    }
+  }
+
+  void force_etcd_member() {
+    const std::vector<Machine*> machines = shuffled();
+    operator_.wipe(*machines[0]);
+    machines[0]->settings.may_create = false;
+    operator_.force(*machines[1]);
+    operator_.run_until("a force on etcd's data ends",
+                        [&] { return machines[1]->is_running() || machines[1]->has_exited; });
+    operator_.run_with_faults(members_);
+  }
+
+  // The operator gives up in the middle of the conversion, and later tries again.
+  void take_fences_down(std::uint64_t source_id) {
+    for (Machine* machine : members_) {
+      world_.start(*machine);
+    }
+    const Rule last = rng_.pick(std::array{Rule::fence, Rule::convert, Rule::run});
+    const Duration deadline = world_.scheduler.now() + seconds(10);
+    while (std::ranges::count(members_, last, &Machine::last_rule) == 0 &&
+           world_.scheduler.now() < deadline) {
+      world_.scheduler.run_until(world_.scheduler.now() + Duration(100));
+    }
+    stop_all();
+    History::EtcdSource& source = world_.history.etcd_sources[source_id];
+    source.has_served_as_graftd = false;
+    for (Machine* machine : members_) {
+      const bool has_run = !machine->cluster.text.empty() && !machine->record.has_obsolete_store();
+      machine->etcd->is_fenced = has_run;
+      source.is_overruled = source.is_overruled || has_run;
+    }
+    run_etcd(4);
+    swap_with_faults();
+  }
+
+  void restore_with_etcdutl() {
+    if (operator_.style != Style::initial_cluster) {
+      return restore();
+    }
+    const std::uint64_t other_id = ++last_backup_id_;
+    const std::uint64_t source_id = ++last_backup_id_;
+    Machine* const forgotten = rng_.chance(500'000) ? rng_.pick(members_) : nullptr;
+    for (Machine* machine : members_) {
+      if (machine != forgotten) {
+        install_etcd_files(*machine, source_id, true);
+      } else if (rng_.chance(700'000)) {
+        install_etcd_files(*machine, other_id, rng_.chance(500'000));
+      }
+    }
+    if (forgotten != nullptr && forgotten->cluster.text.empty() && rng_.chance(400'000)) {
+      std::vector<Machine*> others = members_;
+      std::erase(others, forgotten);
+      operator_.run_with_faults(others);
+      operator_.run_until("a restored majority serves", [&] { return operator_.leader(); });
+      world_.start(*forgotten);
+      return await_exit(*forgotten, "a member that was not restored exits");
+    }
+    if (forgotten != nullptr) {
+      for (Machine* machine : shuffled()) {
+        world_.start(*machine);
+        operator_.run_for(rng_.duration({}, std::chrono::milliseconds(250)));
+      }
+      operator_.run_until("a mixture of sources is refused", [&] {
+        return std::ranges::all_of(members_, [&](const Machine* machine) {
+          require(machine == forgotten || !machine->etcd->is_fenced,
+                  "a mixture of sources changes nothing",
+                  [&] { return machine->host; });
+          return machine == forgotten || machine->has_exited;
+        });
+      });
+      for (Machine* machine : members_) {
+        install_etcd_files(*machine, source_id, true);
+      }
+    }
+    operator_.run_with_faults(members_);
   }
 
   World& world_;

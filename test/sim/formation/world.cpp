@@ -51,9 +51,12 @@ void World::start(Machine& machine) {
     return;
   }
   trace(machine.host + " starts");
-  if (machine.record.stage == Record::Stage::discarding) {
+  if (machine.record.has_obsolete_store()) {
     delete_store(machine);
   }
+  machine.has_etcd_data = machine.etcd && (!machine.etcd->is_fenced ||
+                                           machine.record.stage == Record::Stage::converting);
+  history.on_start(machine);
   machine.formation.emplace(machine.settings, machine.record);
   machine.started_at = scheduler.now();
   machine.has_exited = false;
@@ -80,7 +83,7 @@ void World::set_partition(Machine& machine, int partition) {
 }
 
 Directory World::copy_directory(const Machine& machine) const {
-  return {machine.record, machine.cluster, machine.node->disk()};
+  return {machine.record, machine.cluster, machine.node->disk(), machine.etcd};
 }
 
 void World::install(Machine& machine, Directory directory) {
@@ -88,6 +91,8 @@ void World::install(Machine& machine, Directory directory) {
   machine.has_exited = false;
   machine.record = directory.record;
   machine.cluster = directory.cluster;
+  machine.etcd = directory.etcd;
+  machine.has_etcd_data = false;
   directory.disk.mark_rolled_back(machine.node->disk());
   machine.node->replace_disk(std::move(directory.disk), nullptr);
 }
@@ -136,9 +141,13 @@ formation::View World::view_of(const Machine& machine) const {
   if (machine.is_running()) {
     return formation::view_of(identity, machine.node->replica(), machine.node->now().mono);
   }
-  return machine.cluster.text.empty()
-             ? formation::View{}
-             : formation::view_of(identity, Disk(machine.node->disk()).recover());
+  formation::View view = machine.cluster.text.empty()
+                             ? formation::View{}
+                             : formation::view_of(identity, Disk(machine.node->disk()).recover());
+  if (machine.has_etcd_data) {
+    view.etcd = machine.etcd->summary();
+  }
+  return view;
 }
 
 bool World::have_been_in_contact(const Machine& a, const Machine& b, Duration duration) const {
@@ -307,6 +316,7 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
                    machine.is_running() ? tick_interval : survey_interval,
                    [this, &machine] { begin_round(machine); });
     case Action::run:
+      machine.has_etcd_data = false;
       machine.joined_members = decision.evidence.configuration;
       return run_replica(machine);
     case Action::join: {
@@ -329,6 +339,12 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
       stop(machine);
       machine.has_exited = true;
       return;
+    case Action::fence:
+      machine.etcd->is_fenced = true;
+      return begin_round(machine);
+    case Action::convert:
+      convert(machine);
+      break;
     case Action::create:
       if (machine.cluster.text.empty()) {
         create_store(machine, make_cluster_id());
@@ -339,6 +355,7 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
                         own_member(machine, machine.node->disk().storage_id()), hash_key));
       break;
     case Action::prepare:
+      machine.has_etcd_data = false;
       create_store(machine, decision.evidence.cluster);
       break;
     case Action::discard:
@@ -354,6 +371,15 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
     }
   }
   later(machine, network_delay(), [this, &machine, reports] { decide(machine, reports); });
+}
+
+void World::convert(Machine& machine) {
+  create_store(machine, make_cluster_id());
+  Member self = own_member(machine, machine.node->disk().storage_id());
+  self.member_id = machine.etcd->member_id;
+  begin_cluster(
+      machine,
+      {.members = {{machine.settings.name, self}}, .hash_key = hash_key, .is_forming = true});
 }
 
 void World::create_store(Machine& machine, const ClusterId& cluster) {

@@ -2,6 +2,7 @@
 
 #include "cmd/sim/node.hpp"
 #include "core/formation/formation.hpp"
+#include "test/sim/formation/etcd.hpp"
 #include "test/sim/formation/history.hpp"
 
 #include <array>
@@ -23,6 +24,7 @@ struct Directory {
   formation::Record record{};
   ClusterId cluster{};  // Empty if there is no store.
   Disk disk{{}, {}};
+  std::optional<EtcdFiles> etcd{};
 };
 
 // A host with a data directory, on which one node process may run.
@@ -32,6 +34,7 @@ struct Machine {
   formation::Record record{};
   ClusterId cluster{};           // Empty if there is no store.
   std::unique_ptr<Node> node{};  // Holds the store, and the replica while that runs.
+  std::optional<EtcdFiles> etcd{};
 
   std::optional<formation::Formation> formation{};  // Set while the process exists.
   std::uint64_t generation = 0;  // Changes when the process ends or its replica starts or stops.
@@ -39,6 +42,7 @@ struct Machine {
   Duration partitioned_at{};     // When its connectivity last changed.
   Duration started_at{};         // When the process started.
   bool is_listening = false;     // A newcomer answers queries.
+  bool has_etcd_data = false;    // The process takes its data from `etcd`.
   Configuration joined_members{};
   formation::Rule last_rule = formation::Rule::listen;  // The latest decision.
   Duration last_rule_since{};
@@ -114,6 +118,7 @@ class World : private NodeObserver {
               const std::function<void(const formation::Report&)>& respond);
   void decide(Machine& machine, const Reports& reports);
   void execute(Machine& machine, const formation::Decision& decision, const Reports& reports);
+  void convert(Machine& machine);
   void create_store(Machine& machine, const ClusterId& cluster);
   void begin_cluster(Machine& machine, const Configuration& members);
   void delete_store(Machine& machine);
