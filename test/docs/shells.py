@@ -149,7 +149,7 @@ class PageRunner:
             time.sleep(0.02)
         if "once" in options:
             os.killpg(process.pid, signal.SIGINT)
-            yield from self.wait_for_exit(process, output, where, (0, 130))
+            yield from self.wait_for_exit(process, output, where, (0, 130, -signal.SIGINT))
 
     def start_cluster(self):
         """Starts the README's server blocks."""
