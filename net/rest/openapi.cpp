@@ -71,7 +71,7 @@ constexpr std::array route_docs = {
     RouteDoc{"GET",
              "/v1/snapshot",
              "/v1/snapshot",
-             "Download a backup for graftd restore",
+             "Download a backup as an etcd snapshot",
              {},
              binary_media_type},
     RouteDoc{"POST", "/v1/leases", "/v1/leases", "Grant a lease"},
