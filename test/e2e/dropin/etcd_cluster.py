@@ -18,6 +18,21 @@ def require_program(name):
     return path
 
 
+def real_etcd():
+    """Returns the path of the etcd that the variable ETCD names (default: `etcd`), or skips the test."""
+    return require_program(os.environ.get("ETCD", "etcd"))
+
+
+def real_etcdutl(*arguments):
+    """Runs the etcdutl of real_etcd() and returns the CompletedProcess, with output as text.
+
+    The variable ETCDUTL can name the program. In etcd 3.4, etcdctl has these commands.
+    """
+    program = os.environ.get("ETCDUTL") or shutil.which("etcdutl", path=os.path.dirname(real_etcd())) or "etcdctl"
+    return subprocess.run([require_program(program), *arguments], capture_output=True, text=True, timeout=60,
+                          env={"ETCDCTL_API": "3"}, check=False)
+
+
 def etcdctl(endpoints, *arguments, stdin=""):
     """Runs etcdctl to completion and returns the CompletedProcess, with output as text."""
     return subprocess.run([require_program("etcdctl"), f"--endpoints={endpoints}", *arguments], input=stdin,
