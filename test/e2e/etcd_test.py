@@ -7,11 +7,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
-from harness import (REPOSITORY, Cluster, Node, Ports, request, run_graftd, start_graftd,
-                     wait_until)
+from harness import REPOSITORY, Cluster, Node, Ports, request, run_graftd, wait_until
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "etcd"))
 import pair  # noqa: E402
@@ -167,65 +165,6 @@ class EtcdCompatibility(unittest.TestCase):
         self.assertEqual(result.returncode, 0, result.stderr)
         inspected = run_graftd("client", "-o", "json", "snapshot", "inspect", file)
         self.assertEqual(json.loads(inspected.stdout)["keys"], 1)
-
-    def test_migrate_copies_the_keys_of_a_running_etcd_and_follows_changes(self):
-        for node in self.cluster.nodes:  # A lower limit than etcd's, so that "huge" cannot be copied.
-            node.kill()
-            node.start("-request-bytes-max", "1MiB")
-        self.cluster.wait_leader()
-        etcd = Etcd()
-        self.addCleanup(etcd.stop)
-        etcd_address = f"127.0.0.1:{etcd.port}"
-        lease = self.etcdctl("lease", "grant", "3600", endpoints=etcd_address).split()[1]
-        for number in range(250):
-            self.put(etcd, f"k{number}", "x" * number)
-        self.put(etcd, "huge", "x" * 1_200_000)
-        short = self.etcdctl("lease", "grant", "5", endpoints=etcd_address).split()[1]
-        granted = time.monotonic()
-        keep_alive = subprocess.Popen(self.etcdctl_command("lease", "keep-alive", short, endpoints=etcd_address),
-                                      stdout=subprocess.DEVNULL, env=ETCDCTL_ENVIRONMENT)
-        self.addCleanup(keep_alive.wait, 10)
-        self.addCleanup(keep_alive.kill)
-        self.etcdctl("put", "--lease", short, "kept", "x", endpoints=etcd_address)
-        self.etcdctl("put", "--lease", lease, "tied", "x", endpoints=etcd_address)
-        self.etcdctl("put", "only/here", "x")
-        arguments = ["client", "-endpoints", self.cluster.endpoints(), "migrate", "-from", etcd_address]
-        rejected = run_graftd(*arguments)
-        self.assertIn(b"the target store is not empty", rejected.stderr)
-        self.assertEqual(rejected.returncode, 1)
-        migration = start_graftd(*arguments, "-overwrite")
-        self.addCleanup(migration.communicate)
-        self.addCleanup(migration.kill)
-        wait_until("the initial copy", lambda: self.differences(etcd) == ["huge"])
-        self.etcdctl("txn", stdin='value("k7") = "xxxxxxx"\n\nput k7 new\ndel k8\n\n\n', endpoints=etcd_address)
-        wait_until("replication of the change", lambda: self.differences(etcd) == ["huge"])
-        self.assertEqual(self.etcdctl("get", "k7"), "k7\nnew\n")
-        self.etcdctl("lease", "revoke", lease, endpoints=etcd_address)
-        wait_until("revocation of the lease", lambda: self.etcdctl("get", "tied") == "")
-        revision = json.loads(self.etcdctl("get", "k7", "-w", "json", endpoints=etcd_address))["header"]["revision"]
-        output = ""
-        while f"caught up to etcd revision {revision}\n" not in output:
-            line = migration.stdout.readline().decode()
-            self.assertTrue(line, "migrate exited unexpectedly")
-            output += line
-        self.put(etcd, "k9", "x" * 1_200_000)
-        wait_until("deletion of the outdated value", lambda: self.etcdctl("get", "k9") == "")
-        time.sleep(max(granted + 8 - time.monotonic(), 0))  # Outlast the TTL of the short lease.
-        self.assertEqual(self.etcdctl("get", "kept"), "kept\nx\n")
-
-    @staticmethod
-    def put(etcd, key, value):
-        body = json.dumps({"key": pair.b64encode(key), "value": pair.b64encode(value)})
-        request(etcd.port, "POST", "/v3/kv/put", body)
-
-    def differences(self, etcd):
-        """Returns the keys that exist in only one of the stores or differ in value or lease."""
-        everything = json.dumps({"key": pair.b64encode("\0"), "range_end": pair.b64encode("\0")})
-        sides = []
-        for port in (etcd.port, self.cluster.nodes[0].http_port):
-            pairs = request(port, "POST", "/v3/kv/range", everything).json().get("kvs", [])
-            sides.append({(one["key"], one.get("value"), one.get("lease")) for one in pairs})
-        return sorted({pair.b64decode(key) for key, _, _ in sides[0] ^ sides[1]})
 
     def test_etcdctl_locks_and_leases_work(self):
         self.assertEqual(self.etcdctl("lock", "name", "echo", "held"), "held\n")

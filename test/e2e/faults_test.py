@@ -53,7 +53,7 @@ class FullDisk(unittest.TestCase):
             leader = cluster.wait_leader()
             others = [node for node in cluster.nodes if node is not leader]
             acknowledged = {}
-            size = os.path.getsize(os.path.join(leader.directory, "raft.db-wal"))
+            size = os.path.getsize(leader.data_file("raft.db-wal"))
             resource.prlimit(leader.process.pid, resource.RLIMIT_FSIZE,
                              (size + 200_000, resource.RLIM_INFINITY))
             for i in range(60):

@@ -5,9 +5,11 @@ The end-to-end tests use it, and so do test/bench, test/compat, test/hostile and
 
 import contextlib
 import errno
+import hashlib
 import http.client
 import json
 import os
+import pathlib
 import random
 import shutil
 import signal
@@ -82,6 +84,12 @@ def wait_until(description, condition, deadline_s=DEADLINE_S, interval_s=0.01):
         if time.monotonic() > end:
             raise AssertionError(f"{description} did not happen within {deadline_s} s")
         time.sleep(interval_s)
+
+
+def file_hashes(directory):
+    """Returns the SHA-256 of every regular file below `directory`, by path."""
+    return {str(path): hashlib.sha256(path.read_bytes()).hexdigest()
+            for path in pathlib.Path(directory).rglob("*") if path.is_file()}
 
 
 class Response:
@@ -178,6 +186,10 @@ class Node:
                 env={**clean_environment(), **self.environment},
                 restore_signals=restore_signals)
         return self
+
+    def data_file(self, name):
+        """Returns the path of one of the node's files, such as "raft.db"."""
+        return os.path.join(self.directory, "member", name)
 
     def log_path(self, kind):
         """Returns the path of the file that collects stdout (`kind` is "out") or stderr ("err")."""

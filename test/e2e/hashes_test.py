@@ -48,7 +48,7 @@ def appended_hashes(node):
 
 def stored_log_hashes(node):
     """Returns the internal log hashes of a stopped node, formatted like exported ones."""
-    with contextlib.closing(sqlite3.connect(os.path.join(node.directory, "raft.db"))) as database:
+    with contextlib.closing(sqlite3.connect(node.data_file("raft.db"))) as database:
         return {f"{log_hash % 2**64:016x}" for log_hash, in database.execute("SELECT log_hash FROM entry")}
 
 

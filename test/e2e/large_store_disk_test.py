@@ -27,7 +27,7 @@ class LargeStoreOnDisk(unittest.TestCase):
             before = node.status()
             wait_until("a snapshot", lambda: node.status()["snapshot_index"] >= before["last_index"])
             node.terminate()
-            size = os.path.getsize(os.path.join(node.directory, "state.db"))
+            size = os.path.getsize(node.data_file("state.db"))
             self.assertLess(size, 1.05 * 2 * KEYS * VALUE_BYTES)
             node.start()
             cluster.wait_leader()

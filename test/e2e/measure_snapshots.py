@@ -102,7 +102,7 @@ def measure_restart(keys):
         status = node.status()
         print(f"restart: {status['keys']} keys, {status['last_index'] - status['first_index'] + 1} entries "
               f"in the log, {status['last_index'] - status['snapshot_index']} of them after the snapshot, "
-              f"state.db {os.path.getsize(node.directory + '/state.db') >> 20} MiB, "
+              f"state.db {os.path.getsize(node.data_file('state.db')) >> 20} MiB, "
               f"{len(writers.times)} single writes")
         for method in ("kill", "kill", "stop"):
             if method == "kill":

@@ -24,7 +24,7 @@ def write_keys(node, first, count, keys=1000):
 
 
 def size_of(node, name):
-    return os.path.getsize(os.path.join(node.directory, name))
+    return os.path.getsize(node.data_file(name))
 
 
 class Snapshots(unittest.TestCase):
@@ -99,8 +99,7 @@ class Snapshots(unittest.TestCase):
             write_keys(node, 0, 6000)
             wait_until("a snapshot", lambda: self.compacted(node))
             node.terminate()
-            os.rename(os.path.join(node.directory, "state.db"),
-                      os.path.join(cluster.directory, "away"))
+            os.rename(node.data_file("state.db"), os.path.join(cluster.directory, "away"))
             node.start()
             self.assertEqual(node.process.wait(10), 1)
             self.assertIn("state.db is missing", node.stderr())

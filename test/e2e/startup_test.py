@@ -1,7 +1,5 @@
 """Tests startup errors of a node, and the help, usage errors and version of the program."""
 
-import glob
-import hashlib
 import json
 import os
 import shutil
@@ -9,7 +7,7 @@ import socket
 import subprocess
 import unittest
 
-from harness import Cluster, Ports, run_graftd
+from harness import Cluster, Ports, file_hashes, run_graftd
 
 
 def error_line(test, run, code):
@@ -20,15 +18,6 @@ def error_line(test, run, code):
     test.assertEqual(len(lines), 1, errors)
     test.assertGreater(len(lines[0]), 30)
     return lines[0]
-
-
-def file_hashes(directory):
-    hashes = {}
-    for path in sorted(glob.glob(directory + "/**", recursive=True)):
-        if os.path.isfile(path):
-            with open(path, "rb") as file:
-                hashes[path] = hashlib.sha256(file.read()).hexdigest()
-    return hashes
 
 
 NOBODY_UID = 65534
@@ -118,12 +107,12 @@ class StartupErrors(unittest.TestCase):
         for i in range(50):
             self.node.put(f"k{i}", "x" * 500)
         self.assertEqual(self.node.terminate(), 0)
-        database = os.path.join(self.node.directory, "raft.db")
+        database = self.node.data_file("raft.db")
         copy = self.node.directory + ".copy"
         for offset in (0, os.path.getsize(database) // 2):
             shutil.rmtree(copy, ignore_errors=True)
             shutil.copytree(self.node.directory, copy)
-            with open(os.path.join(copy, "raft.db"), "r+b") as file:
+            with open(os.path.join(copy, "member", "raft.db"), "r+b") as file:
                 file.seek(offset)
                 file.write(b"\xa5" * 2048)
             before = file_hashes(copy)

@@ -155,7 +155,7 @@ def check_reinstall_and_remove(machine, endpoints):
     assert machine.sh(endpoints + "graftd client get color") == "green\n"
     machine.sh("apt remove -y graftd")
     assert "graftd" not in machine.sh("ps -e -o comm= 2>/dev/null || cat /proc/[0-9]*/comm")
-    machine.sh("test -s /var/lib/graftd/node1/raft.db && test -s /etc/graftd/node1.conf")
+    machine.sh("test -s /var/lib/graftd/node1/member/raft.db && test -s /etc/graftd/node1.conf")
 
 
 def step_05_three_machines(_):

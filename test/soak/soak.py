@@ -12,6 +12,7 @@ import argparse
 import json
 import os
 import random
+import shutil
 import signal
 import statistics
 import sys
@@ -58,8 +59,7 @@ class Nemesis:
     @staticmethod
     def delete_data(node):
         """Deletes the node's files but keeps its data directory, which may be a mount point."""
-        for name in os.listdir(node.directory):
-            os.remove(os.path.join(node.directory, name))
+        shutil.rmtree(os.path.join(node.directory, "member"))
 
     def kill(self):
         node = self.random_node()
@@ -133,7 +133,7 @@ class Gauges:
         pid = node.process.pid
         with open(f"/proc/{pid}/statm", encoding="ascii") as file:
             resident = int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-        files = (os.path.join(node.directory, name) for name in os.listdir(node.directory))
+        files = (os.path.join(path, name) for path, _, names in os.walk(node.directory) for name in names)
         return {"memory": resident, "descriptors": len(os.listdir(f"/proc/{pid}/fd")),
                 "disk": sum(os.path.getsize(path) for path in files)}
 

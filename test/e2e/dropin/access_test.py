@@ -9,7 +9,7 @@ import shutil
 import time
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster, require_program
+from dropin.etcd_cluster import EtcdCluster, real_etcd
 from harness import DEADLINE_S, http_connection, request, run_graftd, wait_until
 
 SETUP = ("user add root:r", "role add admin", "role grant-permission admin --prefix read app/",
@@ -85,7 +85,7 @@ class AccessRules(unittest.TestCase):
     def test_status_needs_credentials_after_a_restart_from_a_snapshot_without_users(self):
         with EtcdCluster(2) as cluster:
             first, second = cluster.start().members
-            snapshot, old_snapshot = os.path.join(first.directory, "state.db"), first.directory + ".state"
+            snapshot, old_snapshot = first.data_file("state.db"), first.directory + ".state"
             first.terminate()
             shutil.copy(snapshot, old_snapshot)
             first.start().wait_ready()
@@ -251,7 +251,7 @@ class AccessRules(unittest.TestCase):
         with EtcdCluster(1) as cluster:
             cluster.etcdctl_flags = [f"--dial-timeout={DEADLINE_S}s"]
             member = cluster.members[0]
-            graftd_etcd, member.program = member.program, [require_program("etcd")]
+            graftd_etcd, member.program = member.program, [real_etcd()]
             enable_authentication(member.start("--bcrypt-cost=4").wait_ready("/health"))
             self.check_permissions(member)
             snapshot = os.path.join(cluster.directory, "etcd.db")
@@ -261,7 +261,7 @@ class AccessRules(unittest.TestCase):
             result = run_graftd("restore", "-json", "-id", member.name, snapshot, member.directory)
             self.assertEqual(result.returncode, 0, result.stderr)
             summary = json.loads(result.stdout)
-            self.assertEqual([summary[field] for field in ("keys", "etcd_users", "etcd_roles", "dropped_passwords")],
+            self.assertEqual([summary[field] for field in ("keys", "users", "roles", "dropped_passwords")],
                              [2, 2, 2, []])
             self.check_permissions(member.start().wait_ready())
             # The restored log is compacted, so a new member receives the users in a snapshot.

@@ -1,4 +1,4 @@
-"""Tests how `graftd etcd` starts: its command line, listeners and log, and the move from a real etcd."""
+"""Tests how `graftd etcd` starts: its command line, listeners and log."""
 
 import json
 import os
@@ -8,8 +8,8 @@ import socket
 import subprocess
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster, etcdctl, require_program
-from harness import DEADLINE_S, REPOSITORY, Cluster, Ports, graftd, request, run_graftd, wait_until
+from dropin.etcd_cluster import EtcdCluster, etcdctl, real_etcd
+from harness import DEADLINE_S, REPOSITORY, Cluster, Ports, file_hashes, graftd, request, run_graftd, wait_until
 
 
 def messages(member):
@@ -25,7 +25,8 @@ class CommandLine(unittest.TestCase):
     def test_exit_codes_and_version_are_those_of_etcd(self):
         self.assertRegex(run_graftd("etcd", "--version").stdout, rb"\Aetcd Version: 3\.6\.\d+\n")
         for argument, code in (("--help", 0), ("--unknown", 2), ("operand", 1), ("--proxy=on", 1),
-                               ("--listen-client-urls=http://127.0.0.1:1", 1), ("--config-file=/dev/zero", 1)):
+                               ("--listen-client-urls=http://127.0.0.1:1", 1), ("--config-file=/dev/zero", 1),
+                               ("--discovery-srv=example.com", 1)):
             result = run_graftd("etcd", argument)
             self.assertEqual(result.returncode, code, argument)
             self.assertNotIn(b"fatal", result.stderr)
@@ -35,7 +36,7 @@ class CommandLine(unittest.TestCase):
         guide = pathlib.Path(REPOSITORY, "docs/guides/replacing-etcd.md").read_text(encoding="utf-8")
         self.assertEqual([flag for flag in listed if f"`--{flag}`" not in guide], [])
         known = {flag.replace("[experimental-]", prefix) for flag in listed for prefix in ("", "experimental-")}
-        real = subprocess.run([require_program("etcd"), "--help"], capture_output=True, text=True, check=True)
+        real = subprocess.run([real_etcd(), "--help"], capture_output=True, text=True, check=True)
         expected = set(re.findall(r"^ +--([\w-]+)", real.stdout, re.M))
         self.assertIn("data-dir", expected)
         self.assertEqual(expected - known, set())
@@ -51,7 +52,7 @@ class CommandLine(unittest.TestCase):
             (root / "etcd.yml").write_text("".join(f"{k}: {v}\n" for k, v in member.all_settings().items()))
             systemd.bind(str(root / "notify"))
             systemd.settimeout(DEADLINE_S)
-            member.environment = {"NOTIFY_SOCKET": str(root / "notify"), "ETCD_WAL_DIR": "unused",
+            member.environment = {"NOTIFY_SOCKET": str(root / "notify"), "ETCD_PROXY": "unused",
                                   "GRAFTD_HADR": "unused", "ELECTION_TIMEOUT": "unused"}
             member.launch("--config-file", "etcd.yml", "--name=unused")
             wait_until("READY=1", lambda: b"READY=1" in systemd.recv(1000))
@@ -131,47 +132,15 @@ class Listeners(unittest.TestCase):
 
 
 class DataOfEtcd(unittest.TestCase):
-    def test_no_mode_starts_on_it_or_changes_it(self):
+    def test_graftd_node_neither_starts_on_it_nor_changes_it(self):
         with EtcdCluster(1) as cluster:
-            directory = cluster.members[0].directory
-            os.makedirs(f"{directory}/member/wal")
-            for command in ("node -id a", "node check -id a", "node -force-new-cluster", "etcd --data-dir"):
-                result = run_graftd(*command.split(), directory)
-                self.assertEqual(result.returncode, 1, command)
-                self.assertIn(b"graftd restore -id", result.stdout + result.stderr)
-                self.assertEqual(os.listdir(directory), ["member"])
-
-    def test_the_printed_commands_move_three_members_with_unchanged_flags(self):
-        with EtcdCluster(3) as cluster:
-            def run(script):
-                subprocess.run(["sh", "-c", 'graftd() { "$0" "$@"; }\n' + script, graftd()], check=True,
-                               cwd=cluster.directory, capture_output=True, timeout=60)
-
-            def printed_commands(member):
-                flags = (f"--{name}={value}" for name, value in member.all_settings().items())
-                return re.findall(r"^    (.*)", run_graftd("etcd", *flags).stderr.decode(), re.M)
-
-            for member in cluster.members:
-                member.program = [require_program("etcd")]
-                member.start()
-            cluster.members[0].wait_ready("/health").output("put", "k", "from etcd")
-            run(printed_commands(cluster.members[0])[0])
-            for member in cluster.members:
-                member.wait_ready("/health")
-            for member in cluster.members:
-                member.kill()
-                os.chmod(member.directory, 0o777)  # The mode of many Kubernetes volumes.
-                run("\n".join(printed_commands(member)[1:]))
-                member.program = [graftd(), "etcd"]
-            for member in cluster.start().members:
-                self.assertEqual(member.output("get", "k"), "k\nfrom etcd\n")
-                self.assertTrue(os.path.exists(f"{member.directory}/member.etcd/snap/db"))
-            self.assertEqual(len(cluster.members[0].json("member", "list")["members"]), 3)
-            cluster.members[0].kill()
-            wait_until("a write without m0", lambda: cluster.members[1].etcdctl("put", "k", "v").returncode == 0)
-            for member in cluster.members:  # Return to etcd's data, and migrate it again.
-                member.kill()
-                os.rename(f"{member.directory}/member.etcd", f"{member.directory}/member")
-                set_aside, _, *restore = printed_commands(member)
-                run("\n".join([set_aside, *restore]))
-            self.assertEqual(cluster.start().members[0].output("get", "k"), "k\nfrom etcd\n")
+            member = cluster.members[0]
+            member.program = [real_etcd()]
+            member.start().wait_ready("/health").kill()
+            before = file_hashes(member.directory)
+            for command in ("node -id a", "node check -id a", "node -force-new-cluster"):
+                with self.subTest(command):
+                    result = run_graftd(*command.split(), member.directory)
+                    self.assertEqual(result.returncode, 1)
+                    self.assertIn(b"it has etcd's data; start `graftd etcd` on it", result.stdout + result.stderr)
+                    self.assertEqual(file_hashes(member.directory), before)

@@ -92,6 +92,10 @@ class Member:
         with open(path, "w", encoding="ascii") as file:
             file.write(str(milliseconds))
 
+    def data_file(self, name):
+        """Returns the path of one of the member's files, such as "raft.db"."""
+        return os.path.join(self.directory, "member", name)
+
     def log(self):
         """Returns everything that the member has logged, including in earlier runs."""
         with open(self.log_path, encoding="utf-8", errors="replace") as file:

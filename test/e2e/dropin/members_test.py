@@ -5,7 +5,7 @@ import os
 import shutil
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster, require_program
+from dropin.etcd_cluster import EtcdCluster, real_etcd
 from harness import Ports, request, run_graftd, wait_until
 
 REMOVED = "the member has been permanently removed from the cluster"
@@ -68,7 +68,7 @@ class Forming(MembersTestCase):
             # This directory takes the place of the log, so `third` supports `lone` but cannot join it.
             third.start()
             wait_until("the wait for initial members", lambda: "waiting for a majority" in third.log())
-            os.mkdir(os.path.join(third.directory, "raft.db"))
+            os.mkdir(third.data_file("raft.db"))
             lone.start()
             self.assertEqual(third.wait_exit(), 1)
             self.assertEqual(lone.probe("/readyz").status, 503)
@@ -111,7 +111,7 @@ class Forming(MembersTestCase):
     def test_a_real_etcd_is_refused_in_both_modes(self):
         with EtcdCluster(1) as cluster:
             etcd = cluster.members[0]
-            etcd.program = [require_program("etcd")]
+            etcd.program = [real_etcd()]
             etcd.start().wait_ready("/health")
             member = cluster.new_member()
             self.assert_exits(member.start(), 1, "is an etcd server")
@@ -120,7 +120,7 @@ class Forming(MembersTestCase):
                 result = run_graftd("node", "-id", "n", "-haddr", own, "-raddr", f"127.0.0.1:{member.peer_port}",
                                     *flags, member.directory)
                 self.assertEqual(result.returncode, 1)
-                self.assertRegex(result.stderr, b"(?s)is an etcd server.*graftd restore")
+                self.assertRegex(result.stderr, b"is an etcd server.*first start graftd on the data directories")
 
     def test_restored_members_start_with_the_flags_of_kubeadm_and_of_kubespray(self):
         with EtcdCluster(1) as source:
@@ -151,7 +151,7 @@ class Forming(MembersTestCase):
                 return member
 
             for member in cluster.members:
-                member.program = [require_program("etcd")]
+                member.program = [real_etcd()]
                 member.start()
             for member in cluster.members:
                 member.wait_ready("/health").output("put", "k", "v")
