@@ -116,6 +116,9 @@ class Steps:
             assert config == {**images[0]["Config"], "Entrypoint": None, "Image": None,
                               "Hostname": None}, (config, images[0]["Config"])
         assert len({tuple(image["Config"]["Entrypoint"]) for image in images}) == len(images)
+        for words in ("graftd-etcd etcdutl", "--entrypoint=/usr/local/bin/etcdutl graftd-etcd"):
+            usage = self.daemon.docker("run", "--rm", *words.split(), "snapshot", "restore", "--help")
+            assert "graftd etcdutl snapshot restore" in usage, usage
 
     def step_02_vizor_shows_a_leader_within_10_s(self):
         begin = time.monotonic()

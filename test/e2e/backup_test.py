@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -18,13 +19,14 @@ class Backups(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         self.file = os.path.join(directory.name, "store.backup")
 
-    def start_restored_node(self):
+    def start_restored_node(self, stdin=b""):
         """Restores the backup into a new one-node cluster and returns its node.
 
         The node is added to self.cluster only so that it is stopped after the test.
         """
-        node = Node(self.cluster, 7)
-        result = run_graftd("restore", "-id", node.id, self.file, node.directory)
+        node = Node(self.cluster, 4 + len(self.cluster.nodes))
+        result = subprocess.run([graftd(), "restore", "-id", node.id, self.file, node.directory], input=stdin,
+                                capture_output=True, timeout=30, check=False)
         self.assertEqual(result.returncode, 0, result.stderr)
         self.cluster.nodes.append(node)
         node.start()
@@ -98,39 +100,41 @@ class Backups(unittest.TestCase):
 
     def test_an_interrupted_restore_is_rejected_at_startup_and_can_be_repeated(self):
         self.cluster.client("put", "a", "1")
+        self.cluster.nodes[0].request("PUT", "/v1/kv/large", bytes(1_000_000))
         self.cluster.client("snapshot", "save", self.file)
-        with open(self.file, "rb") as file:
-            backup = file.read()
         node = Node(self.cluster, 7)
-        # restore reads the file twice, first to verify and then to import it. The pipe supplies the data
-        # only once, so the import blocks.
-        pipe = self.file + ".pipe"
-        os.mkfifo(pipe)
-        restoring = subprocess.Popen([graftd(), "restore", "-id", node.id, pipe, node.directory],
-                                     stderr=subprocess.DEVNULL)
-        with open(pipe, "wb") as file:
-            file.write(backup)
-        wait_until("the new store", lambda: os.path.exists(node.directory + "/identity"))
-        restoring.kill()
-        restoring.wait()
+        # The limit on the size of files kills the process while it writes the large value.
+        killed = subprocess.run(["prlimit", "--core=0", "--fsize=500000", graftd(), "restore", "-id", node.id,
+                                 self.file, node.directory], capture_output=True, check=False)
+        self.assertEqual(killed.returncode, -signal.SIGXFSZ, killed.stderr)
+        self.assertTrue(os.path.exists(node.data_file("identity")))
         rejected = run_graftd(*node.command()[1:])
         self.assertEqual(rejected.returncode, 1)
         self.assertIn(b"contains a partial restore", rejected.stderr)
         self.assertEqual(self.start_restored_node().get("a").body, b'{"a":"1"}')
 
+    def test_a_backup_can_be_restored_from_a_pipe(self):
+        self.cluster.client("put", "a", "1")
+        self.cluster.nodes[0].request("PUT", "/v1/kv/large", bytes(1_000_000))  # More than a pipe holds.
+        backup = self.cluster.nodes[0].request("GET", "/v1/snapshot").body
+        for self.file in ("-", "/dev/stdin"):
+            self.assertEqual(self.start_restored_node(backup).get("a").body, b'{"a":"1"}')
+
     def test_a_truncated_backup_or_a_directory_in_use_is_rejected(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)
-        with open(self.file, "r+b") as file:
-            file.truncate(os.path.getsize(self.file) - 1)
-        self.assertEqual(self.cluster.client("snapshot", "inspect", self.file).returncode, 1)
-        target = self.file + ".new"
-        rejected = run_graftd("restore", "-id", "a", self.file, target)
-        self.assertEqual(rejected.returncode, 1)
-        self.assertIn(b"the backup is truncated; nothing was written", rejected.stderr)
-        self.assertFalse(os.path.exists(target))
         in_use = run_graftd("restore", "-id", "a", self.file, self.cluster.nodes[0].directory)
         self.assertEqual(in_use.returncode, 1)
+        self.assertIn(b"has locked it", in_use.stderr)
+        size, target = os.path.getsize(self.file), self.file + ".new"
+        for missing_bytes in (1, 32, 4096):  # The checksum has 32 bytes.
+            with self.subTest(missing_bytes):
+                os.truncate(self.file, size - missing_bytes)
+                self.assertEqual(self.cluster.client("snapshot", "inspect", self.file).returncode, 1)
+                rejected = run_graftd("restore", "-id", "a", self.file, target)
+                self.assertEqual(rejected.returncode, 1)
+                self.assertRegex(rejected.stderr, b"(truncated|does not match its checksum).*; nothing was written")
+                self.assertFalse(os.path.exists(target))
 
 
 if __name__ == "__main__":

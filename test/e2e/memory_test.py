@@ -3,6 +3,7 @@
 import base64
 import json
 import os
+import pathlib
 import re
 import unittest
 
@@ -84,6 +85,30 @@ class ReturnedMemory(unittest.TestCase):
 
 
 class LongBackup(unittest.TestCase):
+    def test_a_backup_needs_little_memory_beside_the_data(self):
+        if is_sanitized():
+            self.skipTest("sanitizers have their own allocator")
+        count, value_bytes = 2000, 16 << 10
+        with Cluster(size=1) as cluster:
+            node = cluster.start().nodes[0]
+            # Half of the backup is keys as of the compacted revision, and half is later history.
+            call(node, "compaction", {"revision": put_all(node, count, b"x" * value_bytes)})
+            put_all(node, count, b"y" * value_bytes)
+            node.terminate()  # A new process has no freed memory that the backup could reuse unnoticed.
+            wait_until("the restart", node.start().is_leader)
+            pathlib.Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")  # Resets VmHWM.
+            before = node.memory_bytes("VmRSS")
+            connection = http_connection(node.http_port, 30, None)
+            self.addCleanup(connection.close)
+            connection.request("GET", "/v1/snapshot")
+            stalled = connection.getresponse()
+
+            size = len(node.request("GET", "/v1/snapshot", timeout=30).body)
+
+            self.assertGreater(size, 2 * count * value_bytes)
+            self.assertEqual(len(stalled.read()), size)
+            self.assertLess(node.memory_bytes("VmHWM") - before, 12 * MIB)
+
     def test_a_backup_outlasts_a_compaction_of_its_revision(self):
         count, value = 2048, b"x" * (16 << 10)  # Far more than the socket buffers hold.
         with Cluster(size=1) as cluster:

@@ -89,8 +89,6 @@ def check_images(version):
             assert docker.docker("run", "--rm", *words.split(), "--version").startswith("etcd Version: 3."), words
         for program in ("etcdctl", "/usr/local/bin/etcdctl"):
             assert docker.docker("run", "--rm", "graftd-etcd", program, "version").startswith("etcdctl version")
-        for words in ("graftd-etcd etcdutl", "--entrypoint=/usr/local/bin/etcdutl graftd-etcd"):
-            assert "skip-hash-check" in docker.docker("run", "--rm", *words.split(), "snapshot", "restore", "--help")
 
 
 def main():

@@ -22,16 +22,10 @@ def unit_property(system, name):
 
 
 def check_migration(system):
-    replace_binary, restore_data = documented("Replacing Debian's etcd")
-    system.sh("systemctl start etcd; etcdctl put color blue\n" + replace_binary)
-    checksums = "find /var/lib/etcd -type f | sort | xargs sha256sum"
-    before = system.sh(checksums)
-    system.sh("! systemctl start etcd")
-    wait_until("the migration commands in the journal", lambda: "graftd restore" in system.sh("journalctl -u etcd"))
-    assert system.sh(checksums) == before
-    system.sh(restore_data)
+    (replace_binary,) = documented("Replacing Debian's etcd")
+    system.sh("systemctl start etcd; etcdctl put color red; etcdctl put color blue\n" + replace_binary)
     assert system.sh(f"readlink /proc/{unit_property(system, 'MainPID')}/exe") == "/usr/local/bin/graftd\n"
-    assert system.sh(GET) == "blue\n"
+    assert system.sh(f"{GET}; {GET} --rev=2") == "blue\nred\n"
     members = system.sh("etcdctl member list")
     assert ", started, fresh, http://localhost:2380, http://localhost:2379" in members, members
 

@@ -1,0 +1,172 @@
+"""Tests `graftd export`, which writes a backup from the directory of a stopped node, even a damaged one."""
+
+import json
+import os
+import pathlib
+import re
+import unittest
+
+from harness import Cluster, Node, file_hashes, run_graftd, wait_until
+
+FREQUENT_SNAPSHOTS = ("-snapshot-threshold", "1", "-trailing-logs", "1", "-snapshot-interval", "100ms")
+
+
+def write_keys(node, prefix, count):
+    """Writes each key in its own log entry, and returns the pairs. Every value begins with <KEY>."""
+    pairs = {f"{prefix}{number:03}": f"<{prefix}{number:03}>".ljust(2000, "x") for number in range(count)}
+    for key, value in pairs.items():
+        assert node.put(key, value).status == 200
+    return pairs
+
+
+def flip_bit(path, marker):
+    """Flips a bit in every occurrence of `marker` in the file."""
+    file = pathlib.Path(path)
+    assert marker in file.read_bytes()
+    file.write_bytes(file.read_bytes().replace(marker, bytes([marker[0] ^ 1]) + marker[1:]))
+
+
+class ExportTestCase(unittest.TestCase):
+    def start(self, size, flags=()):
+        self.cluster = self.enterContext(Cluster(size, flags)).start()
+        self.output = pathlib.Path(self.cluster.directory, "output")
+        self.output.mkdir()
+        self.file = self.output / "store.backup"
+        return self.cluster.wait_leader()
+
+    def export(self, node, *flags, code=0):
+        """Exports the stopped `node`, asserts that its directory is unchanged, and returns the output."""
+        self.file.unlink(missing_ok=True)
+        before = file_hashes(node.directory)
+        result = run_graftd("export", *flags, node.directory, self.file)
+        self.assertEqual(result.returncode, code, result.stderr)
+        self.assertEqual(file_hashes(node.directory), before)
+        self.assertEqual(os.listdir(self.output), [] if code else [self.file.name])
+        return (result.stderr if code else result.stdout).decode()
+
+    def exported_pairs(self):
+        """Restores the exported file into a new node, and returns that node's keys and values."""
+        node = Node(self.cluster, len(self.cluster.nodes))
+        self.cluster.nodes.append(node)
+        run_graftd("restore", "-id", node.id, self.file, node.directory).check_returncode()
+        wait_until("leadership of the restored node", node.start().is_leader)
+        lines = node.client("-o", "json", "get", "-prefix", "").stdout.splitlines()
+        return {pair["key"]: pair["value"] for pair in map(json.loads, lines)}
+
+
+class Export(ExportTestCase):
+    def test_a_killed_node_yields_every_write_and_its_last_term_and_index(self):
+        node = self.start(1, FREQUENT_SNAPSHOTS)
+        pairs = write_keys(node, "saved", 20)
+        wait_until("a compacted log", lambda: node.status()["first_index"] > 20)
+        node.terminate()
+        self.cluster.flags = []
+        wait_until("the restart", node.start().is_leader)
+        pairs |= write_keys(node, "logged", 20)
+        status = node.status()
+        node.kill()
+        output = self.export(node)
+        self.assertIn(f"The log ends at term {status['term']}, index {status['commit_index']}.", output)
+        self.assertRegex(output, "stop all members.*highest term.*highest index.*that one file on every member")
+        self.assertEqual(json.loads(self.export(node, "-json")),
+                         {"cluster": status["cluster"], "term": status["term"], "index": status["commit_index"],
+                          "revision": status["revision"], "keys": 40, "losses": []})
+        self.assertEqual(self.exported_pairs(), pairs)
+
+    def test_entries_beyond_the_commit_index_are_applied(self):
+        leader = self.start(2)
+        follower = next(node for node in self.cluster.nodes if node is not leader)
+        pairs = write_keys(leader, "k", 1)
+        follower.kill()
+        self.assertNotEqual(leader.put("uncommitted", "v", timeout=0.3).status, 200)
+        leader.terminate()
+        behind, ahead = (json.loads(self.export(node, "-json")) for node in (follower, leader))
+        self.assertEqual((behind["keys"], ahead["index"]), (1, behind["index"] + 1))
+        self.assertEqual(self.exported_pairs(), {**pairs, "uncommitted": "v"})
+
+    def test_a_running_node_a_missing_directory_and_a_file_among_the_data_are_refused(self):
+        node = self.start(1)
+        missing = node.directory + "-missing"
+        for arguments, message in (((node.directory, self.file), b"has locked it"),
+                                   (("-salvage", node.directory, self.file), b"has locked it"),
+                                   ((missing, self.file), b"has no data of graftd"),
+                                   ((node.directory, node.data_file("state.db")), b"is in the directory to export")):
+            result = run_graftd("export", *arguments)
+            self.assertNotEqual(result.returncode, 0)
+            self.assertIn(message, result.stderr)
+        self.assertEqual(os.listdir(self.output), [])
+        self.assertFalse(os.path.exists(missing))
+        self.assertEqual(node.put("k", "v").status, 200)
+
+
+class Salvage(ExportTestCase):
+    def stopped_node(self):
+        """Returns a node that has the keys saved* only in state.db, and the keys logged* only in raft.db."""
+        node = self.start(1)
+        self.pairs = write_keys(node, "saved", 200)
+        # The snapshot's last revision has one key that the log overwrites, and one that it does not.
+        node.request("POST", "/key", json.dumps({"kept": "old", "overwritten": "old"}))
+        index = node.status()["commit_index"]
+        node.terminate()
+        wait_until("the restart", node.start(*FREQUENT_SNAPSHOTS).is_leader)
+        wait_until("a compacted log", lambda: node.status()["first_index"] > index)
+        node.terminate()
+        wait_until("the restart", node.start().is_leader)
+        node.put("overwritten", "new")
+        self.before_logged = node.status()
+        self.pairs |= {"kept": "old", "overwritten": "new", **write_keys(node, "logged", 10)}
+        node.terminate()
+        return node
+
+    def salvage(self, node, damaged_file):
+        """Asserts that only -salvage accepts the node. Returns the reported losses and the missing keys."""
+        self.assertRegex(self.export(node, code=1), f"{re.escape(node.data_file(damaged_file))}.*export -salvage")
+        losses = json.loads(self.export(node, "-salvage", "-json"))["losses"]
+        self.assertEqual(re.findall("(?m)^Damage: (.*)", self.export(node, "-salvage")), losses)
+        self.assertIn(node.data_file(damaged_file), losses[0])
+        exported = self.exported_pairs()
+        self.assertTrue(exported.items() <= self.pairs.items(), "a key has a value that was never written")
+        return losses[1:], sorted(self.pairs.keys() - exported.keys())
+
+    def test_an_intact_directory_has_no_losses(self):
+        self.assertEqual(json.loads(self.export(self.stopped_node(), "-salvage", "-json"))["losses"], [])
+        self.assertEqual(self.exported_pairs(), self.pairs)
+
+    def test_a_flipped_bit_in_the_snapshot_loses_only_the_keys_that_are_named(self):
+        node = self.stopped_node()
+        flip_bit(node.data_file("state.db"), b"<saved100>")
+        losses, missing = self.salvage(node, "state.db")
+        self.assertEqual([re.sub(r"revision \d+", "revision R", loss) for loss in losses],
+                         [f'the value that key "{key}" had at revision R is lost' for key in missing])
+        self.assertIn("saved100", missing)
+        self.assertLess(len(missing), 100)
+
+    def test_a_flipped_bit_in_the_log_loses_only_the_entry_that_is_named(self):
+        node = self.stopped_node()
+        flip_bit(node.data_file("raft.db"), b"<logged004>")
+        index, revision = self.before_logged["commit_index"] + 5, self.before_logged["revision"] + 4
+        self.assertEqual(self.salvage(node, "raft.db"), (
+            [f"the log entries {index} to {index} are lost, with the writes that followed revision {revision}"],
+            ["logged004"]))
+
+    def test_an_unreadable_log_leaves_the_snapshot(self):
+        node = self.stopped_node()
+        flip_bit(node.data_file("raft.db"), b"SQLite format 3")
+        self.pairs["overwritten"] = "old"
+        self.assertEqual(self.salvage(node, "raft.db"), (
+            ["it is unknown where the log ended, so the latest writes may be lost"],
+            [f"logged{number:03}" for number in range(10)]))
+
+    def test_a_complete_log_replaces_a_damaged_snapshot(self):
+        node = self.start(1)
+        self.pairs = write_keys(node, "saved", 10)
+        node.terminate()
+        flip_bit(node.data_file("state.db"), b"SQLite format 3")
+        self.assertEqual(self.salvage(node, "state.db"), ([], []))
+
+    def test_no_file_is_written_if_nothing_is_intact(self):
+        node = self.start(1)
+        node.terminate()
+        for name in ("raft.db", "state.db"):
+            flip_bit(node.data_file(name), b"SQLite format 3")
+        self.assertIn("is intact; restore a backup", self.export(node, "-salvage", code=1))
