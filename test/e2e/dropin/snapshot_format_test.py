@@ -224,7 +224,8 @@ class RestoredOnEtcd(SnapshotTestCase):
         self.restore_on_graftd(self.save())  # The bump must also work after graftd's own revision jump.
         revision, keys = self.state()
         self.restore_on_etcd(self.save(), "--bump-revision=1000", "--mark-compacted")
-        self.assertEqual(self.state(), (revision + 1000, keys))
+        # etcdutl counts from the newest row of the file, which is just before the revision of the jump.
+        self.assertEqual(self.state(), (revision - 1 + 1000, keys))
         snapshots = [(self.save(), self.state())]
         self.write(put("b"))
         snapshots.append((self.save(), self.state()))
