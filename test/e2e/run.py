@@ -23,7 +23,7 @@ PARALLEL_TESTS = 3
 def all_tests():
     names = sorted(name[:-3] for name in os.listdir(HERE)
                    if name.endswith("_test.py"))
-    for directory in ("dropin", "model", "secure"):
+    for directory in ("dropin", "migration", "model", "secure"):
         names += sorted(f"{directory}.{name[:-3]}" for name in os.listdir(os.path.join(HERE, directory))
                         if name.endswith("_test.py"))
     suite = unittest.TestSuite()
