@@ -12,10 +12,11 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import threading
 
 from dropin.etcd_cluster import EtcdCluster, Member, real_etcd, real_etcdutl
-from harness import DEADLINE_S, graftd, http_connection, request, run_graftd, wait_until
+from harness import DEADLINE_S, clean_environment, graftd, http_connection, request, wait_until
 
 ETCD, GRAFTD = "etcd", "graftd"
 PERMISSION_DENIED = 7  # A gRPC status code.
@@ -103,10 +104,11 @@ class SwapMember(Member):
         super().__init__(cluster, name)
         self.database = pathlib.Path(self.directory, "member/snap/db")
         self.log_offset = 0
+        self.wrapper = []  # A command that runs graftd, such as strace.
 
-    def start_as(self, program, *extra, wrapper=()):
+    def start_as(self, program, *extra):
         """Starts ETCD or GRAFTD and returns self without waiting."""
-        self.program = [*wrapper, *([real_etcd()] if program == ETCD else [graftd(), "etcd"])]
+        self.program = [real_etcd()] if program == ETCD else [*self.wrapper, graftd(), "etcd"]
         self.log_offset = len(self.log()) if os.path.exists(self.log_path) else 0
         return self.start(*extra)
 
@@ -134,8 +136,10 @@ class SwapMember(Member):
     def check(self, *extra):
         """Runs `graftd etcd check` with the member's flags. Returns the exit code and the output."""
         flags = (f"--{name}={value}" for name, value in self.all_settings().items())
-        result = run_graftd("etcd", "check", *flags, *self.cluster.flags, *extra, environment=self.environment)
-        return result.returncode, (result.stdout + result.stderr).decode()
+        result = subprocess.run([*self.wrapper, graftd(), "etcd", "check", *flags, *self.cluster.flags, *extra],
+                                capture_output=True, text=True, timeout=60, check=False,
+                                env={**clean_environment(), **self.environment})
+        return result.returncode, result.stdout + result.stderr
 
     def is_ready(self):
         try:

@@ -1,0 +1,70 @@
+"""Tests `graftd etcd check`, which tells an operator beforehand whether a conversion would be refused."""
+
+import re
+import shutil
+import unittest
+
+from dropin.etcd_cluster import require_program
+from harness import is_sanitized
+from migration.swap_cluster import ETCD, SwapCluster, Writers, fingerprint
+
+
+def errors(report, check):
+    return "\n".join(re.findall(rf"^error +{check} +(.*)", report, re.M))
+
+
+class Check(unittest.TestCase):
+    def setUp(self):
+        # The check judges the disk by the election timeout.
+        self.cluster = self.enterContext(SwapCluster(1, ["--election-timeout=1000"]))
+        self.member = self.cluster.run(ETCD)
+        self.member.fill()
+
+    def test_it_gives_an_estimate_beside_a_busy_etcd_and_an_exact_answer_after_the_stop(self):
+        paths = fingerprint(self.member.directory).keys()
+        with Writers(self.cluster) as writers:
+            for _ in range(3):
+                writers.wait_progress(20)
+                code, report = self.member.check()
+                self.assertEqual(code, 0, report)
+                self.assertIn("estimate", report)
+            writers.wait_progress(20)
+        self.assertEqual(fingerprint(self.member.directory).keys(), paths)
+        self.assertEqual(writers.missing_from(self.member.history()[1]), [])
+        self.cluster.stop()
+        before = fingerprint(self.member.directory)
+        code, exact = self.member.check()
+        print(report, exact)
+        self.assertEqual(code, 0, exact)
+        self.assertIn("converts exactly", exact)
+        self.assertEqual(fingerprint(self.member.directory), before)
+
+    def test_it_lists_all_unsupported_and_ignored_flags(self):
+        code, report = self.member.check("--proxy=on", "--host-whitelist=a.example", "--max-wals=3",
+                                         "--discovery-srv=example.invalid")
+        print(report)
+        self.assertEqual(code, 1)
+        self.assertEqual(re.findall(r"(\S+) is not supported", errors(report, "flags")), ["--host-whitelist", "--proxy"])
+        self.assertEqual(re.findall(r"^warning +flags +(\S+) is ignored", report, re.M),
+                         ["--discovery-srv", "--max-wals"])
+
+    def assert_predicts_refusal(self, problem):
+        code, report = self.member.check()
+        print(report)
+        self.assertEqual(code, 1, report)
+        self.assertIn(problem, errors(report, "directory"))
+        self.cluster.stop()
+        self.assertIn(problem, self.member.refusal())
+
+    def test_it_predicts_the_refusal_of_data_that_does_not_fit_in_memory(self):
+        if is_sanitized():
+            self.skipTest("a sanitizer cannot run with a memory limit")
+        for number in range(5):
+            self.member.put(b"large/%d" % number, bytes(1 << 20))
+        self.member.flush()
+        self.member.wrapper = [require_program("prlimit"), f"--data={96 << 20}"]
+        self.assert_predicts_refusal("give the member more memory")
+
+    def test_it_predicts_the_refusal_of_data_that_does_not_fit_on_the_disk(self):
+        self.member.environment = {"GRAFTD_DISK_RESERVE": str(2 * shutil.disk_usage(self.member.directory).total)}
+        self.assert_predicts_refusal("on the disk beside etcd's files")

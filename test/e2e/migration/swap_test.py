@@ -1,0 +1,165 @@
+"""Tests how the members of an etcd cluster agree on a conversion, and that etcd cannot use graftd's data."""
+
+import json
+import os
+import pathlib
+import shutil
+import signal
+import unittest
+
+from harness import Cluster, run_graftd, wait_until
+from migration.swap_cluster import ETCD, GRAFTD, SwapCluster, Writers, fingerprint
+
+
+class ThreeMembers(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(SwapCluster(3))
+        self.first, self.second, self.third = self.cluster.members
+        self.cluster.run(ETCD).fill()
+
+    def assert_waits(self, member, *missing):
+        """Starts graftd, and asserts that it waits for the `missing` members, unready and without any change."""
+        before = fingerprint(member.directory)
+        detail = json.loads(member.start_as(GRAFTD).wait_log("waiting for the other members"))["detail"]
+        self.assertEqual([other for other in self.cluster.members if other.name in detail.split("(")[0]], [*missing])
+        self.assertIn("nothing was modified", detail)
+        self.assertEqual([member.probe(path).status for path in ("/livez", "/readyz", "/health")], [200, 503, 503])
+        self.assertEqual(fingerprint(member.directory), before)
+        return before
+
+    def test_contents_and_member_ids_stay_and_the_cluster_id_changes(self):
+        contents, members = self.first.contents(), self.first.member_list()
+        headers = [member.header() for member in self.cluster.members]
+        self.cluster.stop()
+        self.cluster.run(GRAFTD)
+        for member, before in zip(self.cluster.members, headers):
+            self.assertEqual(member.contents(), contents)
+            self.assertEqual(member.header()["member_id"], before["member_id"])
+            self.assertNotEqual(member.header()["cluster_id"], before["cluster_id"])
+        wait_until("the member list of etcd", lambda: self.first.member_list() == members)
+        self.cluster.stop()
+        for member in self.cluster.members:
+            self.assertNotEqual(member.start_as(ETCD).wait_exit(), 0)
+        self.cluster.run(GRAFTD, self.second, self.third)
+        self.cluster.assert_one_cluster(contents["keys"], self.second, self.third)
+
+    def test_a_rolling_swap_under_load_can_be_undone_after_the_first_member_and_loses_no_write(self):
+        with Writers(self.cluster) as writers:
+            self.first.terminate()
+            before = self.assert_waits(self.first, self.second, self.third)
+            writers.wait_progress()
+            self.first.terminate()
+            self.assertEqual(fingerprint(self.first.directory), before)
+            self.cluster.run(ETCD, self.first)
+            for member in self.cluster.members:
+                member.kill()
+                member.start_as(GRAFTD).wait_log("found etcd's data")
+                if member is self.first:
+                    writers.wait_progress()
+            writers.wait_progress()
+        for member in self.cluster.members:
+            self.assertEqual(writers.missing_from(member.history()[1]), [])
+        self.cluster.assert_one_cluster(self.first.keys())
+
+    def test_a_majority_waits_for_the_last_voter_unless_one_member_is_forced(self):
+        revision, keys = int(self.first.header()["revision"]), self.first.keys()
+        self.cluster.stop()
+        self.second.start_as(GRAFTD).wait_log("found etcd's data")
+        self.assert_waits(self.first, self.third)
+        self.first.kill()
+        self.first.start_as(GRAFTD, "--force-new-cluster")
+        self.assertEqual(self.first.keys(), keys)
+        self.assertGreater(self.first.put(b"alone"), revision + 10**6)
+        self.assertEqual([name for name, *_ in self.first.member_list().values()], ["m0"])
+        self.assertIn("move this directory aside", self.second.error())
+        self.assertIn("move this directory aside", self.third.refusal())
+
+    def test_a_tail_that_cannot_be_converted_changes_no_member_and_the_remedy_works(self):
+        with self.cluster.only_in_wal():
+            self.first.call("auth/role/add", name="added")
+        before = fingerprint(*(member.directory for member in self.cluster.members))
+        self.cluster.launch(GRAFTD)
+        refused = wait_until("a refusal", lambda: [member for member in self.cluster.members if not member.alive()])
+        self.assertIn("changes users or roles", refused[0].error())
+        self.cluster.stop()
+        self.assertEqual(fingerprint(*(member.directory for member in self.cluster.members)), before)
+        self.cluster.run(ETCD).put(b"any")
+        keys = self.first.keys()
+        self.cluster.stop(signal.SIGTERM)
+        self.assertEqual(self.cluster.run(GRAFTD).call("auth/role/list")["roles"], ["added"])
+        self.cluster.assert_one_cluster(keys)
+
+    def test_a_member_that_lost_its_directory_creates_no_cluster(self):
+        self.cluster.stop()
+        shutil.rmtree(self.first.directory)
+        self.cluster.launch(GRAFTD)
+        self.first.wait_log("has etcd's data and this node has none")
+        self.second.wait_log("waiting for m0")
+        self.assertEqual([member for member in self.cluster.members if member.is_ready()], [])
+
+
+class OneMember(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(SwapCluster(1))
+        self.member = self.cluster.members[0]
+
+    def test_a_conversion_logs_no_warning_and_names_the_files_that_can_be_deleted(self):
+        self.cluster.run(ETCD).fill()
+        contents = self.member.contents()
+        self.cluster.stop(signal.SIGTERM)
+        self.cluster.run(GRAFTD)
+        self.member.wait_log("converted etcd's data")
+        lines = map(json.loads, self.member.last_log().split("converted etcd's data")[0].splitlines()[:-1])
+        self.assertEqual([line for line in lines if line["level"] != "info"], [])
+        self.assertIn(f"delete {self.member.database}.etcd and etcd's *.snap and *.wal files",
+                      self.member.wait_log("etcd's files remain"))
+        self.cluster.stop()
+        for pattern in ("db.etcd", "*.snap", "*.wal"):
+            for path in pathlib.Path(self.member.directory).rglob(pattern):
+                path.unlink()
+        self.assertNotEqual(self.member.start_as(ETCD).wait_exit(), 0)
+        self.assertEqual(self.cluster.run(GRAFTD).contents(), contents)
+        self.assertNotIn("etcd's files remain", self.member.last_log())
+
+    def test_a_lease_from_etcd_expires_on_graftd(self):
+        self.cluster.run(ETCD).call("lease/grant", ID=1, TTL=3)
+        revision = self.member.put(b"leased", lease=1)
+        self.cluster.stop()
+        self.cluster.run(GRAFTD)
+        wait_until("the expiry", lambda: not self.member.keys(), interval_s=0.1)
+        self.assertEqual([(event.get("type"), int(event["kv"]["mod_revision"])) for event in self.member.history()[1]],
+                         [(None, revision), ("DELETE", revision + 1)])
+
+    def test_etcd_refuses_a_directory_that_graftd_created(self):
+        self.cluster.run(GRAFTD).fill()
+        contents = self.member.contents()
+        self.cluster.stop()
+        self.assertNotEqual(self.member.start_as(ETCD).wait_exit(), 0)
+        self.assertEqual(self.cluster.run(GRAFTD).contents(), contents)
+        self.cluster.stop()
+        with Cluster(1) as native:
+            node = native.start().nodes[0]
+            node.kill()
+            self.assertNotEqual(self.member.start_as(ETCD, f"--data-dir={node.directory}").wait_exit(), 0)
+
+    def test_graftd_refuses_the_directory_of_a_running_etcd_and_graftd_node_never_converts(self):
+        self.cluster.run(ETCD)
+        directory = self.member.directory
+        second = run_graftd("etcd", f"--data-dir={directory}", "--listen-peer-urls=http://127.0.0.1:0",
+                            "--listen-client-urls=http://127.0.0.1:0", "--advertise-client-urls=http://127.0.0.1:1")
+        self.assertEqual(second.returncode, 1)
+        self.assertIn(b"etcd is still running", second.stderr)
+        self.cluster.stop()
+        before = fingerprint(directory)
+        self.assertIn(b"start `graftd etcd` on it", run_graftd("node", "-id", "m0", directory).stderr)
+        self.assertEqual(fingerprint(directory), before)
+
+    def test_a_directory_on_which_both_programs_have_written_is_refused(self):
+        self.cluster.run(ETCD)
+        self.cluster.stop()
+        self.cluster.run(GRAFTD).put(b"by graftd")
+        self.cluster.stop()
+        os.rename(f"{self.member.database}.etcd", self.member.database)
+        self.cluster.run(ETCD).put(b"by etcd")
+        self.cluster.stop()
+        self.assertIn("the data of both etcd and graftd", self.member.refusal())

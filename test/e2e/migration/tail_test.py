@@ -1,0 +1,110 @@
+"""Tests the conversion of the WAL's tail, which is the requests that etcd's database does not include yet."""
+
+import signal
+import unittest
+
+from migration.swap_cluster import ETCD, GRAFTD, PERMISSION_DENIED, Client, Rejected, SwapCluster
+
+NO_PERIODIC_COMMIT = "--backend-batch-interval=1h"
+
+
+def put(key, value=b"value", **fields):
+    return {"request_put": {"key": key, "value": value, **fields}}
+
+
+class TailTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(SwapCluster(1, [NO_PERIODIC_COMMIT]))
+        self.member = self.cluster.run(ETCD)
+        self.member.fill()
+
+    def assert_converts_to(self, contents):
+        self.assertEqual(self.cluster.run(GRAFTD).contents(), contents)
+
+
+class Replay(TailTest):
+    def test_one_put_before_sigkill_survives_the_conversion_and_a_restart(self):
+        self.member.flush()
+        revision = self.member.put(b"last", b"only in the WAL")
+        self.member.kill()
+        self.assertNotIn(b"only in the WAL", self.member.database.read_bytes())
+        for _ in range(2):
+            found = self.cluster.run(GRAFTD).call("kv/range", key=b"last")
+            self.assertEqual([int(found["kvs"][0]["mod_revision"]), int(found["header"]["revision"])], [revision] * 2)
+            self.member.kill()
+
+    def test_each_kind_of_request_has_the_effect_that_it_had_on_etcd(self):
+        call, is_new = self.member.call, [{"key": b"a", "target": "CREATE", "create_revision": 0}]
+        with self.cluster.only_in_wal():
+            call("kv/compaction", revision=self.member.put(b"empty", b""))
+            call("kv/txn", compare=is_new, success=[put(b"then")], failure=[put(b"else"), put(b"also")])
+            call("kv/txn", success=[{"request_txn": {"success": [put(b"nested")]}}, {"request_range": {"key": b"a"}}])
+            call("lease/grant", ID=103, TTL=1000)
+            self.member.put(b"leased", b"", lease=103, ignore_value=True)
+            self.member.put(b"leased", b"new", ignore_lease=True)
+            for key in (b"revoked 2", b"revoked 1"):
+                self.member.put(key, lease=102)
+            call("lease/revoke", ID=102)
+            call("lease/grant", TTL=2000)
+            call("kv/deleterange", key=b"o", range_end=b"p")
+            call("kv/deleterange", key=b"absent")
+            for path, body in (("kv/put", {"key": b"k", "lease": 999}), ("kv/put", {"key": b"k", "ignore_value": True}),
+                               ("kv/txn", {"success": [put(b"k"), put(b"l", lease=999)]}),
+                               ("kv/compaction", {"revision": 1000}), ("kv/compaction", {"revision": 2}),
+                               ("lease/grant", {"ID": 101, "TTL": 5}), ("lease/revoke", {"ID": 999})):
+                self.assertRaises(Rejected, Client(self.member).attempt, path, **body)
+            self.member.put(b"last")
+            contents = self.member.contents()
+        self.assert_converts_to(contents)
+
+    def test_a_put_may_overlap_an_open_ended_delete(self):
+        delete = {"request_delete_range": {"key": b"m", "range_end": b"\0"}}
+        with self.cluster.only_in_wal():
+            self.member.call("kv/txn", success=[delete, put(b"z", b"after the delete")])
+            self.member.call("kv/txn", success=[put(b"y", b"before the delete"), delete])
+            self.member.put(b"last")
+            contents = self.member.contents()
+        self.assert_converts_to(contents)
+
+    def test_a_write_that_etcd_denied_is_not_applied(self):
+        self.member.add_user("alice", "password", b"alice/")
+        self.member.enable_auth()
+        alice = Client(self.member, ("alice", "password"))
+        with self.cluster.only_in_wal():
+            for path, body in (("kv/put", {"key": b"forbidden"}), ("kv/deleterange", {"key": b"a"}),
+                               ("kv/txn", {"success": [put(b"alice/txn"), put(b"forbidden")]})):
+                with self.assertRaises(Rejected) as denial:
+                    alice.attempt(path, **body)
+                self.assertEqual(denial.exception.code, PERMISSION_DENIED)
+                self.assertRaises(Rejected, Client(self.member).attempt, path, **body)
+            alice.call("kv/put", key=b"alice/permitted")
+            contents = self.member.contents()
+        self.assert_converts_to(contents)
+
+
+class Refusal(TailTest):
+    def test_a_change_of_users_is_refused_and_the_remedy_works(self):
+        with self.cluster.only_in_wal():
+            self.member.add_user("alice", "password", b"alice/")
+            self.member.enable_auth()
+        self.assertRegex(self.member.refusal(), "changes users or roles.*start etcd on all members, stop its clients, "
+                                                "put any key, and stop etcd with SIGTERM")
+        self.cluster.run(ETCD).put(b"any")
+        contents = self.member.contents()
+        self.cluster.stop(signal.SIGTERM)
+        self.assert_converts_to(contents)
+        Client(self.member, ("alice", "password")).call("kv/put", key=b"alice/key")
+
+    def test_an_alarm_is_refused_and_the_remedy_works(self):
+        with self.cluster.only_in_wal():
+            self.member.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE",
+                             memberID=self.member.header()["member_id"])
+        self.assertIn("raises an alarm", self.member.refusal())
+        self.cluster.run(ETCD)
+        self.cluster.stop(signal.SIGTERM)
+        self.assertRegex(self.member.refusal(), "alarm NOSPACE is active.*`etcdctl alarm disarm`")
+        self.cluster.run(ETCD).output("alarm", "disarm")
+        contents = self.member.contents()
+        self.cluster.stop(signal.SIGTERM)
+        self.assert_converts_to(contents)
+        self.member.put(b"writable")
