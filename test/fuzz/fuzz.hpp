@@ -13,6 +13,8 @@
 //   frames.cpp   peer frames and Raft messages
 //   rows.cpp     stored commands, snapshot metadata and sessions; requests and responses
 //   events.cpp   the events and logs that vizor ingests
+//   backup.cpp   backups, and the database of an etcd member
+//   wal.cpp      the WAL and the .snap files of an etcd member
 //
 // The first two send the input over a real TCP connection (loopback.hpp), so that the server's
 // connection handling is covered too. TLS is not fuzzed.

@@ -43,16 +43,15 @@ TEST_CASE("a missing directory is created with access for its owner only") {
     CHECK(directory.path() == scratch / "data");
   }
   CHECK(mode_of(scratch / "data") == 0700);
-  CHECK(mode_of(scratch / "data/lock") == 0600);
+  CHECK(std::filesystem::is_empty(scratch / "data"));
   CHECK(open_error_at(scratch / "data").empty());
 }
 
-TEST_CASE("a second process gets an error that names the process that holds the lock") {
+TEST_CASE("a second process gets an error that says how to find the holder of the lock") {
   const ScratchDirectory scratch;
   const DataDirectory directory(scratch / "data");
   const std::string message =
-      "cannot use " + (scratch / "data") + ": process " + std::to_string(getpid()) +
-      " has locked it; stop that process, or give this node its own data directory";
+      "cannot use " + (scratch / "data") + ": another process has locked it; find it with `lslocks` and stop it, or give this node its own data directory";
   const ChildResult child = run_in_child([&] { const DataDirectory second(scratch / "data"); });
   CHECK(child.exit_code == 1);
   CHECK(child.stderr_text == message + "\n");
@@ -73,7 +72,7 @@ TEST_CASE("missing parent directories are created") {
   const ScratchDirectory scratch;
   CHECK(open_error_at(scratch / "a/b/c").empty());
   CHECK(mode_of(scratch / "a/b/c") == 0700);
-  CHECK((mode_of(scratch / "a/b") & 0700) == 0700);
+  CHECK(mode_of(scratch / "a/b") == 0700);
   std::filesystem::create_symlink(scratch / "nowhere/at/all", scratch / "dangling");
   CHECK(open_error_at(scratch / "dangling/data") == "cannot create " + (scratch / "dangling/data") +
                                                         ": " + (scratch / "dangling") +
@@ -96,12 +95,13 @@ TEST_CASE("a group-writable volume owned by root is used with a warning") {
     if (setgroups(1, &shared_group) != 0 || setgid(1000) != 0 || setuid(1000) != 0) {
       _exit(77);
     }
-    const DataDirectory directory(volume);
-    throw std::runtime_error(directory.warning());
+    DataDirectory directory(volume);
+    directory.replace("identity", "bytes");
+    throw std::runtime_error(directory.restrict_permissions());
   });
   CHECK(child.stderr_text.starts_with("cannot restrict the permissions of " + volume));
   CHECK(mode_of(volume) == 02775);
-  CHECK(mode_of(volume + "/lock") == 0600);
+  CHECK(mode_of(volume + "/identity") == 0600);
 }
 
 TEST_CASE("a regular file is rejected as the directory or as its parent") {
@@ -122,11 +122,6 @@ TEST_CASE("symbolic links to the directory or inside it are not followed") {
   CHECK(open_error_at(scratch / "link") ==
         "cannot use " + (scratch / "link") + ": it is a symbolic link; use the path it points to");
   write_file_bytes(scratch / "victim", "precious");
-  std::filesystem::create_symlink(scratch / "victim", scratch / "real/lock");
-  CHECK(open_error_at(scratch / "real") ==
-        "cannot use " + (scratch / "real/lock") +
-            ": it is a symbolic link; use the path it points to");
-  std::filesystem::remove(scratch / "real/lock");
   std::filesystem::create_symlink(scratch / "victim", scratch / "real/identity.new");
   DataDirectory directory(scratch / "real");
   CHECK_FALSE(store_error_of([&] { directory.replace("identity", "bytes"); }).empty());
@@ -153,7 +148,7 @@ TEST_CASE("the error for a read-only file system names the cause") {
         mount("none", path.c_str(), nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY, nullptr) != 0) {
       _exit(77);
     }
-    const DataDirectory directory(path);
+    DataDirectory(path).replace("file", "bytes");
   });
   if (child.exit_code == 77) {
     test::skip("mount requires CAP_SYS_ADMIN");
@@ -161,7 +156,7 @@ TEST_CASE("the error for a read-only file system names the cause") {
   }
   CHECK(child.stderr_text ==
         "cannot use " + path +
-            "/lock: the file system is read-only; mount it writable, or use another directory\n");
+            "/file.new: the file system is read-only; mount it writable, or use another directory\n");
 }
 
 TEST_CASE("the error for an inaccessible directory names the user who lacks permission") {
@@ -176,32 +171,21 @@ TEST_CASE("the error for an inaccessible directory names the user who lacks perm
     if (is_root && setuid(user) != 0) {
       _exit(77);
     }
-    const DataDirectory directory(scratch / "data");
+    DataDirectory(scratch / "data").replace("file", "bytes");
   });
   CHECK(child.stderr_text ==
-        "cannot use " + (scratch / "data/lock") + ": user " + std::to_string(user) +
+        "cannot use " + (scratch / "data/file.new") + ": user " + std::to_string(user) +
             " does not have permission; run as its owner, or change its owner and mode\n");
 }
 
-TEST_CASE("a dedicated directory is made private, and a shared world-writable one is rejected") {
+TEST_CASE("an existing directory is made private only on request") {
   const ScratchDirectory scratch;
-  for (const char* name : {"own", "shared", "open"}) {
-    std::filesystem::create_directory(scratch / name);
-    chmod((scratch / name).c_str(), 0755);
-  }
-  CHECK(open_error_at(scratch / "own").empty());
-  CHECK(mode_of(scratch / "own") == 0700);
-
-  write_file_bytes(scratch / "shared/notes", "not of graftd");
-  CHECK(open_error_at(scratch / "shared").empty());
-  CHECK(mode_of(scratch / "shared") == 0755);
-
-  write_file_bytes(scratch / "open/notes", "not of graftd");
-  chmod((scratch / "open").c_str(), 01777);
-  CHECK(open_error_at(scratch / "open") == "cannot use " + (scratch / "open") +
-                                               ": it contains unrelated files and is writable by "
-                                               "other users; use a dedicated directory");
-  CHECK(mode_of(scratch / "open") == 01777);
+  std::filesystem::create_directory(scratch / "data");
+  chmod((scratch / "data").c_str(), 0777);
+  DataDirectory directory(scratch / "data");
+  CHECK(mode_of(scratch / "data") == 0777);
+  CHECK(directory.restrict_permissions().empty());
+  CHECK(mode_of(scratch / "data") == 0700);
 }
 
 TEST_CASE("a file is replaced atomically and read up to a size limit") {

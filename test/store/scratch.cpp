@@ -67,9 +67,7 @@ void write_file_bytes(const std::string& path, const std::string& bytes) {
 std::map<std::string, std::string> read_files(const std::string& directory) {
   std::map<std::string, std::string> files;
   for (const auto& item : std::filesystem::directory_iterator(directory)) {
-    if (const std::string name = item.path().filename(); name != "lock") {
-      files[name] = read_file_bytes(item.path());
-    }
+    files[item.path().filename()] = read_file_bytes(item.path());
   }
   return files;
 }

@@ -35,8 +35,7 @@ class ScratchDirectory {
 // Returns the contents of the file, or "" if it cannot be opened.
 std::string read_file_bytes(const std::string& path);
 void write_file_bytes(const std::string& path, const std::string& bytes);
-// Returns the contents of all files in `directory` by name, except the lock file, which holds a
-// process ID.
+// Returns the contents of all files in `directory` by name.
 std::map<std::string, std::string> read_files(const std::string& directory);
 // Deletes `directory` and recreates it with exactly `files` (name to contents).
 void replace_files(const std::string& directory, const std::map<std::string, std::string>& files);

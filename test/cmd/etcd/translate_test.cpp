@@ -2,10 +2,12 @@
 
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/etcd/config_file.hpp"
+#include "test/store/scratch.hpp"
 
 #include <doctest/doctest.h>
 
 #include <chrono>
+#include <filesystem>
 #include <map>
 #include <optional>
 #include <stdexcept>
@@ -151,10 +153,6 @@ TEST_CASE("unsafe and invalid settings are refused") {
                                  "--tls-max-version=TLS1.1",
                                  "--client-crl-file=f",
                                  "--peer-cert-allowed-cn=a",
-                                 "--host-whitelist=a",
-                                 "--wal-dir=w",
-                                 "--proxy=on",
-                                 "--discovery-srv=a",
                                  "--auth-token=saml",
                                  "--auth-token=jwt,ttl=soon",
                                  "--client-cert-auth",
@@ -173,7 +171,38 @@ TEST_CASE("unsafe and invalid settings are refused") {
     CAPTURE(word);
     CHECK_THROWS_AS(options_of({word}), cli::UsageError);
   }
-  CHECK_NOTHROW(options_of({"--auto-tls=0", "--proxy=off", "--wal-dir=", "--host-whitelist=*"}));
+  CHECK_NOTHROW(options_of({"--auto-tls=0"}));
+}
+
+std::vector<node::Severity> severities_of(const Words& arguments) {
+  std::vector<node::Severity> severities;
+  for (const node::Finding& finding : check_flags(parse_command_line(arguments))) {
+    severities.push_back(finding.severity);
+  }
+  return severities;
+}
+
+TEST_CASE("an unsupported flag is an error unless it has its default, and an ignored one warns") {
+  using enum node::Severity;
+  CHECK(severities_of({"--host-whitelist=a", "--proxy=on"}) == std::vector{error, error});
+  CHECK(severities_of({"--host-whitelist=*", "--proxy=off"}).empty());
+  CHECK(severities_of({"--max-wals=5"}) == std::vector{warning});
+}
+
+TEST_CASE("a discovery flag is refused only for a directory without data") {
+  const test::ScratchDirectory scratch;
+  const Words arguments = {"--discovery-srv=a", "--data-dir=" + scratch / "data"};
+  CHECK(severities_of(arguments) == std::vector{node::Severity::error});
+  std::filesystem::create_directories(scratch / "data/member/snap");
+  test::write_file_bytes(scratch / "data/member/snap/db", "");
+  CHECK(severities_of(arguments) == std::vector{node::Severity::warning});
+}
+
+TEST_CASE("the flags that describe etcd's files are passed on with a warning") {
+  const node::Options options = options_of({"--wal-dir=w", "--enable-v2"});
+  CHECK(options.etcd_wal_directory == "w");
+  CHECK(options.etcd_serves_v2);
+  CHECK(options.warnings.size() == 2);
 }
 
 TEST_CASE("Bitnami's variables never leave the store open or empty") {

@@ -35,7 +35,7 @@ TEST_CASE("a new data directory that contains unrelated files causes a warning")
   const TempDirectory directory;
   CHECK(unrelated_files_message(directory.path).empty());
   CHECK(unrelated_files_message(directory.path + "/none").empty());
-  directory.create_file("lock");
+  std::filesystem::create_directory(directory.path + "/member");
   std::filesystem::create_directory(directory.path + "/lost+found");
   CHECK(unrelated_files_message(directory.path).empty());
   directory.create_file("b.txt");
@@ -49,13 +49,13 @@ TEST_CASE("a new data directory that contains unrelated files causes a warning")
   }
   CHECK(unrelated_files_message(directory.path).find(": a.txt, b.txt, c and 2 more; is it") !=
         std::string::npos);
-  directory.create_file("identity");
+  directory.create_file("member/identity");
   CHECK(unrelated_files_message(directory.path).empty());
 }
 
 // Creates the data directory of a one-node cluster whose member is called `name`.
 void create_node_data(const std::string& path, const std::string& name) {
-  store::DataDirectory directory(path);
+  store::DataDirectory directory(store::member_directory(path));
   const Member self{.role = MemberRole::voter, .raft_address = "a:1", .storage_id = {7}};
   store::state::open_stores(
       directory,
@@ -82,7 +82,7 @@ TEST_CASE("a directory passes only when the node would start with it") {
   CHECK(first_finding(check_directory(options)).message.find("belongs to y, not x") !=
         std::string::npos);
   options.id = {"y"};
-  std::filesystem::remove(options.data_directory + "/raft.db");
+  std::filesystem::remove(options.member_directory() + "/raft.db");
   CHECK(first_finding(check_directory(options)).message.find("raft.db is missing") !=
         std::string::npos);
 }

@@ -1,15 +1,12 @@
 #include "core/kv/auth_record.hpp"
 
-#include "core/kv/backup.hpp"
 #include "core/kv/snapshot.hpp"
 
 #include <doctest/doctest.h>
 
 #include <string>
-#include <variant>
-#include <vector>
 
-// Tests how the users and roles are changed, hashed, saved and backed up.
+// Tests how the users and roles are changed, hashed and saved.
 
 namespace graftd::kv {
 
@@ -56,20 +53,6 @@ TEST_CASE("the auth record is in every full snapshot, and in a delta only after 
   CHECK(load_record({sessions, leases, loaded}, name, saved));
   CHECK_FALSE(load_record({sessions, leases, loaded}, name, saved));
   CHECK(loaded.digest() == store.digest());
-}
-
-TEST_CASE("a backup contains the auth record, and its state hash covers the record") {
-  StateMachine store;
-  store.apply({1}, encode_command(SetAuth{{{1}, "ann"}}));
-  BackupWriter writer;
-  std::string bytes =
-      writer.begin({.cluster = {"c"}, .revision = {1}, .leases = {}, .auth = store.auth()});
-  bytes += writer.end();
-  std::vector<BackupChunk> chunks;
-  REQUIRE_FALSE(
-      BackupReader().feed(bytes, [&](const BackupChunk& chunk) { chunks.push_back(chunk); }));
-  CHECK(std::get<BackupHeader>(chunks.at(0)).auth == store.auth());
-  CHECK(std::get<BackupTrailer>(chunks.at(1)).state_hash == store.digest());
 }
 
 }  // namespace graftd::kv

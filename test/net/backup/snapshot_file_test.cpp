@@ -1,18 +1,21 @@
-#include "store/etcd/bolt_file.hpp"
-#include "store/etcd/snapshot.hpp"
+#include "net/backup/snapshot_file.hpp"
+
+#include "net/backup/row_name.hpp"
+#include "test/net/backup/buckets.hpp"
 
 #include <doctest/doctest.h>
 #include <openssl/sha.h>
 
 #include <array>
 #include <cstdint>
+#include <etcd_records.pb.h>
 #include <string>
 #include <utility>
 #include <vector>
 
 // Tests reading etcd snapshots, using hand-built bbolt files.
 
-namespace graftd::store::etcd {
+namespace graftd::backup {
 
 namespace {
 
@@ -112,6 +115,16 @@ std::string branch_page(const std::vector<std::uint64_t>& children) {
   return page;
 }
 
+// Returns the error of parsing and loading `file`, or "" if there is none.
+std::string load_error_of(const std::string& file, Checksum checksum = Checksum::verify_if_present) {
+  try {
+    SnapshotFile(file, checksum).load(std::nullopt);
+    return "";
+  } catch (const CorruptFileError& error) {
+    return error.what();
+  }
+}
+
 // Returns the error for a file in which `pages` have the IDs from 3, and page 3 is the root of the
 // `key` bucket.
 std::string error_for_key_pages(std::vector<std::string> pages) {
@@ -121,24 +134,74 @@ std::string error_for_key_pages(std::vector<std::string> pages) {
     page.resize(page_bytes);
     file += page;
   }
-  return read_snapshot(file, [](kv::BackupChunk&&) {}).value_or("");
+  return load_error_of(file);
 }
 
-std::string read_chunks(const std::string& bytes, std::vector<kv::BackupChunk>& chunks) {
-  return read_snapshot(bytes, [&](kv::BackupChunk&& chunk) { chunks.push_back(std::move(chunk)); })
-      .value_or("");
+// Returns a row of the bucket `key` that puts `key`.
+Buckets::mapped_type::value_type put_row(std::uint64_t revision, const std::string& key, const kv::KeyMetadata& metadata) {
+  etcd_records::KeyValue record;
+  record.set_key(key);
+  record.set_mod_revision(revision);
+  record.set_create_revision(metadata.create_revision.value);
+  record.set_version(metadata.version);
+  record.set_lease(metadata.lease.value);
+  return {row_name({revision}, 0), record.SerializeAsString()};
 }
 
 }  // namespace
 
 TEST_CASE("an etcd snapshot yields the latest version of each live key") {
-  std::vector<kv::BackupChunk> chunks;
-  CHECK(read_chunks(sample_snapshot(), chunks) == "");
-  REQUIRE(chunks.size() == 3);
-  CHECK(std::get<kv::BackupHeader>(chunks[0]).revision == Revision{5});
-  CHECK(std::get<std::vector<kv::KeyValue>>(chunks[1]) ==
+  const std::string bytes = sample_snapshot();
+  const SnapshotFile file(bytes, Checksum::require);
+  CHECK(file.summary().revisions == Revisions{{5}, {}});
+  CHECK(file.summary().key_count == 1);
+  for (const std::optional<Revision> jump_to : {std::optional<Revision>(), {Revision{99}}}) {
+    const kv::StateMachine store = file.load(jump_to);
+    CHECK(store.revisions() == (jump_to ? Revisions{{99}, {99}} : Revisions{{5}, {}}));
+    CHECK(store.history().size() == (jump_to ? 0 : 4));
+    CHECK(store.range({.range = kv::prefix_range("")}).kvs ==
         std::vector<kv::KeyValue>{
             {"a", {"new", {4}, {.create_revision = {2}, .version = 2, .lease = {}}}}});
+  }
+}
+
+TEST_CASE("the row that --bump-revision leaves counts as a revision but not as a key") {
+  Buckets buckets = {{"key", {put_row(2, "a", {{2}, 1}), {row_name({1000}, 0), ""}}},
+                     {"meta", {{"scheduledCompactRev", row_name({1000}, 0)}}}};
+  Revision current{1000};
+  SUBCASE("it is the last row") {}
+  SUBCASE("a write follows it") {
+    buckets["key"].insert(put_row(1001, "a", {{2}, 2}));
+    current = {1001};
+  }
+  const std::string bytes = write_buckets(buckets);
+  const SnapshotFile file(bytes, Checksum::ignore);
+  CHECK(file.summary().is_bumped == (current == Revision{1000}));
+  CHECK(file.summary().key_count == 1);
+  const kv::StateMachine store = file.load(std::nullopt);
+  CHECK(store.revisions() == Revisions{current, {1000}});
+  CHECK(store.size() == 1);
+}
+
+TEST_CASE("the revision survives a compaction that removed the last delete") {
+  const std::string bytes = write_buckets({{"key", {put_row(2, "a", {{2}, 1})}},
+                     {"meta", {{"finishedCompactRev", row_name({7}, 0)}}}});
+  CHECK(SnapshotFile(bytes, Checksum::ignore).load(std::nullopt).revisions() == Revisions{{7}, {7}});
+}
+
+TEST_CASE("a key whose lease is missing is loaded without a lease") {
+  const std::string bytes = write_buckets({{"key", {put_row(2, "a", {{2}, 1, {5}})}}});
+  const kv::StateMachine store = SnapshotFile(bytes, Checksum::ignore).load(std::nullopt);
+  REQUIRE(store.find("a") != nullptr);
+  CHECK(store.find("a")->metadata.lease == LeaseId{});
+}
+
+TEST_CASE("a history with a missing revision or version loads only with a revision jump") {
+  for (const auto& row : {put_row(4, "b", {{4}, 1}), put_row(3, "a", {{2}, 3})}) {
+    const std::string bytes = write_buckets({{"key", {put_row(2, "a", {{2}, 1}), row}}});
+    CHECK(load_error_of(bytes).starts_with("its history has a gap"));
+    CHECK(SnapshotFile(bytes, Checksum::ignore).load(Revision{9}).find("a") != nullptr);
+  }
 }
 
 TEST_CASE("a bbolt file with a long chain of branch pages is rejected") {
@@ -181,42 +244,65 @@ TEST_CASE("a bbolt file with cycles, shared bytes or unordered keys is rejected"
 }
 
 TEST_CASE("an etcd snapshot with an impossible key is rejected") {
-  const auto error_of = [](const std::string& revision, const std::string& record) {
-    return error_for_key_pages({leaf_page({{revision, record}})});
+  const auto error_of = [](const Buckets::mapped_type::value_type& row) {
+    return load_error_of(write_buckets({{"key", {row}}}));
   };
-  // The empty key is not a valid key.
-  CHECK(error_of(revision_key(2), encode_key_value("", 2, 1, "x")).ends_with("cannot be decoded"));
-  CHECK(error_of(revision_key(2), encode_key_value("a", 2, 0, "x")).ends_with("or version"));
-  CHECK(error_of(std::string(17, '\xff'), encode_key_value("a", 2, 1, "x")).ends_with("range"));
+  CHECK(error_of(put_row(2, "a", {{2}, 1})) == "");
+  CHECK(error_of(put_row(2, "", {{2}, 1})).starts_with("a key is empty"));
+  for (const kv::KeyMetadata& metadata : {kv::KeyMetadata{{0}, 1}, {{3}, 1}, {{2}, 0}, {{2}, ~0ULL}}) {
+    CHECK(error_of(put_row(2, "a", metadata)).ends_with("invalid revision or version"));
+  }
+  CHECK(error_of(put_row(json_safe_limit - 1, "a", {{2}, 1})).ends_with("out of range"));
+  CHECK(error_of({"short", put_row(2, "a", {{2}, 1}).second}).starts_with("a revision is malformed"));
+  CHECK(error_of({row_name({2}, 0), "\xff"}) == "a key cannot be decoded");
 }
 
-TEST_CASE("a corrupted etcd snapshot is rejected") {
+TEST_CASE("an etcd snapshot with an impossible lease is rejected") {
+  const std::string lease_7 = "\x08\x07\x10\x3c";
+  CHECK(load_error_of(write_buckets({{"lease", {{"a", lease_7}}}})) == "");
+  CHECK(load_error_of(write_buckets({{"lease", {{"a", lease_7}, {"b", lease_7}}}})).ends_with("duplicated"));
+  CHECK(load_error_of(write_buckets({{"lease", {{"a", "\x10\x3c"}}}})).ends_with("invalid or duplicated"));
+}
+
+TEST_CASE("a time that cannot be printed is replaced by one that can") {
+  etcd_records::Extension extension;
+  extension.set_revision(1);
+  extension.set_time_us(INT64_MAX);
+  const std::string bytes = write_buckets({{"graftd", {{"extension", extension.SerializeAsString()}}}});
+  CHECK(SnapshotFile(bytes, Checksum::ignore).summary().time_us / 1'000'000 == 253'402'300'799);
+}
+
+TEST_CASE("a corrupted, truncated or extended etcd snapshot is rejected") {
   const std::string intact = sample_snapshot();
   for (std::size_t offset = 0; offset < intact.size(); offset += 97) {
+    CAPTURE(offset);
     std::string corrupted = intact;
     corrupted[offset] = static_cast<char>(corrupted[offset] ^ 0x40);
-    std::vector<kv::BackupChunk> chunks;
-    CHECK(read_chunks(corrupted, chunks) != "");
-    CHECK(chunks.empty());
+    CHECK(load_error_of(corrupted) != "");
+    CHECK(load_error_of(intact.substr(0, offset), Checksum::require) != "");
   }
+  CHECK(load_error_of(intact + "x", Checksum::require).starts_with("it has no checksum"));
+  CHECK(load_error_of(std::string(intact).erase(page_bytes, page_bytes)) == "it does not match its checksum");
+  CHECK(load_error_of("PK\x03\x04") == "it is not a snapshot of graftd or etcd");
+  const std::string wrong_checksum = intact.substr(0, 3 * page_bytes) + std::string(32, 'x');
+  CHECK(load_error_of(wrong_checksum, Checksum::ignore) == "");
 }
 
 // The database in an etcd member's data directory has no trailing checksum. Corruption may then go
 // undetected, but must not crash the reader.
 TEST_CASE("a corrupted or truncated bbolt file never crashes the reader") {
   const std::string intact = sample_snapshot().substr(0, 3 * page_bytes);
-  std::vector<kv::BackupChunk> chunks;
-  CHECK(read_chunks(intact, chunks) == "");
+  CHECK(load_error_of(intact) == "");
   for (std::size_t offset = 0; offset < intact.size(); ++offset) {
     for (const int mask : {1, 0x80, 0xff}) {
       std::string corrupted = intact;
       corrupted[offset] = static_cast<char>(corrupted[offset] ^ mask);
-      read_chunks(corrupted, chunks);
+      load_error_of(corrupted);
     }
     if (offset % 64 == 0) {
-      read_chunks(intact.substr(0, offset), chunks);
+      load_error_of(intact.substr(0, offset));
     }
   }
 }
 
-}  // namespace graftd::store::etcd
+}  // namespace graftd::backup

@@ -1,6 +1,6 @@
 #include "net/etcd/gateway.hpp"
 
-#include "core/kv/backup.hpp"
+#include "net/backup/snapshot_file.hpp"
 #include "net/base64.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/etcd/request_limits.hpp"
@@ -111,6 +111,28 @@ TEST_CASE("invalid requests are rejected with etcd's error messages") {
     CHECK(node.call("/kv/range", body).status == 400);
   }
   CHECK(node.call("/kv/nothing", "{}").status == 404);
+}
+
+TEST_CASE("a put may overlap a delete without an upper bound, and both are in the history") {
+  EtcdNode node;
+  const std::string put = R"({"request_put":{"key":"Yg==","value":"MQ=="}})";
+  const std::string del = R"({"request_delete_range":{"key":"YQ==","range_end":"AA=="}})";
+  const auto exists_after = [&](const std::string& first, const std::string& second) {
+    REQUIRE(node.call("/kv/txn", R"({"success":[)" + first + "," + second + "]}").status == 200);
+    return node.call("/kv/range", R"({"key":"Yg=="})").body.find("MQ==") != std::string::npos;
+  };
+  CHECK_FALSE(exists_after(put, del));
+  CHECK(exists_after(del, put));
+  CHECK(exists_after(del, put));
+  const http::Response watch =
+      node.call("/watch", R"({"create_request":{"key":"Yg==","start_revision":"1"}})");
+  node.next_chunk(watch);
+  const boost::json::value response = boost::json::parse(node.next_chunk(watch));
+  std::string types;
+  for (const boost::json::value& event : response.at("result").at("events").as_array()) {
+    types += event.as_object().contains("type") ? "D" : "P";
+  }
+  CHECK(types == "PDPDP");
 }
 
 TEST_CASE("the key size limit applies to every key and range end") {
@@ -293,7 +315,7 @@ TEST_CASE("only the current leader of an election can proclaim") {
   CHECK(error_text(node.call("/election/proclaim", as_leader)) == "500 election: not leader");
 }
 
-TEST_CASE("a snapshot is a backup padded to a size that etcd clients accept") {
+TEST_CASE("a snapshot is a backup that ends with its checksum") {
   EtcdNode node;
   node.call("/kv/put", R"({"key":"YQ==","value":"MQ=="})");
   const http::Response saved = node.call("/maintenance/snapshot", "{}");
@@ -302,16 +324,7 @@ TEST_CASE("a snapshot is a backup padded to a size that etcd clients accept") {
     const boost::json::value blob = boost::json::parse(chunk).at("result").at("blob");
     file += net::decode_base64(std::string(blob.as_string())).value();
   }
-  CHECK(file.size() % 512 == 32);
-  kv::BackupReader reader;
-  std::uint64_t keys = 0;
-  const auto count = [&](const kv::BackupChunk& chunk) {
-    const auto* kvs = std::get_if<std::vector<kv::KeyValue>>(&chunk);
-    keys += kvs != nullptr ? kvs->size() : 0;
-  };
-  CHECK(!reader.feed(file, count));
-  CHECK(!reader.finish());
-  CHECK(keys == 1);
+  CHECK(backup::SnapshotFile(file, backup::SnapshotFile::Checksum::require).summary().key_count == 1);
 }
 
 TEST_CASE("a method with one request and a stream of responses ignores further requests") {

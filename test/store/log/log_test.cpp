@@ -340,7 +340,7 @@ TEST_CASE("the files are accessible only to their owner") {
 
   REQUIRE(stat((scratch / "data").c_str(), &file_stat) == 0);
   CHECK((file_stat.st_mode & 07777) == 0700);
-  for (const char* name : {"raft.db", "raft.db-wal", "identity", "incarnations", "lock"}) {
+  for (const char* name : {"raft.db", "raft.db-wal", "identity", "incarnations"}) {
     CAPTURE(name);
     REQUIRE(stat((scratch / "data/" + name).c_str(), &file_stat) == 0);
     CHECK((file_stat.st_mode & 07777) == 0600);

@@ -47,11 +47,7 @@ void execute_sql(const std::string& path, const std::string& sql) {
 void check_rejected(const std::string& path, const std::string& file, const std::string& reason) {
   const Files before = read_files(path);
   const std::string message = open_error_at(path);
-  CHECK(message ==
-        path + "/" + file + " " + reason +
-            ". Nothing was changed. The node cannot start, because it may have lost votes or "
-            "acknowledged entries. Restore an intact copy of the whole directory as it was when "
-            "the node last stopped, or delete the directory and start the node with -join");
+  CHECK(message == path + "/" + file + " " + reason + store::damage_advice);
   CHECK(read_files(path) == before);
 }
 
