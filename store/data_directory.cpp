@@ -169,8 +169,8 @@ DataDirectory::DataDirectory(const std::string& path) : path_(without_trailing_s
     throw_io_error(path_, errno);
   }
   throw StoreError(
-      fmt::format("cannot use {}: process {} has locked it; stop that process, or give this node "
-                  "its own data directory",
+      fmt::format("cannot use {}: process {} has locked it; stop that process, or use "
+                  "another data directory",
                   path_,
                   find_lock_owner(directory_.get())));
 }

@@ -131,6 +131,10 @@ def compat_jobs(name, *arguments):
     return command(name, "test/compat/with-tools.sh", *arguments)
 
 
+def kubeadm_jobs(build):
+    return [job for name in ("kubeadm", "kubeadm_migration") for job in compat_jobs(name, f"test/compat/{name}.py")(build)]
+
+
 ALL = ("all",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 SUITES = [
@@ -162,8 +166,8 @@ SUITES = [
     Suite("timings", "full", "vizor and its web UI under a million events", timing_jobs, ("e2e", "ui")),
     Suite("kubernetes", "full", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
           compat_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
-    Suite("kubeadm", "full", "kubeadm creates, grows and shrinks a control plane on graftd (needs root)",
-          compat_jobs("kubeadm", "test/compat/kubeadm.py"), ("e2e", "manifests")),
+    Suite("kubeadm", "full", "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
+          kubeadm_jobs, ("e2e", "manifests")),
     Suite("helm", "full", "the Helm chart: lint, a dry run, and its pods in network namespaces (needs root)",
           compat_jobs("helm", "test/compat/helm.py"), ("e2e", "manifests")),
     Suite("patroni", "full", "Patroni on graftd",

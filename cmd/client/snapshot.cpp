@@ -78,9 +78,7 @@ int inspect_snapshot(Context& context, const std::string& path) {
   const cli::InputFile file(path);
   try {
     print_backup_summary(
-        context,
-        path,
-        SnapshotFile(file.bytes(), SnapshotFile::Checksum::require).summary());
+        context, path, SnapshotFile(file.bytes(), SnapshotFile::Checksum::require).summary());
     return 0;
   } catch (const backup::CorruptFileError& error) {
     context.streams.err << "graftd client: " << path << " is not a valid backup: " << error.what()

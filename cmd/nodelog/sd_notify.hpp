@@ -32,6 +32,11 @@ class SystemdNotifier {
   // also the watchdog's keep-alive.
   void notify_waiting() const { send("READY=1\nWATCHDOG=1\nSTATUS=waiting for the other nodes"); }
 
+  // Asks systemd for an hour more to start, because a conversion waits for all members.
+  void notify_converting() const {
+    send("EXTEND_TIMEOUT_USEC=3600000000\nSTATUS=converting etcd's data with the other members");
+  }
+
   // Notifies systemd that the node has begun to shut down.
   void notify_stopping() const { send("STOPPING=1\nSTATUS=shutting down"); }
 

@@ -84,13 +84,13 @@ void require_complete_store(const store::DataDirectory& directory, const ExportF
   }
   if (record.stage == Record::Stage::converting) {
     throw std::runtime_error(
-        fmt::format("graftd has not served from {}, so etcd's files are still current; to go back, "
-                    "rename {} to {}",
+        fmt::format("graftd has not served from {}; export the other members, and only if it has "
+                    "served on none, let etcd start again with `{}`",
                     directory.path(),
-                    store::etcd::fenced_database_file,
-                    store::etcd::database_file));
+                    store::etcd::unfence_command(directory.path())));
   }
-  if (record.stage == Record::Stage::restoring || record.has_obsolete_store()) {
+  if (record.stage == Record::Stage::restoring || record.has_obsolete_store() ||
+      !node::has_store_files(directory.path())) {
     throw std::runtime_error(
         directory.path() +
         " has only the remains of an interrupted restore or join; export another member");
@@ -196,7 +196,8 @@ int run_export(const ExportFlags& flags, const std::vector<std::string>& operand
   }
   const std::string member = store::member_directory(operands[0]);
   const std::string& file = operands[1];
-  if (!node::has_store_files(member)) {
+  if (std::error_code ignored;
+      !node::has_store_files(member) && !files::exists(member + "/" + node::record_file, ignored)) {
     throw std::runtime_error(fmt::format(
         "{} has no data of graftd, or is not readable; give the data directory of a stopped node",
         member));

@@ -109,12 +109,9 @@ Decision Formation::enter_converted(const View& view, const Report& cluster) con
   const EtcdLog& own = *view.etcd;
   const Lineage& source = cluster.lineage;
   if (source.backup_id != own.source_id ||
-      std::tie(own.last_term, own.commit_index) > std::tie(source.etcd_term, source.etcd_index)) {
+      std::tie(own.last_term, own.commit_index) > std::tie(source.etcd_term, source.etcd_index) ||
+      !cluster.configuration.unstarted.contains(own.member_id)) {
     return {Rule::other_source, cluster};
-  }
-  if (!cluster.configuration.unstarted.contains(own.member_id)) {
-    const bool is_taken = cluster.configuration.find_name(own.member_id) != nullptr;
-    return {is_taken ? Rule::other_source : Rule::no_place, cluster};
   }
   if (!cluster.is_current) {
     return {Rule::await_leader, cluster};
@@ -153,20 +150,22 @@ Decision Formation::compare_logs(Instant now, const View& view, Reports reports)
   if (Decision waiting = await([](const Report&) { return true; }); !waiting.missing.empty()) {
     return waiting;
   }
+  const Decision await_candidate{Rule::await_etcd_members, *best, 0, {candidate_}};
   if (!best->etcd->is_convertible) {
-    return is_candidate ? Decision{Rule::inconvertible}
-                        : Decision{Rule::await_etcd_members, *best, 0, {candidate_}};
+    return is_candidate ? Decision{Rule::inconvertible} : await_candidate;
   }
-  if (Decision waiting = await(agrees);
-      !waiting.missing.empty() || !etcd_members_.contains(own.member_id)) {
+  if (Decision waiting = await(agrees); !waiting.missing.empty()) {
     return waiting;
   }
-  if (!is_fenced(view)) {
+  if (!is_fenced(view) && etcd_members_.contains(own.member_id)) {
     return {Rule::fence, *best};
+  }
+  if (!is_candidate) {
+    return await_candidate;
   }
   const Decision waiting =
       await([&](const Report& other) { return agrees(other) && other.etcd->is_fenced; });
-  return is_candidate && waiting.missing.empty() ? Decision{Rule::convert} : waiting;
+  return waiting.missing.empty() ? Decision{Rule::convert} : waiting;
 }
 
 Record Formation::make_conversion_record(const EtcdLog& own) const {

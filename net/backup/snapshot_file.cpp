@@ -74,18 +74,6 @@ kv::KeyVersion to_version(const Row& row) {
           {kv.value(), {kv.mod_revision()}, {{kv.create_revision()}, kv.version(), {kv.lease()}}}};
 }
 
-// Loads what `change`, which has the compacted revision, replaced. etcd has discarded that value.
-void load_predecessor(kv::StateMachine& store, const kv::KeyVersion& change) {
-  const kv::VersionedValue* old = store.find(change.key);
-  if (old != nullptr && old->mod_revision == change.revision()) {
-    return;
-  }
-  const std::uint64_t version = change.deleted ? 1 : change.versioned.metadata.version - 1;
-  kv::VersionedValue placeholder{{}, change.revision().prev(), {.version = version}};
-  kv::replace_with_placeholder(placeholder);
-  store.load_compacted({change.key, std::move(placeholder), version == 0});
-}
-
 // Returns `file` without its checksum. The size of a bbolt file is a multiple of 512.
 std::string_view verify(std::string_view file, SnapshotFile::Checksum checksum) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
@@ -254,7 +242,7 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
     }
     version.order = order = std::exchange(previous, row.revision) == row.revision ? order + 1 : 0;
     if (row.revision == revisions.compacted) {
-      load_predecessor(store, version);
+      kv::load_predecessor(store, version);
     }
     if (version.revision() != row.revision || !store.load_change(std::move(version))) {
       throw_gap(row.revision);

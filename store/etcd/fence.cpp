@@ -53,4 +53,10 @@ void fence(DataDirectory& directory) {
   }
 }
 
+// Without -T, mv would move the database into the directory that the link names.
+std::string unfence_command(const std::string& member_directory) {
+  return fmt::format(
+      "mv -T {0}/{1} {0}/{2}", member_directory, fenced_database_file, database_file);
+}
+
 }  // namespace graftd::store::etcd

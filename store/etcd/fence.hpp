@@ -18,8 +18,11 @@ constexpr const char* fenced_database_file = "snap/db.etcd";
 bool has_unfenced_database(const std::string& member_directory);
 
 // Puts up the fence, unless it is there, and keeps etcd's database as `fenced_database_file`.
-// Renaming that file back undoes it. Durable on return; after a crash, etcd either starts on its
-// data or not at all. Throws StoreError.
+// Durable on return; after a crash, etcd either starts on its data or not at all. Throws
+// StoreError.
 void fence(DataDirectory& directory);
+
+// Returns the shell command with which an operator takes the fence down.
+std::string unfence_command(const std::string& member_directory);
 
 }  // namespace graftd::store::etcd

@@ -1,6 +1,7 @@
 #include "store/state/salvage.hpp"
 
 #include "core/json_writer.hpp"
+#include "core/kv/freed_value.hpp"
 #include "core/replica/applied_state.hpp"
 #include "store/log/files.hpp"
 #include "store/state/recovery.hpp"
@@ -71,11 +72,12 @@ FinalState apply_log(kv::Snapshot snapshot,
       log.identity.cluster, snapshot.metadata.position, snapshot.metadata.configuration, {}};
   replica::AppliedState state(snapshot, {});
   const auto skip_to = [&](Index last) {
-    on_loss(
-        fmt::format("the log entries {} to {} are lost, with the writes that followed revision {}",
-                    state.index().value + 1,
-                    last.value,
-                    state.store().revisions().current.value));
+    const Index first = state.index().next();
+    on_loss(fmt::format("the log has lost {}, with the writes that followed revision {}",
+                        first == last
+                            ? fmt::format("entry {}", last.value)
+                            : fmt::format("the entries {} to {}", first.value, last.value),
+                        state.store().revisions().current.value));
     state.store().apply(
         {}, kv::encode_command(kv::BumpRevision{.amount = last.value - state.index().value}));
     state.restore(last, std::move(state.store()), state.sessions(), {});
@@ -165,7 +167,8 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
   return log;
 }
 
-// Loads the latest intact version of each key from a damaged state.db, without the history.
+// Loads the latest intact version of each key from a damaged state.db, as if it had been compacted
+// at its last revision.
 class StateSalvage {
  public:
   StateSalvage(const DataDirectory& directory, const LossCallback& on_loss)
@@ -188,7 +191,7 @@ class StateSalvage {
       on_loss_(fmt::format("{} keys have lost their lease, and will not expire", count));
     }
     const Revision revision =
-        metadata.position.index != Index{} ? metadata.revisions.current : latest_;
+        metadata.position.index != Index{} ? metadata.revisions.current : latest_.next();
     store.finish_loading({revision, revision}, std::move(state_.leases));
     const Digest hash = kv::compute_state_hash(store, state_.sessions);
     if (std::exchange(metadata.state_hash, hash) != hash) {
@@ -260,7 +263,12 @@ class StateSalvage {
       if (!has_values && !std::exchange(version.deleted, true)) {
         lost_keys_.insert(version.key);
       }
-      state_.state_machine.load_compacted(std::move(version));
+      if (has_values && version.revision() == state_.row.metadata.revisions.current) {
+        kv::load_predecessor(state_.state_machine, version);
+        state_.state_machine.load_change(std::move(version));
+      } else {
+        state_.state_machine.load_compacted(std::move(version));
+      }
     }
   }
 

@@ -9,7 +9,7 @@ mkdir -p "$tools"
 export PATH=$tools/kubernetes/bin:$PATH NODE_PATH=$tools/node_modules
 
 case $1 in
-  *kubernetes.py | *kubeadm.py | *helm.py)
+  *kubernetes.py | *kubeadm*.py | *helm.py)
     if ! hash kube-apiserver kubeadm kubectl helm 2>/dev/null && command -v micromamba >/dev/null; then
       echo 'Installing Kubernetes and helm'
       micromamba create -q -y -p "$tools/kubernetes" -c conda-forge 'kubernetes-server=1.34' \

@@ -146,7 +146,7 @@ class Salvage(ExportTestCase):
         flip_bit(node.data_file("raft.db"), b"<logged004>")
         index, revision = self.before_logged["commit_index"] + 5, self.before_logged["revision"] + 4
         self.assertEqual(self.salvage(node, "raft.db"), (
-            [f"the log entries {index} to {index} are lost, with the writes that followed revision {revision}"],
+            [f"the log has lost entry {index}, with the writes that followed revision {revision}"],
             ["logged004"]))
 
     def test_an_unreadable_log_leaves_the_snapshot(self):

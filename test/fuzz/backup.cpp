@@ -29,7 +29,16 @@ std::string file_from_pages(std::string_view input) {
 
 // A pair is one byte that selects the bucket, and the key and the value, each with its length.
 std::string file_from_pairs(std::string_view input) {
-  constexpr std::array names = {"key", "meta", "lease", "alarm", "auth", "authRoles", "authUsers", "members", "members_removed", "graftd"};
+  constexpr std::array names = {"key",
+                                "meta",
+                                "lease",
+                                "alarm",
+                                "auth",
+                                "authRoles",
+                                "authUsers",
+                                "members",
+                                "members_removed",
+                                "graftd"};
   Buckets buckets;
   for (ByteReader in(input); in.ok();) {
     const char* name = names.at(in.byte() % names.size());

@@ -24,10 +24,13 @@ void fuzz_files(const std::string& snap_file, std::string_view segment) {
   try {
     Wal wal{.start = start, .applied = {start.value + 2}};
     wal.add_segment(segment, true);
-    const RaftState state = replay(snapshot, std::move(wal), [](std::uint64_t id) { return id % 2 == 0; });
+    const RaftState state =
+        replay(snapshot, std::move(wal), [](std::uint64_t id) { return id % 2 == 0; });
     ensure(state.members.size() <= 64, "the number of members is limited");
-    ensure(state.last_index >= std::max(start, state.commit_index), "the log has all committed entries");
-    ensure(state.tail.size() <= state.last_index.value - start.value, "the tail is a part of the log");
+    ensure(state.last_index >= std::max(start, state.commit_index),
+           "the log has all committed entries");
+    ensure(state.tail.size() <= state.last_index.value - start.value,
+           "the tail is a part of the log");
   } catch (const store::CorruptionError&) {
     // Any other exception is a bug.
   }

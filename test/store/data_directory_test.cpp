@@ -47,11 +47,12 @@ TEST_CASE("a missing directory is created with access for its owner only") {
   CHECK(open_error_at(scratch / "data").empty());
 }
 
-TEST_CASE("a second process gets an error that says how to find the holder of the lock") {
+TEST_CASE("a second process gets an error that names the holder of the lock") {
   const ScratchDirectory scratch;
   const DataDirectory directory(scratch / "data");
-  const std::string message =
-      "cannot use " + (scratch / "data") + ": another process has locked it; find it with `lslocks` and stop it, or give this node its own data directory";
+  const std::string message = "cannot use " + (scratch / "data") + ": process " +
+                              std::to_string(getpid()) +
+                              " has locked it; stop that process, or use another data directory";
   const ChildResult child = run_in_child([&] { const DataDirectory second(scratch / "data"); });
   CHECK(child.exit_code == 1);
   CHECK(child.stderr_text == message + "\n");
@@ -154,9 +155,10 @@ TEST_CASE("the error for a read-only file system names the cause") {
     test::skip("mount requires CAP_SYS_ADMIN");
     return;
   }
-  CHECK(child.stderr_text ==
-        "cannot use " + path +
-            "/file.new: the file system is read-only; mount it writable, or use another directory\n");
+  CHECK(
+      child.stderr_text ==
+      "cannot use " + path +
+          "/file.new: the file system is read-only; mount it writable, or use another directory\n");
 }
 
 TEST_CASE("the error for an inaccessible directory names the user who lacks permission") {

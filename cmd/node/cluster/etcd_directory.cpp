@@ -76,8 +76,8 @@ void check_contents(const Options& options,
   check_v2_keys(options, raft, contents);
   if (!data.alarms.all().empty() && !raft.is_restored) {
     contents.refusals.push_back(
-        fmt::format("the alarm {} is active; with etcd running, remove its cause and run `etcdctl "
-                    "alarm disarm`",
+        fmt::format("the alarm {} is active; with etcd running, remove its cause, run `etcdctl "
+                    "alarm disarm`, and put any key",
                     name_of(data.alarms.all().front().type)));
   }
   for (const auto& [id, member] : raft.members) {
@@ -97,7 +97,7 @@ void check_contents(const Options& options,
   }
 }
 
-// Returns why the data cannot be converted exactly, or an empty string.
+// Returns why the data cannot be converted exactly and what to do, or an empty string.
 std::string convert(const Options& options,
                     const SnapshotFile& file,
                     const RaftState& raft,
@@ -110,19 +110,31 @@ std::string convert(const Options& options,
                           : kv::restored_revision(revision, data.time_us, make_revision_bump(0)));
     return "";
   }
-  if (data.consistent_index < raft.snapshot_index || data.consistent_index > raft.last_index ||
+  if (data.consistent_index > raft.last_index) {
+    return fmt::format(
+        "its log ends at entry {}, before its database at entry {}, so the log is damaged and the "
+        "latest writes may be missing; to accept that loss, pass the database to `graftd restore`",
+        raft.last_index.value,
+        data.consistent_index.value);
+  }
+  std::string obstacle;
+  if (data.consistent_index < raft.snapshot_index ||
       (data.consistent_index == Index{} && revision > Revision{1})) {
-    return fmt::format("its database ends at entry {}, but its log has the entries {} to {}",
-                       data.consistent_index.value,
-                       raft.snapshot_index.value + 1,
-                       raft.last_index.value);
+    obstacle = fmt::format("its log does not continue its database, which ends at entry {}",
+                           data.consistent_index.value);
+  } else {
+    try {
+      store = file.load(std::nullopt);
+      obstacle = replay_etcd_requests(raft.tail, data, options.replica.election_timeout, store);
+    } catch (const backup::CorruptFileError& error) {
+      obstacle =
+          fmt::format("{}, which `etcdctl compaction {}` removes", error.what(), revision.value);
+    }
   }
-  try {
-    store = file.load(std::nullopt);
-  } catch (const backup::CorruptFileError& error) {
-    return fmt::format("{}, which `etcdctl compaction {}` removes", error.what(), revision.value);
-  }
-  return replay_etcd_requests(raft.tail, data, options.replica.election_timeout, store);
+  return obstacle.empty() ? ""
+                          : obstacle +
+                                "; start etcd on all members, stop its clients, put any key, and "
+                                "stop etcd with SIGTERM";
 }
 
 Contents read_contents(const Options& options, const std::string& database, bool loads_data) {
@@ -147,27 +159,22 @@ Contents read_contents(const Options& options, const std::string& database, bool
                             .members = raft.members,
                             .is_restored = raft.is_restored,
                             .is_fenced = database.ends_with(store::etcd::fenced_database_file)},
-                    .description = fmt::format("{}member {:x} of {} in cluster {:x}, with {} keys "
-                                               "at revision {} that need {} of memory; "
-                                               "its log ends at term {} and index {}",
-                                               raft.is_restored ? "restored " : "",
-                                               raft.member_id,
-                                               raft.members.size(),
-                                               raft.cluster_id,
-                                               data.key_count,
-                                               data.revisions.current.value,
-                                               format_bytes((data.live + data.history).memory),
-                                               raft.last_term.value,
-                                               raft.last_index.value),
+                    .description = fmt::format(
+                        "{}member {:x} of {} in cluster {:x}: a database at revision {} that needs "
+                        "{} of memory, and a log that continues to term {} and index {}",
+                        raft.is_restored ? "restored " : "",
+                        raft.member_id,
+                        raft.members.size(),
+                        raft.cluster_id,
+                        data.revisions.current.value,
+                        format_bytes((data.live + data.history).memory),
+                        raft.last_term.value,
+                        raft.last_index.value),
                     .alarms = data.alarms};
   check_contents(options, data, raft, contents);
   if (loads_data && contents.refusals.empty()) {
-    const std::string obstacle = convert(options, file, raft, contents.store);
-    contents.log.is_convertible = obstacle.empty();
-    contents.obstacle = obstacle.empty() ? ""
-                                         : obstacle +
-                                               "; start etcd on all members, stop its clients, put "
-                                               "any key, and stop etcd with SIGTERM";
+    contents.obstacle = convert(options, file, raft, contents.store);
+    contents.log.is_convertible = contents.obstacle.empty();
   }
   return contents;
 }

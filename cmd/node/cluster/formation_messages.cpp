@@ -29,6 +29,7 @@ struct Facts {
   bool wants_force;
   bool has_peer_etcd_data;
   bool has_same_source;
+  bool is_fenced;
 };
 
 // The detail can refer to the values in explain(). For a removal, it is only the reason.
@@ -140,11 +141,16 @@ constexpr Text texts[] = {
      "--initial-cluster-state=new to create a cluster",
      exit_not_found},
     {Rule::await_etcd_members,
+     &Facts::is_fenced,
+     "waiting for the conversion of etcd's data",
+     "waiting for {missing}; a member does not answer while it converts, so see its log; only if "
+     "it is lost for good, start exactly one member with {force}; {undo}"},
+    {Rule::await_etcd_members,
      &Facts::always,
      "waiting for the other members of the etcd cluster",
-     "waiting for {missing} ({errors}); any voter may have the latest writes, so stop etcd and "
-     "start graftd on the data directory of each; if one is lost for good, remove it with etcd first, or start "
-     "exactly one member with {force}; {undo}"},
+     "waiting for {missing}{failures}; any voter may have the latest writes, so graftd must run on "
+     "the data directory of each, and have read it; if one is lost for good, remove it with etcd "
+     "first, or start exactly one member with {force}; {undo}"},
     {Rule::mixed_sources,
      &Facts::has_same_source,
      refusal,
@@ -167,7 +173,8 @@ constexpr Text texts[] = {
      &Facts::always,
      refusal,
      "{directory} has etcd's data, but {peer} at {address} runs cluster {other}, which was not "
-     "converted from it, or already has this member; if that cluster is the right one, move this "
+     "converted from it, or has no place for this member; if that cluster is the right one, move "
+     "this "
      "directory aside and {join}; otherwise stop that cluster",
      exit_rejected},
     {Rule::nothing_to_force,
@@ -255,7 +262,8 @@ Explanation template_for(const formation::Decision& decision,
                     .wants_force = options.force_new_cluster && !view.is_running,
                     .has_peer_etcd_data = decision.evidence.etcd.has_value(),
                     .has_same_source = view.etcd && decision.evidence.etcd &&
-                                       decision.evidence.etcd->source_id == view.etcd->source_id};
+                                       decision.evidence.etcd->source_id == view.etcd->source_id,
+                    .is_fenced = view.etcd && view.etcd->is_fenced};
   const Text* text = std::ranges::find_if(
       texts, [&](const Text& row) { return row.rule == decision.rule && facts.*row.condition; });
   if (text == std::end(texts)) {
@@ -295,15 +303,15 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("rejection", evidence.join_rejection),
       fmt::arg("member_id", decision.member_id),
       fmt::arg("errors", errors.empty() ? "no address belongs to a running member" : errors),
+      fmt::arg("failures", errors.empty() ? "" : " (" + errors + ")"),
       fmt::arg("list", options.name_of(Setting::peers)),
       fmt::arg("missing", fmt::to_string(fmt::join(decision.missing, ", "))),
-      fmt::arg("undo",
-               view.etcd && view.etcd->is_fenced
-                   ? fmt::format("if graftd has not served on any member, `mv -T {0}/{1} {0}/{2}` lets etcd start again",
-                                 options.member_directory(),
-                                 store::etcd::fenced_database_file,
-                                 store::etcd::database_file)
-                   : "nothing was modified, so etcd can be started again"),
+      fmt::arg(
+          "undo",
+          view.etcd && view.etcd->is_fenced
+              ? fmt::format("if graftd has not served on any member, `{}` lets etcd start again",
+                            store::etcd::unfence_command(options.member_directory()))
+              : "nothing was modified, so etcd can be started again"),
       fmt::arg("force", force),
       fmt::arg("confirm", options.name_of(Setting::confirm_force)),
       fmt::arg("no_leader",

@@ -64,6 +64,7 @@ class Opener {
   }
 
   OpenedStore run() {
+    started_at_ = instant_now();
     if (!view_.has_data && !options_.join.empty()) {
       logging::log_info("looking for a cluster to join",
                         {{"address", to_string(options_.join.front())}});
@@ -196,6 +197,7 @@ class Opener {
   // Empty nodes must not create a cluster while this one reads, so it answers them meanwhile.
   void read_etcd_directory(std::string database) {
     etcd_directory_.emplace(options_, std::move(database));
+    systemd_.notify_converting();
     const auto read = [this] { return etcd_directory_->read_for_conversion(); };
     etcd_ = etcd_directory_->is_in_use() ? read() : listen_during(read);
     view_.etcd = etcd_.log;
@@ -340,7 +342,7 @@ class Opener {
   formation::View view_;
   std::optional<EtcdDirectory> etcd_directory_;
   EtcdDirectory::Contents etcd_;
-  const Instant started_at_ = instant_now();
+  Instant started_at_;
   nodelog::SystemdNotifier systemd_{cli::process_environment};
   boost::asio::io_context loop_{1};
   const boost::asio::executor_work_guard<boost::asio::io_context::executor_type> keeps_running_{

@@ -102,9 +102,10 @@ std::string quota_warning(const Options& options) {
 
 std::string format_bytes(std::uint64_t bytes) {
   const auto mib = static_cast<double>(bytes) / one_mib;
-  return mib >= 1024 ? fmt::format("{:.4g}GiB", mib / 1024)
-         : mib >= 1  ? fmt::format("{:.4g}MiB", mib)
-                     : fmt::format("{:.4g}KiB", mib * 1024);
+  return mib >= 1024     ? fmt::format("{:.4g}GiB", mib / 1024)
+         : mib >= 1      ? fmt::format("{:.4g}MiB", mib)
+         : bytes >= 1024 ? fmt::format("{:.4g}KiB", mib * 1024)
+                         : fmt::format("{}B", bytes);
 }
 
 }  // namespace graftd::node

@@ -31,13 +31,15 @@ struct EtcdReplay {
     entry.set_index(9);
     entry.set_data(data);
     const std::string prefix = "entry 9 of its log, which its database does not include yet, ";
-    const std::string reason = replay_etcd_requests({entry}, database, std::chrono::seconds(1), store);
+    const std::string reason =
+        replay_etcd_requests({entry}, database, std::chrono::seconds(1), store);
     REQUIRE((reason.empty() || reason.starts_with(prefix)));
     return reason.empty() ? "" : reason.substr(prefix.size());
   }
 
   // `field` is the member of the request that holds `message`.
-  std::string replay(std::string* (LogRequest::*field)(), const google::protobuf::MessageLite& message) {
+  std::string replay(std::string* (LogRequest::*field)(),
+                     const google::protobuf::MessageLite& message) {
     LogRequest request;
     request.mutable_header()->set_username(user);
     request.mutable_header()->set_auth_revision(auth_revision);
@@ -49,7 +51,9 @@ struct EtcdReplay {
     return replay(&LogRequest::mutable_put, put_of(key, lease));
   }
 
-  std::string txn(const pb::TxnRequest& request) { return replay(&LogRequest::mutable_txn, request); }
+  std::string txn(const pb::TxnRequest& request) {
+    return replay(&LogRequest::mutable_txn, request);
+  }
 
   std::string grant(std::int64_t id, std::int64_t ttl) {
     pb::LeaseGrantRequest request;
@@ -80,8 +84,9 @@ struct EtcdReplay {
 
   backup::Summary database{
       .users = {.state = {.auth_enabled = true,
-                          .roles = {{"app", {.grants = {{kv::prefix_range("a"), true, true},
-                                                        {kv::single_key_range("w"), false, true}}}}},
+                          .roles = {{"app",
+                                     {.grants = {{kv::prefix_range("a"), true, true},
+                                                 {kv::single_key_range("w"), false, true}}}}},
                           .users = {{"root", {{"root"}}}, {"ann", {{"app"}}}}}},
       .auth_revision = 5};
   kv::StateMachine store;
@@ -162,7 +167,8 @@ TEST_CASE("a replayed write needs permission for what it reads and for the branc
 TEST_CASE("a replayed lease has etcd's TTL, and a repeated grant or revocation has no effect") {
   EtcdReplay etcd;
   etcd.user = "";  // A grant needs no permission.
-  for (const auto& [id, ttl] : {std::pair<int, std::int64_t>{7, 60}, {7, 90}, {-8, -1}, {9, 9'000'000'001}}) {
+  for (const auto& [id, ttl] :
+       {std::pair<int, std::int64_t>{7, 60}, {7, 90}, {-8, -1}, {9, 9'000'000'001}}) {
     CHECK(etcd.grant(id, ttl) == "");
   }
   REQUIRE(etcd.store.leases().all().size() == 2);
@@ -199,8 +205,12 @@ TEST_CASE("a replayed compaction has an effect only within the history") {
 
 TEST_CASE("requests that change nothing that graftd keeps are skipped") {
   EtcdReplay etcd;
-  for (const auto field : {&LogRequest::mutable_range, &LogRequest::mutable_alarm, &LogRequest::mutable_lease_checkpoint,
-                           &LogRequest::mutable_auth_enable, &LogRequest::mutable_authenticate, &LogRequest::mutable_auth_user_list,
+  for (const auto field : {&LogRequest::mutable_range,
+                           &LogRequest::mutable_alarm,
+                           &LogRequest::mutable_lease_checkpoint,
+                           &LogRequest::mutable_auth_enable,
+                           &LogRequest::mutable_authenticate,
+                           &LogRequest::mutable_auth_user_list,
                            &LogRequest::mutable_cluster_version_set}) {
     CHECK(etcd.replay(field, pb::AlarmRequest()) == "");
   }
@@ -211,7 +221,8 @@ TEST_CASE("an entry that changes users or alarms, or is malformed, is inexact") 
   EtcdReplay etcd;
   const std::string user_add("\xe2\x44\x00", 3);  // Field 1100.
   CHECK(etcd.replay_bytes(user_add) == "changes users or roles, or is of an unknown type");
-  CHECK(etcd.replay(&LogRequest::mutable_auth_disable, pb::AlarmRequest()) == "enables or disables authentication");
+  CHECK(etcd.replay(&LogRequest::mutable_auth_disable, pb::AlarmRequest()) ==
+        "enables or disables authentication");
   pb::AlarmRequest alarm;
   alarm.set_action(pb::AlarmRequest::ACTIVATE);
   CHECK(etcd.replay(&LogRequest::mutable_alarm, alarm) == "raises an alarm");

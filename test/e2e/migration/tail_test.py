@@ -64,6 +64,9 @@ class Replay(TailTest):
             self.member.call("kv/txn", success=[put(b"y", b"before the delete"), delete])
             self.member.put(b"last")
             contents = self.member.contents()
+        # graftd reports the value that the delete removed; etcd has only that of the previous revision.
+        put_y, delete_y = (event for event in contents["history"][1] if event["kv"]["key"] == "eQ==")
+        delete_y["prev_kv"] = put_y["kv"]
         self.assert_converts_to(contents)
 
     def test_a_write_that_etcd_denied_is_not_applied(self):
@@ -102,8 +105,9 @@ class Refusal(TailTest):
         self.assertIn("raises an alarm", self.member.refusal())
         self.cluster.run(ETCD)
         self.cluster.stop(signal.SIGTERM)
-        self.assertRegex(self.member.refusal(), "alarm NOSPACE is active.*`etcdctl alarm disarm`")
+        self.assertRegex(self.member.refusal(), "alarm NOSPACE is active.*`etcdctl alarm disarm`, and put any key")
         self.cluster.run(ETCD).output("alarm", "disarm")
+        self.member.put(b"any")
         contents = self.member.contents()
         self.cluster.stop(signal.SIGTERM)
         self.assert_converts_to(contents)

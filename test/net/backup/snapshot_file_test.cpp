@@ -116,7 +116,8 @@ std::string branch_page(const std::vector<std::uint64_t>& children) {
 }
 
 // Returns the error of parsing and loading `file`, or "" if there is none.
-std::string load_error_of(const std::string& file, Checksum checksum = Checksum::verify_if_present) {
+std::string load_error_of(const std::string& file,
+                          Checksum checksum = Checksum::verify_if_present) {
   try {
     SnapshotFile(file, checksum).load(std::nullopt);
     return "";
@@ -138,7 +139,9 @@ std::string error_for_key_pages(std::vector<std::string> pages) {
 }
 
 // Returns a row of the bucket `key` that puts `key`.
-Buckets::mapped_type::value_type put_row(std::uint64_t revision, const std::string& key, const kv::KeyMetadata& metadata) {
+Buckets::mapped_type::value_type put_row(std::uint64_t revision,
+                                         const std::string& key,
+                                         const kv::KeyMetadata& metadata) {
   etcd_records::KeyValue record;
   record.set_key(key);
   record.set_mod_revision(revision);
@@ -160,8 +163,8 @@ TEST_CASE("an etcd snapshot yields the latest version of each live key") {
     CHECK(store.revisions() == (jump_to ? Revisions{{99}, {99}} : Revisions{{5}, {}}));
     CHECK(store.history().size() == (jump_to ? 0 : 4));
     CHECK(store.range({.range = kv::prefix_range("")}).kvs ==
-        std::vector<kv::KeyValue>{
-            {"a", {"new", {4}, {.create_revision = {2}, .version = 2, .lease = {}}}}});
+          std::vector<kv::KeyValue>{
+              {"a", {"new", {4}, {.create_revision = {2}, .version = 2, .lease = {}}}}});
   }
 }
 
@@ -184,9 +187,10 @@ TEST_CASE("the row that --bump-revision leaves counts as a revision but not as a
 }
 
 TEST_CASE("the revision survives a compaction that removed the last delete") {
-  const std::string bytes = write_buckets({{"key", {put_row(2, "a", {{2}, 1})}},
-                     {"meta", {{"finishedCompactRev", row_name({7}, 0)}}}});
-  CHECK(SnapshotFile(bytes, Checksum::ignore).load(std::nullopt).revisions() == Revisions{{7}, {7}});
+  const std::string bytes = write_buckets(
+      {{"key", {put_row(2, "a", {{2}, 1})}}, {"meta", {{"finishedCompactRev", row_name({7}, 0)}}}});
+  CHECK(SnapshotFile(bytes, Checksum::ignore).load(std::nullopt).revisions() ==
+        Revisions{{7}, {7}});
 }
 
 TEST_CASE("a key whose lease is missing is loaded without a lease") {
@@ -249,26 +253,31 @@ TEST_CASE("an etcd snapshot with an impossible key is rejected") {
   };
   CHECK(error_of(put_row(2, "a", {{2}, 1})) == "");
   CHECK(error_of(put_row(2, "", {{2}, 1})).starts_with("a key is empty"));
-  for (const kv::KeyMetadata& metadata : {kv::KeyMetadata{{0}, 1}, {{3}, 1}, {{2}, 0}, {{2}, ~0ULL}}) {
+  for (const kv::KeyMetadata& metadata :
+       {kv::KeyMetadata{{0}, 1}, {{3}, 1}, {{2}, 0}, {{2}, ~0ULL}}) {
     CHECK(error_of(put_row(2, "a", metadata)).ends_with("invalid revision or version"));
   }
   CHECK(error_of(put_row(json_safe_limit - 1, "a", {{2}, 1})).ends_with("out of range"));
-  CHECK(error_of({"short", put_row(2, "a", {{2}, 1}).second}).starts_with("a revision is malformed"));
+  CHECK(
+      error_of({"short", put_row(2, "a", {{2}, 1}).second}).starts_with("a revision is malformed"));
   CHECK(error_of({row_name({2}, 0), "\xff"}) == "a key cannot be decoded");
 }
 
 TEST_CASE("an etcd snapshot with an impossible lease is rejected") {
   const std::string lease_7 = "\x08\x07\x10\x3c";
   CHECK(load_error_of(write_buckets({{"lease", {{"a", lease_7}}}})) == "");
-  CHECK(load_error_of(write_buckets({{"lease", {{"a", lease_7}, {"b", lease_7}}}})).ends_with("duplicated"));
-  CHECK(load_error_of(write_buckets({{"lease", {{"a", "\x10\x3c"}}}})).ends_with("invalid or duplicated"));
+  CHECK(load_error_of(write_buckets({{"lease", {{"a", lease_7}, {"b", lease_7}}}}))
+            .ends_with("duplicated"));
+  CHECK(load_error_of(write_buckets({{"lease", {{"a", "\x10\x3c"}}}}))
+            .ends_with("invalid or duplicated"));
 }
 
 TEST_CASE("a time that cannot be printed is replaced by one that can") {
   etcd_records::Extension extension;
   extension.set_revision(1);
   extension.set_time_us(INT64_MAX);
-  const std::string bytes = write_buckets({{"graftd", {{"extension", extension.SerializeAsString()}}}});
+  const std::string bytes =
+      write_buckets({{"graftd", {{"extension", extension.SerializeAsString()}}}});
   CHECK(SnapshotFile(bytes, Checksum::ignore).summary().time_us / 1'000'000 == 253'402'300'799);
 }
 
@@ -282,7 +291,8 @@ TEST_CASE("a corrupted, truncated or extended etcd snapshot is rejected") {
     CHECK(load_error_of(intact.substr(0, offset), Checksum::require) != "");
   }
   CHECK(load_error_of(intact + "x", Checksum::require).starts_with("it has no checksum"));
-  CHECK(load_error_of(std::string(intact).erase(page_bytes, page_bytes)) == "it does not match its checksum");
+  CHECK(load_error_of(std::string(intact).erase(page_bytes, page_bytes)) ==
+        "it does not match its checksum");
   CHECK(load_error_of("PK\x03\x04") == "it is not a snapshot of graftd or etcd");
   const std::string wrong_checksum = intact.substr(0, 3 * page_bytes) + std::string(32, 'x');
   CHECK(load_error_of(wrong_checksum, Checksum::ignore) == "");

@@ -23,7 +23,8 @@ using namespace std::chrono_literals;
 const kv::KeyRange all_keys = kv::prefix_range("");
 
 Manifest manifest_of(const kv::StateMachine& store) {
-  Manifest manifest{.cluster = {"c1"}, .time_us = 77, .revisions = store.revisions(), .auth = store.auth()};
+  Manifest manifest{
+      .cluster = {"c1"}, .time_us = 77, .revisions = store.revisions(), .auth = store.auth()};
   for (const auto& [id, lease] : store.leases().all()) {
     manifest.leases.emplace_back(id, lease.ttl);
   }
@@ -82,7 +83,9 @@ void run_random_command(kv::StateMachine& store, Random& random) {
     case 1:
       return run(store, {kv::RevokeLeaseOp{lease}});
     case 2:
-      run(store, kv::CompactHistory{Revision{current.value - random.below(std::min<std::uint64_t>(current.value, 4))}});
+      run(store,
+          kv::CompactHistory{
+              Revision{current.value - random.below(std::min<std::uint64_t>(current.value, 4))}});
       store.history().discard_compacted();
       return;
     case 3:
@@ -111,7 +114,8 @@ void check_same_store(const kv::StateMachine& found, const kv::StateMachine& exp
     CHECK((found.range(read) == expected.range(read)));
   }
   // The values that the compacted revision replaced are gone.
-  CHECK((found.watch_events(all_keys, oldest, false) == expected.watch_events(all_keys, oldest, false)));
+  CHECK((found.watch_events(all_keys, oldest, false) ==
+         expected.watch_events(all_keys, oldest, false)));
   CHECK((found.watch_events(all_keys, oldest.next(), true) ==
          expected.watch_events(all_keys, oldest.next(), true)));
 }
@@ -160,7 +164,8 @@ TEST_CASE("the rows of a revision are in watch order, and older keys precede the
   kv::StateMachine store;
   run(store, {kv::PutOp{"old2", ""}, kv::PutOp{"gone", ""}});
   run(store, {kv::PutOp{"old1", ""}});
-  run(store, {kv::PutOp{"z", ""}, kv::DeleteRangeOp{kv::single_key_range("gone")}, kv::PutOp{"a", ""}});
+  run(store,
+      {kv::PutOp{"z", ""}, kv::DeleteRangeOp{kv::single_key_range("gone")}, kv::PutOp{"a", ""}});
   run(store, kv::CompactHistory{});
   Buckets buckets = read_buckets(snapshot_of(store));
   std::map<std::string, std::string> keys;
@@ -198,7 +203,10 @@ TEST_CASE("only the alarms that an operator must disarm are in a snapshot") {
 TEST_CASE("a snapshot lists the members in etcd's JSON") {
   const kv::StateMachine store;
   Manifest manifest = manifest_of(store);
-  manifest.configuration.members[{"n1"}] = {.role = MemberRole::voter, .raft_address = "a:1", .http_address = "a:2", .member_id = 0xf000'0000'0000'0001};
+  manifest.configuration.members[{"n1"}] = {.role = MemberRole::voter,
+                                            .raft_address = "a:1",
+                                            .http_address = "a:2",
+                                            .member_id = 0xf000'0000'0000'0001};
   manifest.configuration.unstarted[2] = {"", {"https://b:1"}, true};
   const auto members = summary_of(snapshot_of(store, manifest)).members;
   REQUIRE(members.size() == 2);

@@ -49,16 +49,15 @@ TEST_CASE("the export keeps passwords, key permissions and administrators, and n
   const auth::KeyGrant prefix{kv::prefix_range("a/"), true, true};
   const auth::KeyGrant rest{{"x", std::nullopt}, false, true};
   const auth::KeyGrant empty{{"", ""}, true, true};
-  const Users users = from_etcd(to_etcd(
-      {.auth_enabled = true,
-       .roles = {{"app", {.grants = {rest, key, empty, prefix}, .chaos = true}}},
-       .users = {{"ann", {{"app", "undefined"}, hash}}, {"boss", {{"admin"}, ""}}},
-       .tokens = {{"id", {.user = "ann"}}}},
-      {1}));
-  const auth::AuthState expected{
-      .auth_enabled = true,
-      .roles = {{"app", {.grants = {prefix, key, rest}}}},
-      .users = {{"ann", {{"app"}, hash}}, {"boss", {{"root"}, ""}}}};
+  const Users users = from_etcd(
+      to_etcd({.auth_enabled = true,
+               .roles = {{"app", {.grants = {rest, key, empty, prefix}, .chaos = true}}},
+               .users = {{"ann", {{"app", "undefined"}, hash}}, {"boss", {{"admin"}, ""}}},
+               .tokens = {{"id", {.user = "ann"}}}},
+              {1}));
+  const auth::AuthState expected{.auth_enabled = true,
+                                 .roles = {{"app", {.grants = {prefix, key, rest}}}},
+                                 .users = {{"ann", {{"app"}, hash}}, {"boss", {{"root"}, ""}}}};
   CHECK((users.state == expected));
   CHECK(users.dropped_passwords.empty());
 }

@@ -324,7 +324,8 @@ TEST_CASE("a snapshot is a backup that ends with its checksum") {
     const boost::json::value blob = boost::json::parse(chunk).at("result").at("blob");
     file += net::decode_base64(std::string(blob.as_string())).value();
   }
-  CHECK(backup::SnapshotFile(file, backup::SnapshotFile::Checksum::require).summary().key_count == 1);
+  CHECK(backup::SnapshotFile(file, backup::SnapshotFile::Checksum::require).summary().key_count ==
+        1);
 }
 
 TEST_CASE("a method with one request and a stream of responses ignores further requests") {

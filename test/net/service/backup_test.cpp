@@ -29,7 +29,8 @@ class BackupRun {
   // Executes `request` on the replica.
   replica::ClientResponse call(kv::Request request) {
     const Timestamps now = replica::after_start(std::chrono::seconds(3));
-    replica::Effects out = server_.step(now, replica::client_request(++last_id_, std::move(request)));
+    replica::Effects out =
+        server_.step(now, replica::client_request(++last_id_, std::move(request)));
     for (int tick = 0; tick < 1000 && out.responses.empty(); ++tick) {
       out = server_.step(now, replica::Tick{});
     }
@@ -46,12 +47,15 @@ class BackupRun {
     REQUIRE(std::holds_alternative<kv::TxnResponse>(call(request).body));
   }
 
-  void compact() { REQUIRE_FALSE(std::holds_alternative<kv::Error>(call(kv::CompactRequest{}).body)); }
+  void compact() {
+    REQUIRE_FALSE(std::holds_alternative<kv::Error>(call(kv::CompactRequest{}).body));
+  }
 
   // Returns false if the backup could not start.
   bool start() {
     bool has_started = false;
-    stream_->start([&](const replica::ClientResponse* failure) { has_started = failure == nullptr; });
+    stream_->start(
+        [&](const replica::ClientResponse* failure) { has_started = failure == nullptr; });
     run_pending();
     return has_started;
   }
@@ -163,7 +167,10 @@ TEST_CASE("a revision that is read in parts keeps its watch order") {
     run.put(first, 100, 1);
   }
   kv::TxnRequest request;
-  request.txn.then_ops = {kv::PutOp{"z", ""}, kv::DeleteRangeOp{{"k2", "l"}}, kv::DeleteRangeOp{{"k", "k2"}}, kv::PutOp{"a", ""}};
+  request.txn.then_ops = {kv::PutOp{"z", ""},
+                          kv::DeleteRangeOp{{"k2", "l"}},
+                          kv::DeleteRangeOp{{"k", "k2"}},
+                          kv::PutOp{"a", ""}};
   const Revision revision = run.call(request).revisions.current;
   REQUIRE(run.start());
   const kv::WatchBatch batch = run.finish().watch_events(kv::prefix_range(""), revision, false);

@@ -72,13 +72,22 @@ void History::check_conversion(const Machine& machine, const formation::Decision
     require(source.is_overruled || starts_with(files.log, source.committed),
             "a conversion has every write that etcd has acknowledged",
             host);
+    for (const auto& other : world_.machines) {
+      if (other->etcd && !files.is_restored && !source.is_overruled) {
+        const auto member = files.log.back().members.find(other->etcd->member_id);
+        require(member == files.log.back().members.end() || member->second.is_learner ||
+                    member->second.name.empty() || other->etcd->is_fenced,
+                "no voter can run etcd once a conversion begins",
+                host);
+      }
+    }
     source.has_served_as_graftd = true;
   } else if (decision.rule == Rule::prepare) {
     require(files.is_fenced && cluster->second.backup_id == files.source_id &&
                 starts_with(cluster->second.etcd_log, std::span(files.log).first(files.committed)),
             "etcd's data is given up only for a cluster that has it",
             host);
-  } else if (decision.rule == Rule::other_source || decision.rule == Rule::no_place) {
+  } else if (decision.rule == Rule::other_source) {
     require(source.is_overruled || cluster->second.backup_id != files.source_id ||
                 !cluster->second.etcd_log.back().members.contains(files.member_id) || has_wiped_,
             "a member of etcd keeps its place",

@@ -400,6 +400,9 @@ class Episodes {
     for (Machine* machine : members_) {
       install_etcd_files(*machine, source_id, false);
     }
+    if (rng_.chance(50'000)) {
+      return lose_etcd_directories();
+    }
     run_etcd(rng_.between(2, 40));
     if (rng_.chance(500'000)) {
       make_lists_stale();
@@ -411,6 +414,24 @@ class Episodes {
     } else {
       swap_with_faults();
     }
+  }
+
+  // All members but one start on the wrong volume.
+  void lose_etcd_directories() {
+    const std::vector<Machine*> machines = shuffled();
+    world_.start(*machines[0]);
+    for (Machine* machine : std::span(machines).subspan(1)) {
+      operator_.wipe(*machine);
+      world_.start(*machine);
+    }
+    operator_.run_for(seconds(5));
+    for (const Machine* machine : machines) {
+      require(machine->cluster.text.empty(), "no empty cluster forms beside etcd's data", [&] {
+        return machine->host;
+      });
+    }
+    operator_.force(*machines[0]);
+    operator_.run_with_faults(members_);
   }
 
   void force_etcd_member() {

@@ -55,7 +55,8 @@ std::optional<bool> fence_until(DataDirectory& directory, int stops) {
       kill(child, SIGKILL);
     }
   }
-  return WIFEXITED(status) && WEXITSTATUS(status) == 77 ? std::nullopt : std::optional(WIFEXITED(status));
+  return WIFEXITED(status) && WEXITSTATUS(status) == 77 ? std::nullopt
+                                                        : std::optional(WIFEXITED(status));
 }
 
 }  // namespace
@@ -87,7 +88,9 @@ TEST_CASE("a fence that fails leaves etcd's database in place") {
   for (const char* obstacle : {"snap/db.etcd/file", "snap/db.new/file"}) {
     EtcdMember member;
     std::filesystem::create_directories(member.directory.path_of(obstacle));
-    CHECK(test::store_error_of([&] { fence(member.directory); }).starts_with("cannot replace " + member.database));
+    CHECK(test::store_error_of([&] {
+            fence(member.directory);
+          }).starts_with("cannot replace " + member.database));
     CHECK(test::read_file_bytes(member.database) == "etcd's data");
   }
 }

@@ -42,7 +42,8 @@ class EtcdFiles {
     if (!segment_path.empty()) {
       save();
     }
-    segment_path = scratch / fmt::format("{:016x}-{:016x}.wal", sequence_, sequence_ == 0 ? 0 : index + 1);
+    segment_path =
+        scratch / fmt::format("{:016x}-{:016x}.wal", sequence_, sequence_ == 0 ? 0 : index + 1);
     ++sequence_;
     etcd_log::Metadata metadata;
     metadata.set_member_id(10);
@@ -76,8 +77,11 @@ class EtcdFiles {
   }
 
   void add(std::uint64_t id, const UnstartedMember& added) {
-    change(added.is_learner ? ConfChange::ADD_LEARNER_NODE : ConfChange::ADD_NODE, id,
-           {{"name", added.name}, {"peerURLs", json::value_from(added.peer_urls)}, {"isLearner", added.is_learner}});
+    change(added.is_learner ? ConfChange::ADD_LEARNER_NODE : ConfChange::ADD_NODE,
+           id,
+           {{"name", added.name},
+            {"peerURLs", json::value_from(added.peer_urls)},
+            {"isLearner", added.is_learner}});
   }
 
   void v2(const std::string& method, const std::string& path, etcd_log::V2Request request = {}) {
@@ -93,7 +97,9 @@ class EtcdFiles {
   }
 
   // Writes a .snap file at the last entry, in which member N is called "mN". Returns its path.
-  std::string write_snap_file(const Ids& voters, const Ids& learners = {}, const json::value& v2_root = {}) const {
+  std::string write_snap_file(const Ids& voters,
+                              const Ids& learners = {},
+                              const json::value& v2_root = {}) const {
     etcd_log::Snapshot snapshot;
     snapshot.mutable_metadata()->set_index(index);
     snapshot.mutable_metadata()->set_term(term);
@@ -102,13 +108,16 @@ class EtcdFiles {
     configuration.mutable_learners()->Add(learners.begin(), learners.end());
     json::object members;
     for (std::uint64_t id = 10; id < 14; ++id) {
-      json::object& files = members[fmt::format("{:x}", id)].emplace_object()["Children"].emplace_object();
+      json::object& files =
+          members[fmt::format("{:x}", id)].emplace_object()["Children"].emplace_object();
       files["attributes"].emplace_object()["Value"] = fmt::format(R"({{"name":"m{}"}})", id);
-      files["raftAttributes"].emplace_object()["Value"] = fmt::format(R"({{"peerURLs":["{}"]}})", url_of(id));
+      files["raftAttributes"].emplace_object()["Value"] =
+          fmt::format(R"({{"peerURLs":["{}"]}})", url_of(id));
     }
     snapshot.set_data(fmt::format(
         R"({{"Root":{{"Children":{{"0":{{"Children":{{"members":{{"Children":{}}}}}}},"1":{}}}}}}})",
-        json::serialize(members), json::serialize(v2_root)));
+        json::serialize(members),
+        json::serialize(v2_root)));
     const std::string path = scratch / fmt::format("{:016x}-{:016x}.snap", term, index);
     test::write_file_bytes(path, to_snap_file(snapshot.SerializeAsString()));
     return path;
@@ -122,7 +131,9 @@ class EtcdFiles {
     wal.add(Record::SNAPSHOT, marker.SerializeAsString());
   }
 
-  std::string snapshot(const Ids& voters, const Ids& learners = {}, const json::value& v2_root = {}) {
+  std::string snapshot(const Ids& voters,
+                       const Ids& learners = {},
+                       const json::value& v2_root = {}) {
     mark_snapshot();
     commit();
     return write_snap_file(voters, learners, v2_root);
@@ -130,7 +141,9 @@ class EtcdFiles {
 
   RaftState read(Index applied = {}) const {
     save();
-    return read_raft_state(scratch / ".", scratch / ".", applied, [&](std::uint64_t id) { return known_members.contains(id); });
+    return read_raft_state(scratch / ".", scratch / ".", applied, [&](std::uint64_t id) {
+      return known_members.contains(id);
+    });
   }
 
   // Returns the error of read(), or "".
@@ -228,7 +241,9 @@ TEST_CASE("a torn record ends the log, but only in the last segment") {
   }
   const std::string torn_path = files.segment_path;
   files.cut();
-  CHECK(files.error().ends_with(fmt::format("{}, the record at byte {} does not match its CRC", torn_path.substr(torn_path.rfind('/')), begin)));
+  CHECK(files.error().ends_with(fmt::format("{}, the record at byte {} does not match its CRC",
+                                            torn_path.substr(torn_path.rfind('/')),
+                                            begin)));
 }
 
 TEST_CASE("a flipped bit in a request is an error, even in the last record") {
@@ -308,13 +323,15 @@ TEST_CASE("purged segments are not missed if a .snap file covers them") {
   const std::string snap_file = files.snapshot({10, 11}, {12});
   files.put("c");
   std::filesystem::remove(first_segment);
-  for (const std::string& stray : {first_segment + ".broken", files.scratch / "0.tmp", files.scratch / "x.wal"}) {
+  for (const std::string& stray :
+       {first_segment + ".broken", files.scratch / "0.tmp", files.scratch / "x.wal"}) {
     test::write_file_bytes(stray, "garbage!");
   }
   const RaftState state = files.read({2});
   CHECK(state.snapshot_index == Index{2});
   CHECK(tail_of(state) == "c");
-  CHECK((state.members == Members{{10, member(10, "m10")}, {11, member(11, "m11")}, {12, member(12, "m12", true)}}));
+  CHECK((state.members ==
+         Members{{10, member(10, "m10")}, {11, member(11, "m11")}, {12, member(12, "m12", true)}}));
   std::filesystem::remove(snap_file);
   CHECK(files.error().ends_with("the entries before 2 are missing"));
 }
@@ -378,8 +395,12 @@ TEST_CASE("the members are those of the .snap file with the changes of the log")
   request.mutable_member_attributes()->set_member_id(16);
   request.mutable_member_attributes()->mutable_attributes()->set_name("by v3");
   files.append(request.SerializeAsString());
-  const Members expected = {{10, member(10, "m10")}, {12, member(22, "m12")}, {13, member(13, "m13")},
-                            {14, member(14, "", true)}, {15, member(15, "by v2")}, {16, member(16, "by v3")}};
+  const Members expected = {{10, member(10, "m10")},
+                            {12, member(22, "m12")},
+                            {13, member(13, "m13")},
+                            {14, member(14, "", true)},
+                            {15, member(15, "by v2")},
+                            {16, member(16, "by v3")}};
   CHECK((files.read({files.index}).members == expected));
   CHECK((files.read({1}).members == expected));
   CHECK(files.read({1}).tail.empty());
@@ -424,7 +445,8 @@ TEST_CASE("the keys of the v2 API are found in the .snap file and in the log") {
   files.v2("QGET", "/1/read");
   sync.set_time(99);
   files.v2("SYNC", "", sync);
-  CHECK((files.read({files.index}).v2_keys == V2Keys{{"/1/d2", 0}, {"/1/leader", 100}, {"/1/queue/*", 0}}));
+  CHECK((files.read({files.index}).v2_keys ==
+         V2Keys{{"/1/d2", 0}, {"/1/leader", 100}, {"/1/queue/*", 0}}));
   sync.set_time(100);
   files.v2("SYNC", "", sync);
   CHECK((files.read().v2_keys == V2Keys{{"/1/d2", 0}, {"/1/queue/*", 0}}));

@@ -42,7 +42,8 @@ class StoppedNode {
       const auto save = [&] {
         kv::SnapshotDelta delta = source.drain_delta();
         delta.metadata.position = last;
-        log.write({.entries = std::exchange(entries_, {}), .hard_state = raft::HardState{{2}, node0}});
+        log.write(
+            {.entries = std::exchange(entries_, {}), .hard_state = raft::HardState{{2}, node0}});
         state.write(std::move(delta));
       };
       append(kv::Txn{{}, {kv::GrantLeaseOp{{7}, std::chrono::seconds(60)}}, {}});
@@ -62,7 +63,8 @@ class StoppedNode {
       put("rewritten", "value in the log");
       put("logged", "another value in the log");
       append(kv::Txn{{{.range = kv::single_key_range("logged"), .value = "none"}},
-                     {kv::PutOp{"then", ""}}, {kv::PutOp{"else", ""}}});
+                     {kv::PutOp{"then", ""}},
+                     {kv::PutOp{"else", ""}}});
       put("large", std::string(9000, 'y'));
       put("last", "last value");
       log.write({.entries = entries_});
@@ -92,11 +94,13 @@ class StoppedNode {
     replace_files(path, files);
     store::DataDirectory directory(path);
     losses.clear();
-    return store::state::salvage_final_state(directory, [&](const std::string& loss) { losses.push_back(loss); });
+    return store::state::salvage_final_state(
+        directory, [&](const std::string& loss) { losses.push_back(loss); });
   }
 
   bool reports(const std::string& text) const {
-    return std::ranges::any_of(losses, [&](const std::string& loss) { return loss.find(text) != std::string::npos; });
+    return std::ranges::any_of(
+        losses, [&](const std::string& loss) { return loss.find(text) != std::string::npos; });
   }
 
   std::string report() const {
@@ -131,9 +135,10 @@ void check_losses_are_reported(const StoppedNode& node, const kv::StateMachine& 
   if (node.losses.empty()) {
     CHECK(found.digest() == node.source.state.digest());
   }
-  const bool has_unnamed_losses = node.reports("keys whose names are lost") || node.reports("are lost, with the writes") ||
-                                  node.reports("the latest writes may be lost") || node.reports("the log is not applied") ||
-                                  node.reports("nothing in state.db can be read");
+  const bool has_unnamed_losses =
+      node.reports("keys whose names are lost") || node.reports("are lost, with the writes") ||
+      node.reports("the latest writes may be lost") || node.reports("the log is not applied") ||
+      node.reports("nothing in state.db can be read");
   Values expected = values_of(node.source.state);
   for (const auto& [key, value] : values_of(found)) {
     CAPTURE(key);
@@ -202,7 +207,7 @@ TEST_CASE("a damaged log entry is skipped, and the later ones keep their revisio
   CHECK_THROWS_AS(node.read(), store::StoreError);
   const store::state::FinalState state = node.salvage();
   INFO(node.report());
-  CHECK(node.reports("the log entries 12 to 12 are lost, with the writes that followed revision 10"));
+  CHECK(node.reports("the log has lost entry 12, with the writes that followed revision 10"));
   CHECK(node.reports("a transaction on key \"then\""));
   CHECK(state.store.find("logged") == nullptr);
   REQUIRE(state.store.find("last") != nullptr);
@@ -214,7 +219,7 @@ TEST_CASE("a damaged last entry is reported as lost") {
   StoppedNode node;
   node.damage("raft.db", "last value");
   CHECK(node.salvage().store.size() == node.source.state.size() - 1);
-  CHECK(node.reports("the log entries 15 to 15 are lost"));
+  CHECK(node.reports("the log has lost entry 15,"));
 }
 
 TEST_CASE("either database alone is salvaged, and a directory with neither is an error") {
@@ -240,8 +245,10 @@ TEST_CASE("a flipped bit anywhere is salvaged, and whatever it costs is reported
   Random random(1);
   for (auto& [name, bytes] : node.files) {
     for (std::size_t offset = 0; offset < bytes.size(); ++offset) {
-      const std::string_view around = std::string_view(bytes).substr(std::max<std::size_t>(offset, 8) - 8, 16);
-      if (around.find_first_not_of(bytes[offset]) == std::string_view::npos && random.below(500) != 0) {
+      const std::string_view around =
+          std::string_view(bytes).substr(std::max<std::size_t>(offset, 8) - 8, 16);
+      if (around.find_first_not_of(bytes[offset]) == std::string_view::npos &&
+          random.below(500) != 0) {
         continue;
       }
       const auto mask = static_cast<char>(1U << random.below(8));
