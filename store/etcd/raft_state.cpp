@@ -19,7 +19,12 @@ namespace {
 namespace json = boost::json;
 using Members = std::map<std::uint64_t, UnstartedMember>;
 
-constexpr std::size_t members_max = 64;
+void check_member_count(std::size_t count) {
+  constexpr std::size_t members_max = 64;
+  if (count > members_max) {
+    throw CorruptionError("it has more than 64 members");
+  }
+}
 
 std::uint64_t parse_hex(std::string_view text) {
   std::uint64_t number = 0;
@@ -68,7 +73,12 @@ void collect_v2_keys(const json::value& node, RaftState& state) {
 // Raft's configuration says who votes, and etcd's part of the v2 store has the names and URLs.
 void load_snapshot(const etcd_log::Snapshot& snapshot, RaftState& state) {
   const json::value store = parse_json(snapshot.data());
+  if (!snapshot.data().empty() && !store.is_object()) {
+    throw CorruptionError("the store of the v2 API in its .snap file cannot be decoded");
+  }
   const etcd_log::Snapshot::ConfState& configuration = snapshot.metadata().conf_state();
+  check_member_count(
+      static_cast<std::size_t>(configuration.voters_size() + configuration.learners_size()));
   for (const auto* ids : {&configuration.voters(), &configuration.learners()}) {
     for (const std::uint64_t id : *ids) {
       const auto read = [&](std::string_view name) {
@@ -172,9 +182,7 @@ void apply_entry(etcd_log::Entry&& entry,
   } else if (entry.index() > applied.value && !entry.data().empty()) {
     state.tail.push_back(std::move(entry));
   }
-  if (state.members.size() > members_max) {
-    throw CorruptionError("it has more than 64 members");
-  }
+  check_member_count(state.members.size());
 }
 
 [[noreturn]] void throw_unreadable(const std::string& path, const std::error_code& error) {

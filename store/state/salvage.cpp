@@ -335,7 +335,9 @@ FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_
     try {
       snapshot = StateSalvage(directory, on_loss).run();
     } catch (const SqliteError&) {
-      on_loss("nothing in state.db can be read");
+      on_loss(
+          "nothing in state.db can be read, so its keys, leases, users and roles are lost; check "
+          "after the restore whether authentication is enabled");
     }
     if (snapshot.metadata.position.index == Index{} && snapshot.state_machine.size() > 0) {
       on_loss("the members are lost, and the log is not applied because its place is unknown");

@@ -21,19 +21,23 @@ class Check(unittest.TestCase):
         self.member.fill()
 
     def test_it_gives_an_estimate_beside_a_busy_etcd_and_an_exact_answer_after_the_stop(self):
-        paths = finger        with Writers(self.cluster) as writers:
+        paths = fingerprint(self.member.directory).keys()
+        with Writers(self.cluster) as writers:
             for _ in range(3):
                 writers.wait_progress(20)
                 code, report = self.member.check()
                 self.assertEqual(code, 0, report)
                 self.assertIn("estimate", report)
             writers.wait_progress(20)
-        self.assertEqual(finger        self.assertEqual(writers.missing_from(self.member.history()[1]), [])
+        self.assertEqual(fingerprint(self.member.directory).keys(), paths)
+        self.assertEqual(writers.missing_from(self.member.history()[1]), [])
         self.cluster.stop()
-        before = finger        code, exact = self.member.check()
+        before = fingerprint(self.member.directory)
+        code, exact = self.member.check()
         self.assertEqual(code, 0, exact)
         self.assertIn("converts exactly", exact)
-        self.assertEqual(finger
+        self.assertEqual(fingerprint(self.member.directory), before)
+
     def test_it_lists_all_unsupported_and_ignored_flags(self):
         code, report = self.member.check("--proxy=on", "--host-whitelist=a.example", "--max-wals=3",
                                          "--discovery-srv=example.invalid")

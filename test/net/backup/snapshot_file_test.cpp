@@ -290,7 +290,7 @@ TEST_CASE("a corrupted, truncated or extended etcd snapshot is rejected") {
     CHECK(load_error_of(corrupted) != "");
     CHECK(load_error_of(intact.substr(0, offset), Checksum::require) != "");
   }
-  CHECK(load_error_of(intact + "x", Checksum::require).starts_with("it has no checksum"));
+  CHECK(load_error_of(intact + "x", Checksum::require) == "it is truncated");
   CHECK(load_error_of(std::string(intact).erase(page_bytes, page_bytes)) ==
         "it does not match its checksum");
   CHECK(load_error_of("PK\x03\x04") == "it is not a snapshot of graftd or etcd");
