@@ -139,7 +139,7 @@ class Salvage(ExportTestCase):
         self.assertEqual([re.sub(r"revision \d+", "revision R", loss) for loss in losses],
                          [f'the value that key "{key}" had at revision R is lost' for key in missing])
         self.assertIn("saved100", missing)
-        self.assertLess(len(missing), 100)
+        self.assertLessEqual(sum(len(self.pairs[key]) for key in missing[1:]), 256 << 10)  # One block.
 
     def test_a_flipped_bit_in_the_log_loses_only_the_entry_that_is_named(self):
         node = self.stopped_node()

@@ -115,10 +115,8 @@ class Crash(unittest.TestCase):
             sample = random.sample(numbers, default_count,
                                    counts=[1 if step.startswith("pwrite") else 10 for step in steps])
             cases = zip(sample, [ETCD, GRAFTD] * default_count)
-        if os.environ.get("V"): print("\n".join(f"{n} {s}" for n, s in enumerate(steps, 1)), flush=True)
         for number, program in cases:
             last_step = self.convert(victim, number)[-1]
-            if os.environ.get("V"): print(number, program, last_step, flush=True)
             with self.subTest(step=number, call=last_step, then=program):
                 contents = self.try_etcd() if program == ETCD else self.contents
                 self.cluster.run(GRAFTD, *(member for member in self.cluster.members if not member.alive()))
@@ -136,7 +134,6 @@ class Crash(unittest.TestCase):
             wait_until(f"etcd's refusal or start on {member}", lambda m=member: not m.alive() or
                        re.search("became follower at term", m.last_log()))
         running = [member for member in members if member.alive()]
-        if os.environ.get("V"): print("   etcd runs on", running, has_graftd_served, flush=True)
         if has_graftd_served:
             self.assertEqual(running, [])
         if 2 * len(running) > len(members):
