@@ -106,7 +106,9 @@ void run_etcd_term(World& world, const std::vector<Machine*>& machines) {
   for (Machine* machine : running) {
     machine->etcd->term = leader.term;
   }
-  for (std::uint64_t steps = rng.below(6); steps > 0; --steps) {
+  for (std::uint64_t steps = rng.below(6);
+       steps > 0 && applied_members(leader).contains(leader.member_id);
+       --steps) {
     const bool may_change =
         leader.committed == leader.log.size() && leader.log.back().term == leader.term;
     leader.log.push_back({leader.term,

@@ -4,7 +4,7 @@
 #include "cmd/sim/violation.hpp"
 #include "core/replica/payloads.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -293,13 +293,14 @@ void World::decide(Machine& machine, const Reports& reports) {
   ++rule_counts[static_cast<std::size_t>(decision.rule)];
   if (std::exchange(machine.last_rule, decision.rule) != decision.rule) {
     machine.last_rule_since = scheduler.now();
-    trace(fmt::format("{} in [{}]: {} {} {} {}",
+    trace(fmt::format("{} in [{}]: {} {} {} {} {}",
                       machine.host,
                       machine.cluster.text,
                       info_of(decision.rule).name,
                       decision.evidence.endpoint.address,
                       decision.evidence.cluster.text,
-                      decision.evidence.join_rejection));
+                      decision.evidence.join_rejection,
+                      fmt::join(decision.missing, ",")));
   }
   history.on_decision(machine, decision);
   if (decision.action() != Action::wait) {

@@ -114,10 +114,11 @@ class EtcdFiles {
       files["raftAttributes"].emplace_object()["Value"] =
           fmt::format(R"({{"peerURLs":["{}"]}})", url_of(id));
     }
-    snapshot.set_data(fmt::format(
-        R"({{"Root":{{"Children":{{"0":{{"Children":{{"members":{{"Children":{}}}}}}},"1":{}}}}}}})",
-        json::serialize(members),
-        json::serialize(v2_root)));
+    snapshot.set_data(
+        fmt::format(R"({{"Root":{{"Children":{{"0":{{"Children":{{"members":{{"Children":{}}}}}}},)"
+                    R"("1":{}}}}}}})",
+                    json::serialize(members),
+                    json::serialize(v2_root)));
     const std::string path = scratch / fmt::format("{:016x}-{:016x}.snap", term, index);
     test::write_file_bytes(path, to_snap_file(snapshot.SerializeAsString()));
     return path;
