@@ -88,8 +88,13 @@ void History::check_conversion(const Machine& machine, const formation::Decision
             "etcd's data is given up only for a cluster that has it",
             host);
   } else if (decision.rule == Rule::other_source) {
+    // A voter that has not published its name is not awaited, and may have gone on to a later term.
+    const auto has_started = [&](const auto& member) {
+      return member.first == files.member_id && !member.second.name.empty();
+    };
     require(source.is_overruled || cluster->second.backup_id != files.source_id ||
-                !cluster->second.etcd_log.back().members.contains(files.member_id) || has_wiped_,
+                std::ranges::none_of(cluster->second.etcd_log.back().members, has_started) ||
+                has_wiped_,
             "a member of etcd keeps its place",
             host);
   }
