@@ -61,7 +61,11 @@ Members change_member(World& world, const EtcdFiles& leader, Machine& machine) {
   } else if (member->first != leader.member_id && world.rng.chance(400'000)) {
     members.erase(member);
   }
-  return members;
+  int started_lead = 0;  // etcd's --strict-reconfig-check keeps a quorum within reach.
+  for (const auto& [id, other] : members) {
+    started_lead += other.is_learner ? 0 : other.name.empty() ? -1 : 1;
+  }
+  return started_lead >= 0 ? members : leader.log.back().members;
 }
 
 }  // namespace

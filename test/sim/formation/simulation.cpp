@@ -430,17 +430,20 @@ class Episodes {
         return machine->host;
       });
     }
-    operator_.force(*machines[0]);
-    operator_.run_with_faults(members_);
+    force_conversion(*machines[0]);
   }
 
   void force_etcd_member() {
     const std::vector<Machine*> machines = shuffled();
     operator_.wipe(*machines[0]);
     machines[0]->settings.may_create = false;
-    operator_.force(*machines[1]);
+    force_conversion(*machines[1]);
+  }
+
+  void force_conversion(Machine& machine) {
+    operator_.force(machine);
     operator_.run_until("a force on etcd's data ends",
-                        [&] { return machines[1]->is_running() || machines[1]->has_exited; });
+                        [&] { return machine.is_running() || machine.has_exited; });
     operator_.run_with_faults(members_);
   }
 
