@@ -14,6 +14,12 @@
 namespace graftd::cli {
 
 PrivateFileWriter::PrivateFileWriter(std::string path) : path_(std::move(path)) {
+  std::error_code ignored;
+  if (path_ == "-" || std::filesystem::is_other(path_, ignored)) {
+    throw std::runtime_error(fmt::format(
+        "cannot write {}: a pipe or device cannot be replaced atomically; name a regular file",
+        path_));
+  }
   constexpr std::string_view suffix = ".part";
   temp_path_ = fmt::format("{}.{}{}", path_, std::string(6, 'X'), suffix);
   const int fd = ::mkostemps(temp_path_.data(), static_cast<int>(suffix.size()), O_CLOEXEC);

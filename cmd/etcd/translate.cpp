@@ -3,6 +3,7 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/cli/usage_error.hpp"
+#include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
 #include "cmd/node/options/flags.hpp"
@@ -12,16 +13,14 @@
 #include "net/auth/access_rules.hpp"
 #include "net/tls/files.hpp"
 #include "store/data_directory.hpp"
-#include "store/etcd/fence.hpp"
+#include "store/etcd/raft_state.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <arpa/inet.h>
 #include <chrono>
-#include <filesystem>
 #include <sys/socket.h>
-#include <system_error>
 #include <unistd.h>
 
 namespace graftd::etcdmain {
@@ -35,12 +34,11 @@ std::string data_directory_of(const Settings& settings) {
   return settings.has(&Settings::data_dir) ? settings.data_dir : settings.name + ".etcd";
 }
 
-// graftd's fence has the name of etcd's database.
+// A start of etcd that fails leaves a database, but no log.
 bool has_data(const Settings& settings) {
-  std::error_code ignored;
-  return std::filesystem::exists(
-      store::member_directory(data_directory_of(settings)) + "/" + store::etcd::database_file,
-      ignored);
+  const std::string member = store::member_directory(data_directory_of(settings));
+  return node::has_store_files(member) ||
+         store::etcd::has_wal(settings.wal_dir.empty() ? member + "/wal" : settings.wal_dir);
 }
 
 void set_identity(const Settings& settings, node::Options& options) {

@@ -35,6 +35,7 @@
 #include <iostream>
 #include <limits>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <sys/file.h>
 #include <sys/socket.h>
@@ -176,6 +177,7 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
       findings.push_back({severity, message});
     }
   };
+  std::set<std::string> errors;
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
     try {
       const EtcdDirectory::Contents contents = directory.read();
@@ -183,7 +185,9 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
       add(Severity::error, contents.refusals);
       add(Severity::warning, contents.warnings);
       if (!contents.obstacle.empty()) {
-        add(Severity::error, {contents.obstacle});
+        add(Severity::error,
+            {"the conversion is refused if this member has the latest writes: " +
+             contents.obstacle});
       } else if (contents.refusals.empty()) {
         add(Severity::ok,
             {directory.is_in_use()
@@ -192,8 +196,13 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
                  : "the data fits the memory and the disk, and converts exactly"});
       }
       return findings;
-    } catch (const std::runtime_error&) {
+    } catch (const MalformedDatabaseError&) {
       if (!directory.is_in_use()) {
+        throw;
+      }
+    } catch (const std::runtime_error& error) {
+      // A race with the writes to etcd's log does not give the same error twice.
+      if (!directory.is_in_use() || !errors.insert(error.what()).second) {
         throw;
       }
     }

@@ -82,6 +82,12 @@ void require_complete_store(const store::DataDirectory& directory, const ExportF
       throw;
     }
   }
+  if (store::etcd::has_unfenced_database(directory.path())) {
+    throw std::runtime_error(
+        fmt::format("{} is a database of etcd, which may be newer than graftd's data; take a "
+                    "snapshot with etcd, or move that file away if graftd's data is current",
+                    directory.path_of(store::etcd::database_file)));
+  }
   if (record.stage == Record::Stage::converting) {
     throw std::runtime_error(
         fmt::format("graftd has not served from {}; export the other members, and only if it has "
@@ -121,7 +127,7 @@ FinalState read_state(const std::string& member,
   }
 }
 
-void write_snapshot(const FinalState& state, const std::string& path) {
+void write_snapshot(const FinalState& state, cli::PrivateFileWriter& file) {
   const kv::StateMachine& data = state.store;
   backup::Manifest manifest{.cluster = state.cluster,
                             .time_us = node::make_revision_bump(0).wall_us,
@@ -133,7 +139,6 @@ void write_snapshot(const FinalState& state, const std::string& path) {
     manifest.leases.emplace_back(id, lease.ttl);
   }
   backup::SnapshotWriter writer(std::move(manifest));
-  cli::PrivateFileWriter file(path);
   const auto add = [&](const auto& items) {
     for (const auto& item : items) {
       writer.add(item);
@@ -178,15 +183,21 @@ void print_result(const FinalState& state,
     std::cout << "Damage: " << escape_controls(loss.get_string()) << "\n";
   }
   std::cout << fmt::format(
-      "Exported {} {} at revision {} to {}.\nThe log ends at term {}, index {}.\n"
-      "To lose no write, stop all members and export each. Take the file with the highest term "
-      "and, among those, the highest index, and restore that one file on every member.\n",
+      "Exported {} {}{} at revision {} to {}.\nThe log ends at term {}, index "
+      "{}.\n{}\n",
       state.store.size(),
       state.store.size() == 1 ? "key" : "keys",
+      state.cluster.text.empty() ? "" : " of cluster " + escape_controls(state.cluster.text),
       revision,
       file,
       state.position.term.value,
-      state.position.index.value);
+      state.position.index.value,
+      losses.empty()
+          ? "To lose no write, stop all members and export each. Take the file with the highest "
+            "term "
+            "and, among those, the highest index, and restore that one file on every member."
+          : "This file may be incomplete, so prefer the export of an undamaged member. On etcd, "
+            "restore it with --bump-revision and --mark-compacted.");
 }
 
 int run_export(const ExportFlags& flags, const std::vector<std::string>& operands) {
@@ -202,19 +213,20 @@ int run_export(const ExportFlags& flags, const std::vector<std::string>& operand
         "{} has no data of graftd, or is not readable; give the data directory of a stopped node",
         member));
   }
-  if (files::weakly_canonical(files::absolute(file))
-          .string()
-          .starts_with(files::canonical(member).string() + "/")) {
+  if (std::error_code ignored; files::weakly_canonical(files::absolute(file), ignored)
+                                   .string()
+                                   .starts_with(files::canonical(member).string() + "/")) {
     throw cli::UsageError(fmt::format(
         "{} is in the directory to export, which is never modified; choose another file", file));
   }
+  cli::PrivateFileWriter output(file);
   boost::json::array losses;
   const FinalState state = read_state(member, file, flags, losses);
   if (state.position.index == Index{} && state.store.size() == 0) {
     throw std::runtime_error(member +
                              " has not received its cluster's data yet; export another member");
   }
-  write_snapshot(state, file);
+  write_snapshot(state, output);
   print_result(state, file, flags, losses);
   return 0;
 }

@@ -8,31 +8,35 @@ namespace graftd::formation {
 
 namespace {
 
-bool is_voter_in_own_log(const EtcdLog& log) {
-  const auto own = log.members.find(log.member_id);
-  return own != log.members.end() && !own->second.is_learner;
+bool has_voter(const EtcdLog& log, std::uint64_t id) {
+  const auto member = log.members.find(id);
+  return member != log.members.end() && !member->second.is_learner;
 }
+
+bool can_convert(const EtcdLog& log) { return log.is_convertible && has_voter(log, log.member_id); }
 
 // Compares logs as a Raft election does (thesis §3.6.1).
 auto rank(const EtcdLog& log) {
-  return std::tuple(log.last_term, log.last_index, log.is_convertible, ~log.member_id);
+  return std::tuple(log.last_term, log.last_index, can_convert(log), ~log.member_id);
 }
 
 // Returns the report of the voter with the most advanced log, or null. A log is trusted only if a
 // less advanced one lists its member, because a member that was removed by force may have any log.
+// A voter whose own log removes it counts too, because that log may lead to the current members.
 const Report* find_best_log(const EtcdLog& own, const std::vector<Report>& reports) {
   const Report* best = nullptr;
   const auto is_better = [&](const Report& other) {
-    if (!other.etcd || other.etcd->source_id != own.source_id ||
-        !is_voter_in_own_log(*other.etcd)) {
+    if (!other.etcd || other.etcd->source_id != own.source_id) {
       return false;
     }
+    const EtcdLog& log = *other.etcd;
+    const bool votes = has_voter(log, log.member_id);
     if (best == nullptr) {
-      return is_voter_in_own_log(own) ? other.etcd->member_id == own.member_id
-                                      : other.etcd->members.contains(own.member_id);
+      return has_voter(own, own.member_id) ? log.member_id == own.member_id
+                                           : votes && log.members.contains(own.member_id);
     }
-    return best->etcd->members.contains(other.etcd->member_id) &&
-           rank(*other.etcd) > rank(*best->etcd);
+    return best->etcd->members.contains(log.member_id) &&
+           (votes || has_voter(*best->etcd, log.member_id)) && rank(log) > rank(*best->etcd);
   };
   for (auto next = reports.end();
        (next = std::ranges::find_if(reports, is_better)) != reports.end();) {
@@ -89,19 +93,21 @@ Decision Formation::decide_as_etcd_member(Instant now, const View& view, const R
   if (view.has_data) {
     return {last_rule_ != Rule::convert ? Rule::run : settings_.force ? Rule::force : Rule::create};
   }
-  if (settings_.force) {
-    return {!own.is_convertible ? Rule::inconvertible
-            : is_fenced(view)   ? Rule::convert
-                                : Rule::fence};
-  }
   const auto rank = [](const Report& other) {
     return std::tuple(!other.configuration.members.empty(), other.is_established, other.is_current);
   };
   const auto cluster = std::ranges::max_element(reports, {}, rank);
-  if (!mixed_source_ && cluster != reports.end() && !cluster->configuration.members.empty()) {
-    return enter_converted(view, *cluster);
+  const bool has_cluster = cluster != reports.end() && !cluster->configuration.members.empty();
+  if (!settings_.force) {
+    return has_cluster && !mixed_source_ ? enter_converted(view, *cluster)
+                                         : compare_logs(now, view, reports);
   }
-  return compare_logs(now, view, reports);
+  if (has_cluster && cluster->lineage.backup_id == own.source_id) {
+    return {Rule::other_source, *cluster};
+  }
+  return {!own.is_convertible ? Rule::inconvertible
+          : is_fenced(view)   ? Rule::convert
+                              : Rule::fence};
 }
 
 // If the operator has taken the fence down and etcd has run again, this log has a later term.
@@ -151,7 +157,7 @@ Decision Formation::compare_logs(Instant now, const View& view, Reports reports)
     return waiting;
   }
   const Decision await_candidate{Rule::await_etcd_members, *best, 0, {candidate_}};
-  if (!best->etcd->is_convertible) {
+  if (!can_convert(*best->etcd)) {
     return is_candidate ? Decision{Rule::inconvertible} : await_candidate;
   }
   if (Decision waiting = await(agrees); !waiting.missing.empty()) {

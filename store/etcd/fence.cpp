@@ -12,18 +12,24 @@ namespace graftd::store::etcd {
 
 namespace files = std::filesystem;
 
+constexpr const char* link_target = "db/used-by-graftd";
+
+bool has_fence(const std::string& member_directory) {
+  std::error_code ignored;
+  return files::read_symlink(files::path(member_directory) / database_file, ignored) == link_target;
+}
+
 // A file that cannot be examined counts, so that reading it reports the reason.
 bool has_unfenced_database(const std::string& member_directory) {
   std::error_code ignored;
-  const files::file_type type =
-      files::status(files::path(member_directory) / database_file, ignored).type();
-  return type != files::file_type::not_found && type != files::file_type::directory;
+  return !has_fence(member_directory) &&
+         files::status(files::path(member_directory) / database_file, ignored).type() !=
+             files::file_type::not_found;
 }
 
 void fence(DataDirectory& directory) {
   const files::path database = directory.real_path_of(database_file);
   const files::path snap = database.parent_path();
-  const files::path target = "used-by-graftd";
   const auto sync = [](const files::path& path) {
     const FileDescriptor file(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!file || fsync(file.get()) != 0) {
@@ -31,15 +37,15 @@ void fence(DataDirectory& directory) {
     }
   };
   try {
-    if (!files::is_directory(database)) {
-      files::create_directories(snap / target);
+    if (!has_fence(snap.parent_path())) {
+      files::create_directories(snap);
       if (files::exists(database)) {
         files::remove(directory.real_path_of(fenced_database_file));
         files::create_hard_link(database, directory.real_path_of(fenced_database_file));
         sync(snap);
       }
       files::remove(snap / "db.new");
-      files::create_directory_symlink(target, snap / "db.new");
+      files::create_symlink(link_target, snap / "db.new");
       files::rename(snap / "db.new", database);
     }
     sync(snap);
@@ -53,10 +59,8 @@ void fence(DataDirectory& directory) {
   }
 }
 
-// Without -T, mv would move the database into the directory that the link names.
 std::string unfence_command(const std::string& member_directory) {
-  return fmt::format(
-      "mv -T {0}/{1} {0}/{2}", member_directory, fenced_database_file, database_file);
+  return fmt::format("mv {0}/{1} {0}/{2}", member_directory, fenced_database_file, database_file);
 }
 
 }  // namespace graftd::store::etcd

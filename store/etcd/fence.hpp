@@ -5,14 +5,17 @@
 #include <string>
 
 // The fence keeps etcd from serving an empty or outdated store from a directory that graftd uses.
-// In the place of etcd's database is a symbolic link to a directory, so etcd exits when it starts,
-// and a script that copies the database as a backup fails.
+// In the place of etcd's database is a symbolic link that leads through itself. Nothing can open or
+// create that file, so etcd exits when it starts, and a script that copies from or to it fails.
 
 namespace graftd::store::etcd {
 
 // etcd's database and its name behind the fence, relative to DATA-DIR/member.
 constexpr const char* database_file = "snap/db";
 constexpr const char* fenced_database_file = "snap/db.etcd";
+
+// Returns true if the fence is up in `member_directory`.
+bool has_fence(const std::string& member_directory);
 
 // Returns true if `member_directory` has a database on which etcd would start.
 bool has_unfenced_database(const std::string& member_directory);

@@ -317,8 +317,11 @@ RaftState read_raft_state(const std::string& snap_directory,
       return replay(*snapshot, std::move(wal), is_known);
     }
     if (term == Term{1}) {
-      throw CorruptionError(
-          fmt::format("it was restored from a backup, but {} has another log", wal_directory));
+      throw StoreError(
+          fmt::format("{} was restored from a backup, but {} has another log; move both aside, and "
+                      "restore again with that --wal-dir",
+                      snap_directory,
+                      wal_directory));
     }
   }
   return replay({}, read_wal(segments, {}, applied), is_known);

@@ -23,6 +23,12 @@ std::uint32_t load_big_endian32(std::string_view bytes, std::size_t offset) {
   return value;
 }
 
+void store_big_endian32(std::string& bytes, std::size_t offset, std::size_t value) {
+  for (std::size_t i = 0; i < 4; ++i) {
+    bytes[offset + i] = static_cast<char>(value >> (24 - 8 * i));
+  }
+}
+
 std::uint32_t byte_swap(std::uint32_t value) {
   return value >> 24 | (value >> 8 & 0xff00) | (value << 8 & 0xff0000) | value << 24;
 }
@@ -41,14 +47,37 @@ struct Checksum {
       second += (big_endian_words ? b : byte_swap(b)) + first;
     }
   }
+
+  void store(std::string& bytes, std::size_t offset) const {
+    store_big_endian32(bytes, offset, first);
+    store_big_endian32(bytes, offset + 4, second);
+  }
 };
 
 Checksum checksum_at(std::string_view bytes, std::size_t offset) {
   return {load_big_endian32(bytes, offset), load_big_endian32(bytes, offset + 4)};
 }
 
+// Rebuilds a damaged header from the first two frames, which have the same salts.
+void rebuild_header(std::string& wal) {
+  constexpr std::size_t format_version = 3007000;
+  for (std::size_t page_bytes = 512; page_bytes <= 65536; page_bytes *= 2) {
+    const std::size_t second = header_bytes + frame_header_bytes + page_bytes;
+    if (second + frame_header_bytes <= wal.size() &&
+        wal.compare(header_bytes + 8, 8, wal, second + 8, 8) == 0) {
+      store_big_endian32(wal, 0, magic);
+      store_big_endian32(wal, 4, format_version);
+      store_big_endian32(wal, 8, page_bytes);
+      wal.replace(16, 8, wal.substr(second + 8, 8));
+      Checksum checksum;
+      checksum.add(wal.substr(0, 24), false);
+      return checksum.store(wal, 24);
+    }
+  }
+}
+
 // A parser for the frames of a WAL. Verification consumes the running checksum, so call only one of
-// count_valid_frames() and has_complete_transaction(), and only once.
+// count_valid_frames(), has_complete_transaction() and rewrite_checksums(), and only once.
 class WalFrames {
  public:
   explicit WalFrames(std::string_view wal) : wal_(wal) {
@@ -88,6 +117,20 @@ class WalFrames {
       }
     }
     return false;
+  }
+
+  // Makes all frames up to the last current one valid. `wal` is the string that was parsed.
+  void rewrite_checksums(std::string& wal) {
+    std::size_t end = count();
+    while (end > 0 && !has_current_salts(end - 1)) {
+      --end;
+    }
+    for (std::size_t index = 0; index < end; ++index) {
+      const std::size_t offset = header_bytes + index * frame_bytes();
+      salts().copy(&wal[offset + 8], 8);
+      verify_checksum(frame(index));
+      running_checksum_.store(wal, offset + 16);
+    }
   }
 
  private:
@@ -146,6 +189,16 @@ std::optional<std::string> find_wal_corruption(std::string_view wal) {
     saw_commit_frame = frames.is_commit_frame(index);
   }
   return std::nullopt;
+}
+
+std::string recompute_wal_checksums(std::string wal) {
+  if (!WalFrames(wal).has_valid_header()) {
+    rebuild_header(wal);
+  }
+  if (WalFrames frames(wal); frames.has_valid_header()) {
+    frames.rewrite_checksums(wal);
+  }
+  return wal;
 }
 
 }  // namespace graftd::store::log

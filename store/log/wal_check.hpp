@@ -32,4 +32,8 @@ bool lacks_complete_transaction(std::string_view wal);
 // its last transaction is torn, as after a crash.
 std::optional<std::string> find_wal_corruption(std::string_view wal);
 
+// Returns `wal` with a valid header and the checksums of what its frames contain now, so that
+// SQLite reads on behind a corruption. Only for salvage, which verifies each row on its own.
+std::string recompute_wal_checksums(std::string wal);
+
 }  // namespace graftd::store::log

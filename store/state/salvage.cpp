@@ -4,6 +4,7 @@
 #include "core/kv/freed_value.hpp"
 #include "core/replica/applied_state.hpp"
 #include "store/log/files.hpp"
+#include "store/log/wal_check.hpp"
 #include "store/state/recovery.hpp"
 
 #include <fmt/core.h>
@@ -141,6 +142,10 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
     return read_log(directory);
   } catch (const StoreError& error) {
     on_loss(without_advice(error));
+  }
+  if (const std::string wal = directory.read("raft.db-wal", std::size_t{1} << 32).value_or("");
+      log::find_wal_corruption(wal)) {
+    directory.replace("raft.db-wal", log::recompute_wal_checksums(wal));
   }
   Log log;
   const auto add_entry = [&](Statement& row) {
@@ -345,7 +350,7 @@ FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_
     }
   }
   FinalState result = apply_log(std::move(snapshot), log, is_intact || is_whole_log, on_loss);
-  if (result.position.index == Index{} && result.store.size() == 0) {
+  if (result.store.size() == 0) {
     throw StoreError(fmt::format("no data in {} is intact; restore a backup", directory.path()));
   }
   return result;

@@ -94,6 +94,9 @@ class Export(ExportTestCase):
             result = run_graftd("export", *arguments)
             self.assertNotEqual(result.returncode, 0)
             self.assertIn(message, result.stderr)
+        os.mkfifo(pipe := node.directory + ".pipe")
+        for file in ("-", pipe):
+            self.assertIn(b"name a regular file", run_graftd("export", node.directory, file).stderr)
         self.assertEqual(os.listdir(self.output), [])
         self.assertFalse(os.path.exists(missing))
         self.assertEqual(node.put("k", "v").status, 200)
@@ -122,7 +125,9 @@ class Salvage(ExportTestCase):
         """Asserts that only -salvage accepts the node. Returns the reported losses and the missing keys."""
         self.assertRegex(self.export(node, code=1), f"{re.escape(node.data_file(damaged_file))}.*export -salvage")
         losses = json.loads(self.export(node, "-salvage", "-json"))["losses"]
-        self.assertEqual(re.findall("(?m)^Damage: (.*)", self.export(node, "-salvage")), losses)
+        text = self.export(node, "-salvage")
+        self.assertEqual(re.findall("(?m)^Damage: (.*)", text), losses)
+        self.assertIn("This file may be incomplete", text)
         self.assertIn(node.data_file(damaged_file), losses[0])
         exported = self.exported_pairs()
         self.assertTrue(exported.items() <= self.pairs.items(), "a key has a value that was never written")
@@ -140,6 +145,20 @@ class Salvage(ExportTestCase):
                          [f'the value that key "{key}" had at revision R is lost' for key in missing])
         self.assertIn("saved100", missing)
         self.assertLessEqual(sum(len(self.pairs[key]) for key in missing[1:]), 256 << 10)  # One block.
+
+    def test_a_flipped_bit_in_the_wal_does_not_lose_the_later_writes(self):
+        node = self.start(1)
+        self.pairs = write_keys(node, "logged", 40)
+        node.kill()
+        wal = pathlib.Path(node.data_file("raft.db-wal"))
+        intact = wal.read_bytes()
+        first_salt = 32 + 8
+        for offset in (0, 10, 17, first_salt, intact.rindex(b"<logged004>")):
+            with self.subTest(offset):
+                wal.write_bytes(intact[:offset] + bytes([intact[offset] ^ 2]) + intact[offset + 1:])
+                losses, missing = self.salvage(node, "raft.db-wal")
+                self.assertEqual(missing, ["logged004"] if offset > first_salt else [])
+                self.assertEqual(len(losses), len(missing), losses)
 
     def test_a_flipped_bit_in_the_log_loses_only_the_entry_that_is_named(self):
         node = self.stopped_node()

@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <fcntl.h>
 #include <filesystem>
+#include <set>
 #include <sys/file.h>
 #include <system_error>
 #include <utility>
@@ -38,11 +39,12 @@ std::string wal_directory(const Options& options) {
 }
 
 // etcd creates its database before its log, also in a start that fails.
-bool has_no_keys(const std::string& database) {
+bool is_unused(const std::string& database) {
   try {
-    const cli::InputFile file(database);
-    return SnapshotFile(file.bytes(), SnapshotFile::Checksum::ignore).summary().revisions.current ==
-           Revision{1};
+    const cli::InputFile input(database);
+    const SnapshotFile file(input.bytes(), SnapshotFile::Checksum::ignore);
+    return file.summary().revisions.current == Revision{1} &&
+           file.summary().users.state.users.empty();
   } catch (const std::runtime_error&) {
     return false;
   }
@@ -53,8 +55,7 @@ void check_v2_keys(const Options& options, const RaftState& raft, Contents& cont
     return;
   }
   const std::string keys =
-      fmt::format("it has {} keys of the v2 API, such as {}",
-                  raft.v2_keys.size(),
+      fmt::format("etcd has keys of the v2 API, such as {}",
                   escape_controls(raft.v2_keys.begin()->first.substr(0, 200).erase(0, 2)));
   if (options.etcd_serves_v2) {
     contents.refusals.push_back(
@@ -80,7 +81,13 @@ void check_contents(const Options& options,
                     "alarm disarm`, and put any key",
                     name_of(data.alarms.all().front().type)));
   }
+  std::set<std::string> names;
   for (const auto& [id, member] : raft.members) {
+    if (!member.name.empty() && !names.insert(member.name).second) {
+      contents.warnings.push_back(
+          fmt::format("several members have the name {}; graftd needs another --name on each",
+                      escape_controls(member.name)));
+    }
     if (!are_valid_peer_urls(member.peer_urls)) {
       contents.refusals.push_back(fmt::format(
           "member {0:x} has no peer URL of the form http://host:port; with etcd running, run "
@@ -183,7 +190,8 @@ Contents read_contents(const Options& options, const std::string& database, bool
 
 void reject_member_directory(const Options& options) {
   std::error_code ignored;
-  if (files::exists(files::path(options.data_directory) / store::etcd::database_file, ignored)) {
+  if (files::exists(files::symlink_status(
+          files::path(options.data_directory) / store::etcd::database_file, ignored))) {
     refuse(options, "it is the subdirectory `member` of a data directory; use its parent");
   }
 }
@@ -191,7 +199,6 @@ void reject_member_directory(const Options& options) {
 std::string find_etcd_database(const Options& options, const formation::Record& record) {
   const std::string member = options.member_directory();
   const std::string database = member + "/" + store::etcd::database_file;
-  std::error_code ignored;
   const bool is_converting = record.stage == formation::Record::Stage::converting;
   const bool has_store = !is_converting && has_store_files(member);
   const bool is_unfenced = store::etcd::has_unfenced_database(member);
@@ -204,11 +211,11 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
                database,
                member));
   }
-  if (!is_unfenced && !is_converting && (has_store || files::exists(database, ignored))) {
+  if (!is_unfenced && !is_converting && (has_store || store::etcd::has_fence(member))) {
     return "";
   }
   const bool has_wal = store::etcd::has_wal(wal_directory(options));
-  if (!has_wal && !is_converting && (!is_unfenced || has_no_keys(database))) {
+  if (!has_wal && !is_converting && (!is_unfenced || is_unused(database))) {
     return "";
   }
   if (!options.policy.converts_etcd_data) {
@@ -268,7 +275,7 @@ EtcdDirectory::EtcdDirectory(const Options& options, std::string database)
                                    database_,
                                    error ? error.message() : "it is not a regular file"));
   }
-  is_in_use_ = flock(lock_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  is_in_use_ = flock(lock_.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 Contents EtcdDirectory::read_for_conversion() const {
@@ -283,19 +290,19 @@ Contents EtcdDirectory::read_for_conversion() const {
 }
 
 Contents EtcdDirectory::read() const {
-  const auto unreadable = [&](const std::string& subject, const std::exception& error) {
-    return UnreadableEtcdError(fmt::format(
+  const auto describe = [](const std::string& subject, const std::exception& error) {
+    return fmt::format(
         "{} is damaged, and was not modified: {}; start etcd, and replace this member there if it "
         "fails too",
         subject,
-        error.what()));
+        error.what());
   };
   try {
     return read_contents(options_, database_, !is_in_use_);
   } catch (const backup::CorruptFileError& error) {
-    throw unreadable("etcd's database " + database_, error);
+    throw MalformedDatabaseError(describe("etcd's database " + database_, error));
   } catch (const store::CorruptionError& error) {
-    throw unreadable("etcd's directory " + options_.member_directory(), error);
+    throw StartupError(1, describe("etcd's directory " + options_.member_directory(), error));
   }
 }
 

@@ -26,10 +26,11 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
 // do.
 std::vector<std::string> find_size_problems(const Options& options, kv::Cost size);
 
-// Thrown when etcd's files are malformed. Those of a running etcd may only seem so.
-class UnreadableEtcdError : public StartupError {
+// Thrown when etcd's database is malformed. That of a running etcd may only seem so, because etcd
+// reuses pages while they are read.
+class MalformedDatabaseError : public StartupError {
  public:
-  explicit UnreadableEtcdError(const std::string& message) : StartupError(1, message) {}
+  explicit MalformedDatabaseError(const std::string& message) : StartupError(1, message) {}
 };
 
 // The files of an etcd member. Holds etcd's lock on its database, unless etcd does.
@@ -57,7 +58,7 @@ class EtcdDirectory {
 
   // Reads all files. Unless there is a refusal or is_in_use(), also loads the data and replays the
   // log to its last entry. The data of a directory that was just restored gets a revision jump,
-  // unless it has had one. Throws UnreadableEtcdError or store::StoreError.
+  // unless it has had one. Throws StartupError or store::StoreError.
   Contents read() const;
   // Like read(), but throws StartupError if there is a refusal or is_in_use().
   Contents read_for_conversion() const;

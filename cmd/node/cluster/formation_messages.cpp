@@ -30,6 +30,7 @@ struct Facts {
   bool has_peer_etcd_data;
   bool has_same_source;
   bool is_fenced;
+  bool is_convertible;
 };
 
 // The detail can refer to the values in explain(). For a removal, it is only the reason.
@@ -164,18 +165,30 @@ constexpr Text texts[] = {
      "the same file with the same tool on every member, or on none; {undo}",
      exit_rejected},
     {Rule::inconvertible,
+     &Facts::is_convertible,
+     refusal,
+     "{directory} has the latest writes of the etcd cluster, but one of them removes this member "
+     "({undo}); start etcd on all members, put any key, and stop etcd",
+     1},
+    {Rule::inconvertible,
      &Facts::always,
      refusal,
      "{directory} has the latest writes of the etcd cluster, but cannot be converted exactly "
      "({undo}): ",
      1},
     {Rule::other_source,
+     &Facts::wants_force,
+     refusal,
+     "{peer} at {address} already runs cluster {other} on the data of this etcd cluster, so "
+     "{force} "
+     "would make a second one; remove that flag, or stop that cluster",
+     exit_rejected},
+    {Rule::other_source,
      &Facts::always,
      refusal,
      "{directory} has etcd's data, but {peer} at {address} runs cluster {other}, which was not "
      "converted from it, or has no place for this member; if that cluster is the right one, move "
-     "this "
-     "directory aside and {join}; otherwise stop that cluster",
+     "this directory aside and {join}; otherwise stop that cluster",
      exit_rejected},
     {Rule::nothing_to_force,
      &Facts::always,
@@ -263,7 +276,8 @@ Explanation template_for(const formation::Decision& decision,
                     .has_peer_etcd_data = decision.evidence.etcd.has_value(),
                     .has_same_source = view.etcd && decision.evidence.etcd &&
                                        decision.evidence.etcd->source_id == view.etcd->source_id,
-                    .is_fenced = view.etcd && view.etcd->is_fenced};
+                    .is_fenced = view.etcd && view.etcd->is_fenced,
+                    .is_convertible = view.etcd && view.etcd->is_convertible};
   const Text* text = std::ranges::find_if(
       texts, [&](const Text& row) { return row.rule == decision.rule && facts.*row.condition; });
   if (text == std::end(texts)) {

@@ -65,3 +65,22 @@ class Check(unittest.TestCase):
     def test_it_predicts_the_refusal_of_data_that_does_not_fit_on_the_disk(self):
         self.member.environment = {"GRAFTD_DISK_RESERVE": str(2 * shutil.disk_usage(self.member.directory).total)}
         self.assert_predicts_refusal("on the disk beside etcd's files")
+
+    def test_it_reports_damage_beside_a_live_etcd(self):
+        self.member.flush()
+        segment, = self.member.database.parent.parent.glob("wal/*.wal")
+        with open(segment, "r+b") as file:
+            file.seek(file.read(1 << 16).index(b"overwritten"))
+            file.write(b"O")
+        code, report = self.member.check()
+        self.assertEqual(code, 1, report)
+        self.assertIn("does not match its CRC", errors(report, "directory"))
+
+
+class Names(unittest.TestCase):
+    def test_it_warns_about_members_with_the_same_name(self):
+        cluster = self.enterContext(SwapCluster(2))
+        cluster.run(ETCD)
+        cluster.members[1].kill()
+        cluster.members[1].start_as(ETCD, "--name=m0").header()
+        self.assertRegex(cluster.members[0].check()[1], "warning .* several members have the name m0")

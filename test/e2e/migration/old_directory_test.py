@@ -128,6 +128,9 @@ class Files(unittest.TestCase):
         flags = "--discovery=http://127.0.0.1:1/token", "--discovery-srv=example.invalid"
         initial_cluster = self.cluster.initial_cluster()
         self.member.settings["initial-cluster"] = None
+        self.member.start_as(ETCD, flags[0])  # It creates its database, and then waits for the discovery.
+        wait_until("etcd's database", self.member.database.exists)
+        self.cluster.stop()
         for flag in flags:
             self.assertIn(flag.split("=")[0] + " is not supported", self.member.start_as(GRAFTD, flag).error())
         self.fill_and_stop(f"--initial-cluster={initial_cluster}")

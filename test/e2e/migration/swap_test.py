@@ -5,6 +5,7 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import unittest
 
 from harness import Cluster, run_graftd, wait_until
@@ -73,6 +74,7 @@ class ThreeMembers(unittest.TestCase):
         self.assertEqual([name for name, *_ in self.first.member_list().values()], ["m0"])
         self.assertIn("move this directory aside", self.second.error())
         self.assertIn("move this directory aside", self.third.refusal())
+        self.assertIn("would make a second one", self.third.refusal("--force-new-cluster"))
 
     def test_a_tail_that_cannot_be_converted_changes_no_member_and_the_remedy_works(self):
         with self.cluster.only_in_wal():
@@ -117,6 +119,8 @@ class OneMember(unittest.TestCase):
         for pattern in ("db.etcd", "*.snap", "*.wal"):
             for path in pathlib.Path(self.member.directory).rglob(pattern):
                 path.unlink()
+        subprocess.run(["find", self.member.directory, "-type", "d", "-empty", "-delete"], check=True)
+        self.assertRaises(OSError, shutil.copy, __file__, self.member.database)
         self.assertNotEqual(self.member.start_as(ETCD).wait_exit(), 0)
         self.assertEqual(self.cluster.run(GRAFTD).contents(), contents)
         self.assertNotIn("etcd's files remain", self.member.last_log())
@@ -163,3 +167,5 @@ class OneMember(unittest.TestCase):
         self.cluster.run(ETCD).put(b"by etcd")
         self.cluster.stop()
         self.assertIn("the data of both etcd and graftd", self.member.refusal())
+        export = run_graftd("export", self.member.directory, self.member.directory + ".db")
+        self.assertIn(b"may be newer than graftd's data", export.stderr)

@@ -202,7 +202,8 @@ void Operator::follow_refusal(Machine& machine) {
     std::ranges::for_each(members, [&](Machine* other) { world_.stop(*other); });
     run_etcd_term(world_, members);
     machine.etcd->is_convertible = true;
-  } else if (rule == Rule::other_source || (rule == Rule::no_place && machine.has_etcd_data)) {
+  } else if (rule == Rule::other_source) {
+    machine.settings.force = false;
     wipe(machine);
     machine.settings.may_create = false;
   } else if (rule == Rule::lost_data) {

@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include <csignal>
+#include <fcntl.h>
 #include <filesystem>
 #include <optional>
 #include <sys/ptrace.h>
@@ -27,7 +28,7 @@ struct EtcdMember {
 
   // Checks that etcd either starts on its data, or does not start and the data is kept aside.
   void check_data_is_kept() const {
-    const bool is_fenced = std::filesystem::is_directory(database);
+    const bool is_fenced = std::filesystem::is_symlink(database);
     CHECK(has_unfenced_database(directory.path()) == !is_fenced);
     CHECK(test::read_file_bytes(is_fenced ? fenced : database) == "etcd's data");
   }
@@ -80,7 +81,8 @@ TEST_CASE("a directory that etcd has never used is fenced too") {
   DataDirectory directory(scratch / "member");
   CHECK_FALSE(has_unfenced_database(directory.path()));
   fence(directory);
-  CHECK(std::filesystem::is_directory(directory.path_of(database_file)));
+  CHECK(has_fence(directory.path()));
+  CHECK(open(directory.path_of(database_file).c_str(), O_RDWR | O_CREAT, 0600) == -1);
   CHECK_FALSE(directory.contains(fenced_database_file));
 }
 

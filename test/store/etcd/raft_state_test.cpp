@@ -461,7 +461,7 @@ TEST_CASE("a directory counts as restored until a leader appends to its log") {
   files.add(11, member(11, "new11"));
   CHECK_FALSE(files.read().is_restored);  // A new cluster has no .snap file.
   files.write_snap_file({10, 11});
-  CHECK(files.error().starts_with("it was restored from a backup, but"));
+  CHECK(files.error().find(" was restored from a backup, but") != std::string::npos);
   files.snapshot({10, 11});
   CHECK(files.read().is_restored);
   CHECK((files.read().members == Members{{10, member(10, "new10")}, {11, member(11, "new11")}}));
