@@ -17,7 +17,7 @@ using backup::SnapshotFile;
 
 struct Flags {
   std::string write_out = "simple";
-  RestoreOptions restore{.id = "default", .initial_cluster = "default=http://localhost:2380"};
+  RestoreOptions restore{.id = "default"};
   bool skip_hash_check = false;
   bool mark_compacted = false;
   std::string unused;
@@ -100,6 +100,11 @@ int run_restore(const Flags& flags, const std::string& path) {
   if ((options.bump_revision != 0) != flags.mark_compacted) {
     throw cli::UsageError("--bump-revision and --mark-compacted require each other");
   }
+  if (options.id == "default" && options.initial_cluster.empty()) {
+    options.initial_cluster = "default=http://localhost:2380";
+    std::cerr << "warning: without --name and --initial-cluster, this directory becomes a cluster "
+                 "of its own, as in etcd; to restore several members, give each its --name\n";
+  }
   options.file = path;
   options.data_directory =
       options.data_directory.empty() ? options.id + ".etcd" : options.data_directory;
@@ -115,7 +120,7 @@ void declare_restore_flags(cli::Command& command, Flags& flags) {
   command.option("name", options.id, "the name of this member (default: default)");
   command.option("initial-cluster",
                  options.initial_cluster,
-                 "NAME=PEER-URL of each member of the restored cluster");
+                 "NAME=PEER-URL of each member (default: with --name, those of the snapshot)");
   command.flag("skip-hash-check",
                flags.skip_hash_check,
                "accept a file without a checksum, such as the db of an etcd member");

@@ -117,10 +117,17 @@ void print_text(const RestoreOptions& options,
   std::cout << "The new cluster " << result.cluster.text << " starts at revision "
             << result.revision.value
             << ". Earlier revisions are marked as compacted, so clients must read their keys "
-               "again.\nWith `graftd etcd`, restore the same file on every member, and start them "
-               "with their usual flags.\nOtherwise, start the first node with this command, adding "
-               "its usual flags (such as -certs, -haddr, -raddr and -peers):\n  graftd node -id "
-            << options.id << " " << options.data_directory << "\n";
+               "again.\n";
+  if (options.initial_cluster.empty()) {
+    std::cout
+        << "With `graftd etcd`, restore the same file on every member, and start them "
+           "with their usual flags.\nOtherwise, start the first node with this command, adding "
+           "its usual flags (such as -certs, -haddr, -raddr and -peers):\n  graftd node -id "
+        << options.id << " " << options.data_directory << "\n";
+  } else {
+    std::cout << "Restore the same file on each member in " << options.initial_cluster
+              << ", and start them with their usual flags.\n";
+  }
 }
 
 void warn_about_dropped_passwords(const std::vector<std::string>& users) {

@@ -192,19 +192,18 @@ bool Formation::is_fenced(const View& view) const {
 }
 
 // The flags may be years old, so they count only if the log is too short to list this member.
-std::vector<Endpoint> Formation::etcd_endpoints(const EtcdLog& own) const {
-  std::set<Endpoint> endpoints;
+std::vector<Endpoint> Formation::update_etcd_peers(const EtcdLog& own) {
   if (!own.members.contains(own.member_id)) {
-    std::ranges::copy(configured_endpoints(), std::inserter(endpoints, endpoints.end()));
+    std::ranges::copy(configured_endpoints(), std::inserter(etcd_peers_, etcd_peers_.end()));
   }
   for (const auto& [id, member] : etcd_members_) {
     for (const std::string& url : member.peer_urls) {
       if (id != own.member_id) {
-        endpoints.insert({address_of_url(url)});
+        etcd_peers_.insert({address_of_url(url)});
       }
     }
   }
-  return {endpoints.begin(), endpoints.end()};
+  return {etcd_peers_.begin(), etcd_peers_.end()};
 }
 
 }  // namespace graftd::formation

@@ -60,7 +60,7 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   }
   if (view.etcd) {
     etcd_members_ = etcd_members_.empty() ? view.etcd->members : etcd_members_;
-    return {.endpoints = etcd_endpoints(*view.etcd), .timeout = survey_timeout};
+    return {.endpoints = update_etcd_peers(*view.etcd), .timeout = survey_timeout};
   }
   // While it catches up, a node passes through configurations from before it was added.
   const bool is_listed = lists_store(view.configuration, view);

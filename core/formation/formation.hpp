@@ -160,7 +160,7 @@ class Formation {
   Decision compare_logs(Instant now, const View& view, Reports reports);
   Record make_conversion_record(const EtcdLog& own) const;
   bool is_fenced(const View& view) const;
-  std::vector<Endpoint> etcd_endpoints(const EtcdLog& own) const;
+  std::vector<Endpoint> update_etcd_peers(const EtcdLog& own);
 
   // member.cpp
   Decision decide_as_member(const View& view, const Reports& reports) const;
@@ -194,7 +194,8 @@ class Formation {
   std::string candidate_;
   Instant candidate_seen_at_;
   std::map<std::uint64_t, UnstartedMember> etcd_members_;  // Those of the most advanced log.
-  std::optional<Report> mixed_source_;                     // Kept, because that member exits too.
+  std::set<Endpoint> etcd_peers_;       // Those of each log that was the most advanced for a while.
+  std::optional<Report> mixed_source_;  // Kept, because that member exits too.
   std::optional<Instant> searching_since_;
   Instant surveyed_at_;
   Instant hopeful_at_;  // When waiting last had a prospect of success.

@@ -78,7 +78,7 @@ void check_contents(const Options& options,
   if (!data.alarms.all().empty() && !raft.is_restored) {
     contents.refusals.push_back(
         fmt::format("the alarm {} is active; with etcd running, remove its cause, run `etcdctl "
-                    "alarm disarm`, and put any key",
+                    "alarm disarm`, and put any key before you stop it with SIGTERM",
                     name_of(data.alarms.all().front().type)));
   }
   std::set<std::string> names;

@@ -60,6 +60,25 @@ TEST_CASE("a record with any changed or missing byte is rejected") {
   }
 }
 
+TEST_CASE("the log of a voter that has been removed leads to the member with the latest writes") {
+  const auto view_of = [](std::uint64_t id, std::uint64_t last_index, const std::string& names) {
+    EtcdLog log{.source_id = 7, .member_id = id, .last_term = {2}, .last_index = {last_index}};
+    log.is_convertible = true;
+    for (const UnstartedMember& member : listed(names)) {
+      log.members[static_cast<std::uint64_t>(member.name[0])] = member;
+    }
+    return View{.etcd = log};
+  };
+  const View own = view_of('a', 20, "ab");
+  Report removed = Formation(settings_of("b", "ab"), {}).report(view_of('b', 22, "ac"));
+  removed.candidate = "a";
+  Formation formation(settings_of("a", "ab"), {});
+  formation.begin_survey(Instant(1s), own);
+  CHECK(formation.decide(Instant(1s), own, {removed}).missing == std::vector<std::string>{"c"});
+  CHECK(formation.begin_survey(Instant(2s), own).endpoints ==
+        std::vector<Endpoint>{{"b:2380"}, {"c:2380"}});
+}
+
 TEST_CASE("a report does not reveal the hash key") {
   const Report report{
       .node = {"a"}, .cluster = {"new"}, .configuration = {.members = {}, .hash_key = {1, 2}}};
