@@ -59,6 +59,7 @@ void report_command_problem(logging::Level level,
 
 NodeId choose_node_id(const Options& options, store::DataDirectory& directory) {
   if (options.id.text.empty()) {
+    find_etcd_database(options, read_record(directory));  // Explains why etcd's data has no ID.
     return store::log::LogStore::stored_node_id(directory);
   }
   const formation::Record record = read_record(directory);

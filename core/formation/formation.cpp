@@ -165,8 +165,9 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
   } else if (action == Action::create) {
     record_.created_here = !is_restored() && !view.etcd;
     record_.has_seen_cluster = false;
-    record_.lineage.admits_any_copy =
-        is_restored() && settings_.members.size() == 1 && record_.backup_members.empty();
+    record_.lineage.admits_any_copy = is_restored() && settings_.members.size() == 1 &&
+                                      record_.backup_members.size() < 2 &&
+                                      !record_.has_chosen_members;
   } else if (action == Action::force) {
     record_.is_forcing = true;
     remember(record_.lineage.forced_from, view.cluster);

@@ -16,7 +16,7 @@ struct Lineage {
   // The backup that the cluster was restored from, or EtcdLog::source_id, or 0.
   std::uint64_t backup_id = 0;
   // A node that was restored from that backup may join without a reserved place if it is named in
-  // `admitted`, or if `admits_any_copy` is set because nothing names the cluster's members.
+  // `admitted`, or if `admits_any_copy` is set because nothing names the other members.
   std::vector<std::string> admitted{};
   bool admits_any_copy = false;
   std::vector<ClusterId> forced_from{};  // The clusters that a force has replaced, oldest first.

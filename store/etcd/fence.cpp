@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <fcntl.h>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 #include <unistd.h>
 
@@ -12,11 +13,23 @@ namespace graftd::store::etcd {
 
 namespace files = std::filesystem;
 
-constexpr const char* link_target = "db/used-by-graftd";
+constexpr const char* link_target = "used-by-graftd";
+constexpr const char* note_file = "README";
 
 bool has_fence(const std::string& member_directory) {
   std::error_code ignored;
-  return files::read_symlink(files::path(member_directory) / database_file, ignored) == link_target;
+  return files::is_directory(files::path(member_directory) / database_file, ignored);
+}
+
+std::string find_file_in_fence(const std::string& member_directory) {
+  std::error_code ignored;
+  for (const auto& file :
+       files::directory_iterator(files::path(member_directory) / database_file, ignored)) {
+    if (file.path().filename() != note_file) {
+      return file.path();
+    }
+  }
+  return "";
 }
 
 // A file that cannot be examined counts, so that reading it reports the reason.
@@ -38,14 +51,16 @@ void fence(DataDirectory& directory) {
   };
   try {
     if (!has_fence(snap.parent_path())) {
-      files::create_directories(snap);
+      files::create_directories(snap / link_target);
+      std::ofstream(snap / link_target / note_file)
+          << "Keep this. It stops etcd from starting on graftd's data.\n";
       if (files::exists(database)) {
         files::remove(directory.real_path_of(fenced_database_file));
         files::create_hard_link(database, directory.real_path_of(fenced_database_file));
         sync(snap);
       }
       files::remove(snap / "db.new");
-      files::create_symlink(link_target, snap / "db.new");
+      files::create_directory_symlink(link_target, snap / "db.new");
       files::rename(snap / "db.new", database);
     }
     sync(snap);
@@ -59,8 +74,10 @@ void fence(DataDirectory& directory) {
   }
 }
 
+// Without -T, mv would move the database into the fence.
 std::string unfence_command(const std::string& member_directory) {
-  return fmt::format("mv {0}/{1} {0}/{2}", member_directory, fenced_database_file, database_file);
+  return fmt::format(
+      "mv -T {0}/{1} {0}/{2}", member_directory, fenced_database_file, database_file);
 }
 
 }  // namespace graftd::store::etcd

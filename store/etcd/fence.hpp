@@ -5,8 +5,9 @@
 #include <string>
 
 // The fence keeps etcd from serving an empty or outdated store from a directory that graftd uses.
-// In the place of etcd's database is a symbolic link that leads through itself. Nothing can open or
-// create that file, so etcd exits when it starts, and a script that copies from or to it fails.
+// In the place of etcd's database is a symbolic link to a directory, so etcd exits when it starts,
+// and a script that copies the database as a backup fails. That directory has one file, so the
+// fence survives tools that follow links or drop empty directories.
 
 namespace graftd::store::etcd {
 
@@ -16,6 +17,10 @@ constexpr const char* fenced_database_file = "snap/db.etcd";
 
 // Returns true if the fence is up in `member_directory`.
 bool has_fence(const std::string& member_directory);
+
+// Returns the path of a file that a `cp` or `mv` to etcd's database has put into the fence, or an
+// empty string.
+std::string find_file_in_fence(const std::string& member_directory);
 
 // Returns true if `member_directory` has a database on which etcd would start.
 bool has_unfenced_database(const std::string& member_directory);

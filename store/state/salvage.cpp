@@ -284,8 +284,8 @@ class StateSalvage {
     }
     if (has_unknown_keys_ || lost_keys_.empty()) {
       on_loss_(
-          fmt::format("the state at revision {} is incomplete: keys whose names are lost may be "
-                      "missing, or have an earlier value",
+          fmt::format("the state at revision {} is incomplete: keys whose names are lost, leases, "
+                      "or the users and roles may be missing, or have an earlier value",
                       revision.value));
     }
   }

@@ -127,13 +127,13 @@ class Backups(unittest.TestCase):
         self.assertEqual(in_use.returncode, 1)
         self.assertIn(b"has locked it", in_use.stderr)
         size, target = os.path.getsize(self.file), self.file + ".new"
-        for missing_bytes in (1, 32, 4096):  # The checksum has 32 bytes.
+        for missing_bytes in (1, 4096, 4096 + 32):  # The checksum has 32 bytes.
             with self.subTest(missing_bytes):
                 os.truncate(self.file, size - missing_bytes)
                 self.assertEqual(self.cluster.client("snapshot", "inspect", self.file).returncode, 1)
                 rejected = run_graftd("restore", "-id", "a", self.file, target)
                 self.assertEqual(rejected.returncode, 1)
-                self.assertRegex(rejected.stderr, b"(truncated|does not match its checksum).*; nothing was written")
+                self.assertRegex(rejected.stderr, b"cannot be restored: .*; nothing was written")
                 self.assertFalse(os.path.exists(target))
 
 

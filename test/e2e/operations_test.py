@@ -66,7 +66,7 @@ class Operations(unittest.TestCase):
         self.assertEqual(run.returncode, 1, run.stdout)
         for message in ("error    ports      -haddr: cannot listen on "
                         f"127.0.0.1:{self.node.http_port}: Address already in use",
-                        "is this node already running?"):
+                        f"process {self.node.process.pid} has locked it"):
             self.assertIn(message, run.stdout.decode())
         self.assertEqual(files_in(self.cluster.directory), before)
 

@@ -67,7 +67,7 @@ class UntrustedFiles(unittest.TestCase):
                          struct.pack("<QHHIIIQ", 2, 1, 1, 0, 0, 0, 2))
         os.truncate(path, 1 << 30)
         for arguments in (("restore", "-id", "node0", path, self.directory / "node0"),
-                          ("client", "snapshot", "inspect", path)):
+                          ("etcdutl", "snapshot", "status", path)):
             run = run_graftd(*arguments)
             self.assertEqual(run.returncode, 1)
             self.assertIn(b"a page is referenced twice", run.stderr)

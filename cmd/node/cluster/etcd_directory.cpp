@@ -190,8 +190,7 @@ Contents read_contents(const Options& options, const std::string& database, bool
 
 void reject_member_directory(const Options& options) {
   std::error_code ignored;
-  if (files::exists(files::symlink_status(
-          files::path(options.data_directory) / store::etcd::database_file, ignored))) {
+  if (files::exists(files::path(options.data_directory) / store::etcd::database_file, ignored)) {
     refuse(options, "it is the subdirectory `member` of a data directory; use its parent");
   }
 }
@@ -202,6 +201,12 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
   const bool is_converting = record.stage == formation::Record::Stage::converting;
   const bool has_store = !is_converting && has_store_files(member);
   const bool is_unfenced = store::etcd::has_unfenced_database(member);
+  if (const std::string file = store::etcd::find_file_in_fence(member); !file.empty()) {
+    refuse(options,
+           fmt::format("{} was put in the place of etcd's database, where graftd does not read it; "
+                       "move it out, and pass it to `graftd restore` if you want its data",
+                       file));
+  }
   if (is_unfenced && has_store) {
     refuse(options,
            fmt::format(

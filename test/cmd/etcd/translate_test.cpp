@@ -194,7 +194,10 @@ TEST_CASE("a discovery flag is refused only for a directory without data") {
   const Words arguments = {"--discovery-srv=a", "--data-dir=" + scratch / "data"};
   CHECK(severities_of(arguments) == std::vector{node::Severity::error});
   std::filesystem::create_directories(scratch / "data/member/snap");
-  test::write_file_bytes(scratch / "data/member/snap/db", "");
+  test::write_file_bytes(scratch / "data/member/snap/db", "");  // Left by a failed discovery.
+  CHECK(severities_of(arguments) == std::vector{node::Severity::error});
+  std::filesystem::create_directories(scratch / "data/member/wal");
+  test::write_file_bytes(scratch / "data/member/wal/0000000000000000-0000000000000000.wal", "");
   CHECK(severities_of(arguments) == std::vector{node::Severity::warning});
 }
 

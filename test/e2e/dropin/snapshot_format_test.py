@@ -281,7 +281,8 @@ class Etcdutl(SnapshotTestCase):
         damaged.write_bytes(content + hashlib.sha256(b"other").digest())
         cases = (([snapshot], True), ([bare], False), ([bare, "--skip-hash-check"], True),
                  ([damaged], False), ([damaged, "--skip-hash-check=true"], True),
-                 ([], False), ([self.root / "missing"], False), ([snapshot, "--name=unlisted"], False),
+                 ([], False), ([self.root / "missing"], False),
+                 ([snapshot, "--name=unlisted", "--initial-cluster=default=http://localhost:2380"], False),
                  ([snapshot, "--bump-revision=1"], False), ([snapshot, "--mark-compacted"], False))
         for number, (arguments, is_accepted) in enumerate(cases):
             with self.subTest(arguments):

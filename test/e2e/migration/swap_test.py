@@ -120,7 +120,9 @@ class OneMember(unittest.TestCase):
             for path in pathlib.Path(self.member.directory).rglob(pattern):
                 path.unlink()
         subprocess.run(["find", self.member.directory, "-type", "d", "-empty", "-delete"], check=True)
-        self.assertRaises(OSError, shutil.copy, __file__, self.member.database)
+        backup = shutil.copy(__file__, self.member.database)
+        self.assertIn(f"{backup} was put in the place of etcd's database", self.member.refusal())
+        os.remove(backup)
         self.assertNotEqual(self.member.start_as(ETCD).wait_exit(), 0)
         self.assertEqual(self.cluster.run(GRAFTD).contents(), contents)
         self.assertNotIn("etcd's files remain", self.member.last_log())

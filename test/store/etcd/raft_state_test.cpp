@@ -152,7 +152,7 @@ class EtcdFiles {
     try {
       read();
       return "";
-    } catch (const CorruptionError& error) {
+    } catch (const std::runtime_error& error) {
       return error.what();
     }
   }

@@ -136,7 +136,7 @@ void check_losses_are_reported(const StoppedNode& node, const kv::StateMachine& 
     CHECK(found.digest() == node.source.state.digest());
   }
   const bool has_unnamed_losses =
-      node.reports("keys whose names are lost") || node.reports("are lost, with the writes") ||
+      node.reports("keys whose names are lost") || node.reports("the log has lost") ||
       node.reports("the latest writes may be lost") || node.reports("the log is not applied") ||
       node.reports("nothing in state.db can be read");
   Values expected = values_of(node.source.state);
