@@ -61,6 +61,7 @@ bool LocalMember::refresh() {
   }
   known_members_ = std::move(current);
   peers_.set_configuration(known_members_);
+  formation_.machine().on_configuration(view());
   return true;
 }
 

@@ -62,12 +62,7 @@ Survey Formation::begin_survey(Instant now, const View& view) {
     etcd_members_ = etcd_members_.empty() ? view.etcd->members : etcd_members_;
     return {.endpoints = update_etcd_peers(*view.etcd), .timeout = survey_timeout};
   }
-  // While it catches up, a node passes through configurations from before it was added.
-  const bool is_listed = lists_store(view.configuration, view);
-  was_listed_ = was_listed_ || is_listed;
-  if (is_listed || (known_members_.members.empty() && !is_restored())) {
-    known_members_ = view.configuration;
-  }
+  on_configuration(view);
   const bool has_doubt = !view.has_leader || is_forming(view) || view.disputed_entry ||
                          suspected_rule_ || surveys_due_ > 0;
   surveys_due_ = std::max(surveys_due_ - 1, 0);
@@ -88,6 +83,15 @@ Survey Formation::begin_survey(Instant now, const View& view) {
           .timeout = is_starting && last_rule_ == Rule::listen && !settings_.force
                          ? start_survey_timeout
                          : survey_timeout};
+}
+
+// While it catches up, a node passes through configurations from before it was added.
+void Formation::on_configuration(const View& view) {
+  const bool is_listed = lists_store(view.configuration, view);
+  was_listed_ = was_listed_ || is_listed;
+  if (is_listed || (known_members_.members.empty() && !is_restored())) {
+    known_members_ = view.configuration;
+  }
 }
 
 Decision Formation::decide(Instant now, const View& view, const std::vector<Report>& all_reports) {

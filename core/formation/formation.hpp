@@ -109,6 +109,9 @@ class Formation {
 
   const Record& record() const { return record_; }
 
+  // Reports a change of the configuration. A node can be added and removed between two surveys.
+  void on_configuration(const View& view);
+
   // Reports that an unknown node has dialed this node by name, from the peer address
   // `address`. The handshake may be forged.
   void on_dialed(const std::string& address);

@@ -116,6 +116,16 @@ class Members(unittest.TestCase):
             checks = vizor.get_json("/api/checks")
             self.assertNotEqual(checks["verdict"], "violated", checks)
 
+    def test_a_node_that_is_removed_right_after_it_joined_exits_although_the_others_are_gone(self):
+        with Cluster(3) as cluster:
+            seed, removed, remaining = cluster.start().nodes
+            cluster.client("leader", "transfer", removed.id).check_returncode()
+            seed.kill()
+            self.assertEqual(removed.request("DELETE", f"/v1/members/{seed.id}").status, 200)
+            self.assertEqual(removed.request("DELETE", f"/v1/members/{removed.id}").status, 200)
+            remaining.kill()
+            self.assertEqual(removed.process.wait(20), 0)
+
     def test_M2_a_leader_that_removes_itself_responds_and_exits(self):
         with Cluster(5) as cluster:
             cluster.start()
