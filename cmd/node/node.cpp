@@ -65,7 +65,7 @@ NodeId choose_node_id(const Options& options, store::DataDirectory& directory) {
   const formation::Record record = read_record(directory);
   if (!options.policy.prefers_stored_id || record.has_obsolete_store() ||
       record.stage == formation::Record::Stage::restoring ||
-      !store::log::LogStore::exists(directory)) {
+      !directory.contains("identity")) {  // A first start writes that file after the log.
     return options.id;
   }
   NodeId stored = store::log::LogStore::stored_node_id(directory);

@@ -60,7 +60,7 @@ def run_one(test):
         outcome = "skipped: " + result.skipped[0][1]
     if result.failures or result.errors:
         outcome = "FAILED"
-        text = "\n".join(trace for _, trace in result.failures + result.errors)
+        text = "\n".join(f"{case}\n{trace}" for case, trace in result.failures + result.errors)
     print(f"{outcome:8} {short_name(test)} ({time.monotonic() - begin:.1f} s)\n{text}", end="",
           flush=True)
     return outcome, text

@@ -74,7 +74,7 @@ class Client:
         errors = []
 
         def succeeds():
-            assert self.member.alive(), f"{self.member} exited with {self.member.process.returncode}"
+            assert self.member.alive(), f"{self.member} has exited: {self.member.last_log()[-2000:]}"
             try:
                 return [self.attempt(path, **body)]  # The response may be empty.
             except (Rejected, OSError) as error:
