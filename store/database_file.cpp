@@ -8,6 +8,7 @@ namespace graftd::store {
 
 void create_database(DataDirectory& directory,
                      const std::string& name,
+                     Journal journal,
                      const std::function<void(Database&)>& initialize) {
   const std::string temp_name = name + ".new";
   for (const char* suffix : {"", "-wal", "-journal"}) {
@@ -15,23 +16,32 @@ void create_database(DataDirectory& directory,
   }
   directory.create_empty(temp_name);
   try {
-    Database database(directory.real_path_of(temp_name), Database::OpenMode::create);
+    Database database(directory.real_path_of(temp_name), journal);
     initialize(database);
     database.checkpoint_and_truncate_wal();
   } catch (const SqliteError& error) {
-    throw StoreError(
+    const std::string message =
         fmt::format("cannot write {}: {}; free space or repair the disk, and start again",
                     directory.path_of(temp_name),
-                    error.what()));
+                    error.what());
+    if (error.is_no_space()) {
+      throw NoSpaceError(message);
+    }
+    throw StoreError(message);
   }
-  directory.remove(temp_name + "-wal");
-  directory.remove(name + "-wal");
+  for (const char* suffix : {"-wal", "-journal"}) {
+    directory.remove(temp_name + suffix);
+    directory.remove(name + suffix);
+  }
   directory.rename(temp_name, name);
 }
 
-bool has_valid_header(std::string_view header) {
+// https://www.sqlite.org/fileformat2.html#the_database_header
+bool has_valid_header(std::string_view header, Journal journal) {
+  const char version = journal == Journal::wal ? 2 : 1;
   return header.size() == 100 && header.starts_with(std::string_view("SQLite format 3\0", 16)) &&
-         header.substr(16, 4) == std::string_view("\x10\x00\x02\x02", 4);
+         header.substr(16, 4) ==
+             std::string{static_cast<char>(page_bytes(journal) >> 8), 0, version, version};
 }
 
 void with_read_errors_translated(

@@ -13,15 +13,16 @@ namespace graftd::store {
 
 // Creates the database file `name` in `directory` and calls `initialize` to fill it. The database
 // is built under a temporary name and renamed last, so after a crash it is either complete or
-// absent. Durable on return. Throws StoreError.
+// absent. Durable on return. Throws StoreError or, if the disk is full, NoSpaceError.
 void create_database(DataDirectory& directory,
                      const std::string& name,
+                     Journal journal,
                      const std::function<void(Database&)>& initialize);
 
 // Returns true if `header`, the first 100 bytes of a file, is the header of a SQLite database as
-// graftd creates them (4 KiB pages, WAL mode). Check this before opening a file, because SQLite
+// graftd creates them with `journal`. Check this before opening a file, because SQLite
 // treats an empty file as a new database.
-bool has_valid_header(std::string_view header);
+bool has_valid_header(std::string_view header, Journal journal);
 
 // Runs `read`, which reads the database file `name`, and converts its storage exceptions into a
 // StoreError for the operator. If the error indicates corruption, calls `on_corruption` with a text

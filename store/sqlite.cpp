@@ -13,8 +13,7 @@ namespace graftd::store {
 
 namespace {
 
-constexpr std::uint64_t page_bytes = 4096;
-constexpr const char* journal_size_limit = "33554432";
+constexpr const char* journal_size_limit = "67108864";
 // The result code for a setting that does not take effect. SQLITE_ERROR would count as corruption.
 constexpr int unsupported_setting = SQLITE_CANTOPEN;
 
@@ -90,7 +89,7 @@ bool SqliteError::is_no_space() const {
 
 void Database::Close::operator()(sqlite3* handle) const { sqlite3_close_v2(handle); }
 
-Database::Database(const std::string& path, OpenMode mode, const char* vfs) {
+Database::Database(const std::string& path, Journal journal, const char* vfs) {
   constexpr int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOFOLLOW | SQLITE_OPEN_NOMUTEX |
                         SQLITE_OPEN_EXRESCODE | SQLITE_OPEN_PRIVATECACHE;
   sqlite3* handle = nullptr;
@@ -99,32 +98,38 @@ Database::Database(const std::string& path, OpenMode mode, const char* vfs) {
   if (code != SQLITE_OK) {
     throw_sqlite_error(handle, code);
   }
-  enable_option(SQLITE_DBCONFIG_DEFENSIVE, "defensive");
-  enable_option(SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, "no_ckpt_on_close");
+  set_option(SQLITE_DBCONFIG_DEFENSIVE, "defensive", true);
+  set_option(SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, "no_ckpt_on_close", true);
   sqlite3_wal_hook(handle, on_wal_commit, wal_pages_.get());
   set_pragma("trusted_schema", "OFF", "0");
-  // Debian's SQLite overwrites deleted data by default. Each page of a compacted entry or an old
-  // value would be written two more times, to the WAL and to the database file.
+  // Debian's SQLite overwrites deleted data by default. Each page of an old value would be
+  // written two more times, to the journal and to the database file.
   set_pragma("secure_delete", "OFF", "0");
   set_pragma("cell_size_check", "ON", "1");
   set_pragma("mmap_size", "0", "0");
   set_pragma("temp_store", "MEMORY", "2");
-  const std::string page_size = std::to_string(page_bytes);
+  const std::string page_size = std::to_string(page_bytes(journal));
   set_pragma("page_size", page_size.c_str(), page_size);
   set_pragma("locking_mode", "EXCLUSIVE", "exclusive");
-  if (mode == OpenMode::create) {
-    set_pragma("auto_vacuum", "INCREMENTAL", "2");
-  }
-  set_pragma("journal_mode", "WAL", "wal");
+  const char* journal_mode = journal == Journal::wal ? "wal" : "truncate";
+  set_pragma("journal_mode", journal_mode, journal_mode);
   set_pragma("synchronous", "FULL", "2");
   // A large transaction enlarges the WAL. This limit shrinks the file again when the WAL restarts.
   set_pragma("journal_size_limit", journal_size_limit, journal_size_limit);
 }
 
-void Database::enable_option(int option, const char* name) {
+// https://www.sqlite.org/c3ref/c_dbconfig_defensive.html#sqlitedbconfigresetdatabase
+void Database::clear() {
+  query_integer("SELECT count(*) FROM sqlite_schema");  // Keeps the journal mode.
+  set_option(SQLITE_DBCONFIG_RESET_DATABASE, "reset_database", true);
+  execute("VACUUM");
+  set_option(SQLITE_DBCONFIG_RESET_DATABASE, "reset_database", false);
+}
+
+void Database::set_option(int option, const char* name, bool is_enabled) {
   int actual = 0;
-  const int code = sqlite3_db_config(handle(), option, 1, &actual);
-  if (code != SQLITE_OK || actual != 1) {
+  const int code = sqlite3_db_config(handle(), option, is_enabled ? 1 : 0, &actual);
+  if (code != SQLITE_OK || (actual != 0) != is_enabled) {
     throw SqliteError(unsupported_setting, std::string("SQLite does not support ") + name);
   }
 }

@@ -45,26 +45,35 @@ struct Blob {
   std::string_view bytes;
 };
 
-// An exclusive connection to a SQLite database in WAL mode. Every commit is fsynced and survives a
-// power failure. There are no automatic checkpoints, not even on close; the owner calls
-// checkpoint().
+// How a database makes its transactions atomic.
+enum class Journal : std::uint8_t {
+  // A commit takes one fsync. Its pages are written a second time by the next checkpoint.
+  wal,
+  // A commit takes four fsyncs. Pages that were free before it are written only once.
+  rollback,
+};
+
+// Returns the page size of graftd's databases with that journal. Larger pages need fewer system
+// calls, but make each commit write more.
+constexpr std::size_t page_bytes(Journal journal) { return journal == Journal::wal ? 4096 : 16384; }
+
+// An exclusive connection to a SQLite database. Every commit is fsynced and survives a power
+// failure. There are no automatic checkpoints, not even on close; the owner calls checkpoint().
 //
-// Opening an existing database, reading it and closing it change neither the file nor its WAL, so a
-// database that turns out to be corrupt stays as it was found. Methods throw SqliteError on
-// failure. Only one thread at a time may use the connection.
+// Opening an existing database, reading it and closing it change no file, except that SQLite rolls
+// back an interrupted transaction of Journal::rollback. Methods throw SqliteError on failure. Only
+// one thread at a time may use the connection.
 class Database {
  public:
-  // Whether the file to open holds an `existing` database, or is an empty file in which to `create`
-  // one. A new database is set up for incremental vacuum, so that it can shrink later.
-  enum class OpenMode : std::uint8_t { existing, create };
-
-  // Opens the file at `path`, which must exist even with OpenMode::create, so that the caller
+  // Opens the file at `path`, which must exist even for a new database, so that the caller
   // controls its permissions. `path` must not contain symbolic links. `vfs` is the name of a
   // registered SQLite VFS, or null for the default. Throws SqliteError, also if a setting does not
   // take effect.
-  explicit Database(const std::string& path,
-                    OpenMode mode = OpenMode::existing,
-                    const char* vfs = nullptr);
+  Database(const std::string& path, Journal journal, const char* vfs = nullptr);
+
+  // Deletes all tables in constant time. The next checkpoint copies none of their pages. After an
+  // error, the connection must be closed.
+  void clear();
 
   // Executes one or more SQL statements without parameters and discards any result rows.
   void execute(const std::string& sql);
@@ -101,7 +110,7 @@ class Database {
     void operator()(sqlite3* handle) const;
   };
 
-  void enable_option(int option, const char* name);
+  void set_option(int option, const char* name, bool is_enabled);
   // Sets a pragma and throws SqliteError unless reading it back yields `expected`.
   void set_pragma(const char* pragma, const char* value, std::string_view expected);
   void checkpoint_in_mode(int mode);

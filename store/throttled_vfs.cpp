@@ -8,7 +8,6 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
-#include <string>
 #include <thread>
 
 namespace graftd::store {
@@ -71,49 +70,7 @@ class ThrottledFile : public FileShim {
   std::int64_t written_bytes_ = 0;  // Since the last sync that SQLite itself requested.
 };
 
-// Also combines the writes to a WAL, of which SQLite makes two per page. A full buffer ends at a
-// multiple of `sync_step_bytes`, so that no page of the file is written by two consecutive steps.
-class ThrottledWal : public ThrottledFile {
- public:
-  using ThrottledFile::ThrottledFile;
-
-  int write(std::string_view bytes, std::int64_t offset) override {
-    if (offset != offset_ + std::ssize(buffer_)) {
-      if (const int code = flush(); code != SQLITE_OK) {
-        return code;
-      }
-      offset_ = offset;
-    }
-    while (!bytes.empty()) {
-      const auto room = static_cast<std::size_t>(sync_step_bytes -
-                                                 (offset_ + std::ssize(buffer_)) % sync_step_bytes);
-      const std::string_view part = bytes.substr(0, room);
-      bytes.remove_prefix(part.size());
-      buffer_ += part;
-      if (const int code = part.size() == room ? flush() : SQLITE_OK; code != SQLITE_OK) {
-        return code;
-      }
-    }
-    return SQLITE_OK;
-  }
-
-  // A failed write is discarded and not retried, because its transaction fails too.
-  int flush() override {
-    const int code = buffer_.empty() ? SQLITE_OK : ThrottledFile::write(buffer_, offset_);
-    offset_ += std::ssize(buffer_);
-    buffer_.clear();
-    return code;
-  }
-
- private:
-  std::string buffer_;
-  std::int64_t offset_ = 0;
-};
-
-std::unique_ptr<FileShim> make_throttled_shim(sqlite3_file& real, bool is_wal) {
-  if (is_wal) {
-    return std::make_unique<ThrottledWal>(real);
-  }
+std::unique_ptr<FileShim> make_throttled_shim(sqlite3_file& real, bool /*is_wal*/) {
   return std::make_unique<ThrottledFile>(real);
 }
 

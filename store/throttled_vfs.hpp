@@ -6,8 +6,7 @@ namespace graftd::store {
 
 // Returns the name of a SQLite VFS that wraps the default one and fsyncs a file after every
 // `sync_step_bytes` written, instead of only at the end. The step grows during a very large write.
-// Contiguous writes to a WAL are combined, as in coalescing_vfs(). Pass the name to the Database
-// constructor. The first call registers the VFS.
+// Pass the name to the Database constructor. The first call registers the VFS.
 //
 // One large fsync of a snapshot would fill the disk's queue and delay the fsyncs of the Raft log,
 // for which clients wait. With small steps, the log waits for one step at most. Additional fsyncs

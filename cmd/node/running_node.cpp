@@ -202,7 +202,7 @@ LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
   return {.try_write = [this](const raft::LogWrite& write) { return log_store_.try_write(write); },
           .check_space = make_space_checker(
               options_.member_directory(), options_.replica.disk_reserve, on_space),
-          .run_maintenance = [this] { log_store_.maybe_checkpoint(); }};
+          .run_maintenance = [this] { log_store_.run_maintenance(); }};
 }
 
 replica::Callbacks RunningNode::replica_callbacks() {

@@ -12,6 +12,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <exception>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,7 +23,7 @@ namespace graftd::store::log {
 namespace {
 
 constexpr std::size_t identity_file_bytes_max = 4096;
-// Far above the real size of a WAL, which is about 4 MiB plus one batch.
+// Far above the real size of a WAL, which is at most 128 MiB plus one batch.
 constexpr std::size_t wal_bytes_max = std::size_t{1} << 30;
 
 [[noreturn]] void throw_corruption(const DataDirectory& directory,
@@ -55,96 +57,160 @@ void check_node_id(const DataDirectory& directory, const NodeId& stored, const N
   }
 }
 
-// Runs before SQLite opens raft.db. SQLite would treat an empty file as a new database and delete
+// Runs before SQLite opens the file. SQLite would treat an empty file as a new database and delete
 // the WAL, and would roll another program's journal back into the file.
-void check_main_file(const DataDirectory& directory) {
-  const auto header = directory.read("raft.db", 100);
+void check_main_file(const DataDirectory& directory, const std::string& name) {
+  const auto header = directory.read(name, 100);
   if (!header) {
-    throw_corruption(directory, "raft.db", "is missing");
+    throw_corruption(directory, name, "is missing");
   }
-  if (!has_valid_header(*header)) {
-    throw_corruption(directory, "raft.db", "is damaged: invalid database header");
+  if (!has_valid_header(*header, Journal::wal)) {
+    throw_corruption(directory, name, "is damaged: invalid database header");
   }
-  if (directory.contains("raft.db-journal")) {
+  if (directory.contains(name + "-journal")) {
     throw_corruption(directory,
-                     "raft.db-journal",
-                     "was not created by graftd: another program wrote to raft.db");
+                     name + "-journal",
+                     "was not created by graftd: another program wrote to " + name);
   }
 }
 
-// Throws StoreError if the WAL is corrupt, or if it is missing or empty after a crash.
-void check_wal(const DataDirectory& directory,
-               const std::string& wal,
-               const IdentityFile& identity_file) {
-  if (!is_unused_wal(wal)) {
-    if (const auto corruption = find_wal_corruption(wal)) {
-      throw_corruption(directory, "raft.db-wal", "is damaged: " + *corruption);
-    }
-  } else if (!identity_file.clean_shutdown) {
+// Returns the contents of the WAL of a segment that may be needed. Throws StoreError if it is
+// corrupt.
+std::string read_wal(const DataDirectory& directory, const std::string& name, bool has_started) {
+  std::string wal = directory.read(name, wal_bytes_max).value_or("");
+  if (const auto corruption = find_wal_corruption(wal);
+      corruption && has_started && !is_unused_wal(wal)) {
+    throw_corruption(directory, name, "is damaged: " + *corruption);
+  }
+  return wal;
+}
+
+void read_segment(const DataDirectory& directory,
+                  std::uint64_t number,
+                  const std::function<void()>& read) {
+  const std::string name = segment_file(number);
+  with_read_errors_translated(directory, name, read, [&](const std::string& problem) {
+    throw_corruption(directory, name, problem);
+  });
+}
+
+// Like open_segment(), but first verifies the WAL.
+std::unique_ptr<Segment> open_stored_segment(const DataDirectory& directory,
+                                             const IdentityFile& identity_file,
+                                             std::uint64_t number) {
+  const std::string name = segment_file(number);
+  check_main_file(directory, name);
+  const bool has_started = identity_file.identity.incarnation.value > 0;
+  const std::string wal = read_wal(directory, name + "-wal", has_started);
+  if (is_unused_wal(wal) && has_started && !identity_file.clean_shutdown &&
+      number == identity_file.segment) {
     throw_corruption(
         directory,
-        "raft.db-wal",
+        name + "-wal",
         "is missing or empty, but the node did not shut down cleanly and this file held its "
-        "latest writes (other programs that open raft.db delete it)");
+        "latest writes (other programs that open " +
+            name + " delete it)");
   }
+  std::unique_ptr<Segment> segment = open_segment(directory, number);
+  segment->wal_is_torn = !is_unused_wal(wal) && lacks_complete_transaction(wal);
+  return segment;
+}
+
+// A crash may have left the other file in any state, so its problems count only if it is needed.
+// It has the next segment if the `identity` file was not updated yet.
+void read_log(const DataDirectory& directory, const IdentityFile& identity_file, VerifiedLog& log) {
+  log.current = open_stored_segment(directory, identity_file, identity_file.segment);
+  std::exception_ptr previous_error;
+  try {
+    log.previous = open_stored_segment(directory, identity_file, identity_file.segment + 1);
+    if (log.previous->row.segment > log.current->row.segment) {
+      std::swap(log.current, log.previous);
+    }
+  } catch (const StoreError&) {
+    previous_error = std::current_exception();
+  }
+  PreparedStatements& current = log.current->statements;
+  const HardStateRow& row = log.current->row;
+  const auto read_up_to = [&](Segment& segment, Index end, Index last) {
+    read_entries(segment.statements, end, log.recovered);
+    if (const Index found = last_position(log.recovered).index; found != last) {
+      throw CorruptionError(fmt::format(
+          "the log ends with entry {}, but was written up to entry {}", found.value, last.value));
+    }
+    check_page_integrity(segment.database);
+  };
+  log.recovered.hard_state = row.hard_state;
+  read_segment(directory, row.segment, [&] {
+    log.identity = read_identity(current.read_identity);
+    log.recovered.base = read_base(current.read_base);
+    current.read_first_index.bind(log.recovered.base.index.value, row.end.index.value + 1).step();
+    log.first_in_current = {current.read_first_index.integer(0)};
+    current.read_first_index.reset();
+  });
+  if (row.segment > 0 && log.first_in_current > log.recovered.base.index.next()) {
+    if (previous_error) {
+      std::rethrow_exception(previous_error);
+    }
+    read_segment(directory, row.segment - 1, [&] {
+      read_up_to(*log.previous, log.first_in_current, log.first_in_current.prev());
+    });
+  } else {
+    log.previous.reset();
+  }
+  read_segment(directory, row.segment, [&] {
+    read_up_to(*log.current, {std::numeric_limits<std::int64_t>::max()}, row.end.index);
+    if (last_position(log.recovered) != row.end) {
+      throw CorruptionError("the last entry is not the one that was written");
+    }
+  });
 }
 
 void check_against_identity_file(const DataDirectory& directory,
                                  VerifiedLog& log,
                                  const IdentityFile& identity_file) {
-  const raft::Identity& stored = log.stored.identity;
+  const raft::Identity& stored = log.identity;
   const raft::Identity& expected = identity_file.identity;
+  const std::string name = segment_file(log.current->row.segment);
   const bool is_other_cluster =
       !expected.cluster.text.empty() && stored.cluster != expected.cluster;
   if (stored.storage_id != expected.storage_id || stored.node != expected.node ||
       is_other_cluster) {
-    throw_corruption(directory, "raft.db", "comes from another data directory");
+    throw_corruption(directory, name, "comes from another data directory");
   }
   if (stored.incarnation < expected.incarnation) {
     throw_corruption(directory,
-                     "raft.db",
+                     name,
                      fmt::format("is an old copy: its incarnation is {}, but the directory's is {}",
                                  stored.incarnation.value,
                                  expected.incarnation.value));
   }
+  if (log.current->row.segment < identity_file.segment) {
+    throw_corruption(directory,
+                     segment_file(identity_file.segment),
+                     "is an old copy: it has an earlier segment of the log");
+  }
   if (identity_file.clean_shutdown && identity_file.rows_digest &&
-      compute_rows_digest(log.database) != *identity_file.rows_digest) {
+      compute_rows_digest(log.current->database) != *identity_file.rows_digest) {
     throw_corruption(
         directory,
-        "raft.db",
+        name,
         "is an old copy: its term, vote or log differ from those recorded at shutdown");
   }
 }
 
-std::unique_ptr<VerifiedLog> open_database(const DataDirectory& directory) {
-  std::unique_ptr<VerifiedLog> log;
-  with_read_errors_translated(
-      directory,
-      "raft.db",
-      [&] {
-        Database database(
-            directory.real_path_of("raft.db"), Database::OpenMode::existing, coalescing_vfs());
-        check_format(database);
-        log = std::make_unique<VerifiedLog>(std::move(database));
-        log->stored = read_log(log->statements);
-        check_page_integrity(log->database);
-      },
-      [&](const std::string& problem) { throw_corruption(directory, "raft.db", problem); });
-  return log;
-}
-
 }  // namespace
 
-Position last_position(const raft::RecoveredLog& recovered) {
-  return recovered.entries.empty() ? recovered.base : position_of(recovered.entries.back());
-}
-
-void create_log_database(DataDirectory& directory,
-                         const raft::Identity& identity,
-                         const raft::RecoveredLog& initial) {
-  create_database(directory, "raft.db", [&](Database& database) {
-    create_tables(database, identity, initial);
+std::unique_ptr<Segment> open_segment(const DataDirectory& directory, std::uint64_t number) {
+  std::unique_ptr<Segment> segment;
+  read_segment(directory, number, [&] {
+    Database database(directory.real_path_of(segment_file(number)), Journal::wal, coalescing_vfs());
+    check_format(database);
+    segment = std::make_unique<Segment>(std::move(database));
+    if (segment->row.segment != 0 && segment_file(segment->row.segment) != segment_file(number)) {
+      throw CorruptionError("it is a copy of " + segment_file(segment->row.segment));
+    }
   });
+  return segment;
 }
 
 NodeId read_node_id(const DataDirectory& directory) {
@@ -164,22 +230,16 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
   if (identity_file) {
     check_node_id(directory, identity_file->identity.node, expected_node);
   }
-  check_main_file(directory);
-  const bool has_started = identity_file && identity_file->identity.incarnation.value > 0;
-  const std::string wal = directory.read("raft.db-wal", wal_bytes_max).value_or("");
-  if (has_started) {
-    check_wal(directory, wal, *identity_file);
-  }
-  std::unique_ptr<VerifiedLog> log = open_database(directory);
-  log->wal_is_torn = !is_unused_wal(wal) && lacks_complete_transaction(wal);
-  check_node_id(directory, log->stored.identity.node, expected_node);
+  auto log = std::make_unique<VerifiedLog>();
+  read_log(directory, identity_file.value_or(IdentityFile{}), *log);
+  check_node_id(directory, log->identity.node, expected_node);
   if (identity_file) {
     check_against_identity_file(directory, *log, *identity_file);
-  } else if (log->stored.identity.incarnation.value > 0) {
+  } else if (log->identity.incarnation.value > 0) {
     throw_corruption(directory, "identity", "is missing although raft.db exists");
   }
   log->is_first_start = !identity_file;
-  log->stored.recovered.peer_incarnations = read_incarnations_file(directory, log->stored.identity);
+  log->recovered.peer_incarnations = read_incarnations_file(directory, log->identity);
   return log;
 }
 
@@ -188,42 +248,40 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
 // SQLite does not restart a WAL that has no complete transaction, so such a WAL is truncated
 // instead, with the same steps as in a clean shutdown.
 void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous) {
-  raft::Identity& identity = log.stored.identity;
+  raft::Identity& identity = log.identity;
+  Segment& segment = *log.current;
   if (log.is_first_start) {
-    write_identity_file(directory, {.identity = identity, .clean_shutdown = false});
+    write_identity_file(directory, log, false);
   }
   try {
-    log.database.checkpoint();
-    if (log.wal_is_torn) {
-      write_identity_file(directory,
-                          {.identity = identity,
-                           .clean_shutdown = true,
-                           .rows_digest = compute_rows_digest(log.database)});
-      log.database.checkpoint_and_truncate_wal();
+    segment.database.checkpoint();
+    if (segment.wal_is_torn) {
+      write_identity_file(directory, log, true);
+      segment.database.checkpoint_and_truncate_wal();
     }
     identity.incarnation = std::max(identity.incarnation, min_previous).next();
     identity.incarnations.insert(identity.incarnations.begin(), identity.incarnation);
     identity.incarnations.resize(
         std::min(identity.incarnations.size(), raft::incarnation_history_max));
-    const raft::RecoveredLog& recovered = log.stored.recovered;
-    Transaction transaction(log.database);
-    rewrite_metadata_rows(log.statements,
-                          identity,
-                          {.hard_state = recovered.hard_state, .end = last_position(recovered)},
-                          recovered.base);
+    Transaction transaction(segment.database);
+    rewrite_metadata_rows(segment.statements, identity, segment.row, log.recovered.base);
     transaction.commit();
-    write_incarnations_file(directory, identity, recovered.peer_incarnations);
+    write_incarnations_file(directory, identity, log.recovered.peer_incarnations);
   } catch (const SqliteError& error) {
     throw StoreError(
         fmt::format("cannot write {}: {}; free space or repair the disk, and start again",
-                    directory.path_of("raft.db"),
+                    directory.path_of(segment_file(segment.row.segment)),
                     error.what()));
   }
-  write_identity_file(directory, {.identity = identity, .clean_shutdown = false});
+  write_identity_file(directory, log, false);
 }
 
-void write_identity_file(DataDirectory& directory, const IdentityFile& identity_file) {
-  directory.replace("identity", encode_identity_file(identity_file));
+void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown) {
+  IdentityFile file{log.identity, log.current->row.segment, clean_shutdown};
+  if (clean_shutdown) {
+    file.rows_digest = compute_rows_digest(log.current->database);
+  }
+  directory.replace("identity", encode_identity_file(file));
 }
 
 namespace {
@@ -262,6 +320,7 @@ std::string encode_identity_file(const IdentityFile& identity_file) {
   text += fmt::format("node {}\n", identity.node.text);
   text += fmt::format("directory {}\n", identity.storage_id.value);
   text += fmt::format("incarnation {}\n", identity.incarnation.value);
+  text += fmt::format("segment {}\n", identity_file.segment);
   text += fmt::format("stopped {}\n", identity_file.clean_shutdown ? 1 : 0);
   if (identity_file.rows_digest) {
     text += fmt::format("rows {}\n", identity_file.rows_digest->value);
@@ -279,13 +338,14 @@ std::optional<IdentityFile> decode_identity_file(std::string_view bytes) {
   const std::string_view node = consume_field(input, "node");
   const auto storage_id = parse_uint64(consume_field(input, "directory"));
   const auto incarnation = parse_uint64(consume_field(input, "incarnation"));
+  const auto segment = parse_uint64(consume_field(input, "segment"));
   const auto clean_shutdown = parse_uint64(consume_field(input, "stopped"));
   const bool has_rows_digest = input.starts_with("rows ");
   const auto rows_digest =
       has_rows_digest ? parse_uint64(consume_field(input, "rows")) : std::nullopt;
   const Digest checksum = digest_of(bytes.substr(0, bytes.size() - input.size()));
   const auto stored_checksum = parse_uint64(consume_field(input, "sum"));
-  if (!storage_id || !incarnation || !clean_shutdown ||
+  if (!storage_id || !incarnation || !segment || !clean_shutdown ||
       has_rows_digest != rows_digest.has_value() || stored_checksum != checksum.value ||
       !input.empty()) {
     return std::nullopt;
@@ -295,6 +355,7 @@ std::optional<IdentityFile> decode_identity_file(std::string_view bytes) {
                    .node = {std::string(node)},
                    .storage_id = {*storage_id},
                    .incarnation = {*incarnation}},
+      .segment = *segment,
       .clean_shutdown = *clean_shutdown == 1,
       .rows_digest = rows_digest ? std::optional(Digest{*rows_digest}) : std::nullopt};
 }

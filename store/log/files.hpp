@@ -12,21 +12,26 @@
 #include <string_view>
 #include <utility>
 
-// Creation and startup verification of raft.db, its WAL and the `identity` file. LogStore (log.hpp)
-// is the interface for other modules.
+// Creation and startup verification of the log's segments, their WALs and the `identity` file.
+// LogStore (log.hpp) is the interface for other modules.
 
 namespace graftd::store::log {
 
-// The contents of the text file `identity` in the data directory. The file is written after raft.db
-// at every start and clean shutdown. Comparing the two reveals a raft.db that is missing, outdated
-// or from another directory, and a missing WAL that was still needed.
+// Returns the name of the file that holds the segment with that number.
+inline std::string segment_file(std::uint64_t segment) {
+  return segment % 2 == 0 ? "raft.db" : "raft2.db";
+}
+
+// The contents of the text file `identity` in the data directory. The file is written after the
+// log at every start, change of segment and clean shutdown. Comparing the two reveals a segment
+// that is missing, outdated or from another directory, and a missing WAL that was still needed.
 struct IdentityFile {
   // Only the cluster, node, storage ID and incarnation are stored.
   raft::Identity identity;
-  // True if the node shut down cleanly. Then raft.db is complete and its WAL is not needed.
+  std::uint64_t segment = 0;  // The number of the current segment.
+  // True if the node shut down cleanly. Then no WAL is needed.
   bool clean_shutdown = false;
-  // The result of compute_rows_digest() at the clean shutdown. Absent while the node runs, and in
-  // files written by older versions.
+  // The result of compute_rows_digest() at the clean shutdown. Absent while the node runs.
   std::optional<Digest> rows_digest{};
 };
 
@@ -37,53 +42,55 @@ std::string encode_identity_file(const IdentityFile& identity_file);
 // format version or does not match its checksum.
 std::optional<IdentityFile> decode_identity_file(std::string_view bytes);
 
-// Returns the position of the last entry of the log `recovered`. If the log has no entries, returns
-// its base: the position of the last compacted entry, or all zeros if there is none.
-Position last_position(const raft::RecoveredLog& recovered);
+// An open database of the log. It cannot be moved, because `statements` refers to `database`.
+struct Segment {
+  explicit Segment(Database opened) : database(std::move(opened)) {}
 
-// An open raft.db that has passed the startup checks, together with its contents; the result of
-// open_and_verify_log(). It cannot be copied or moved, because `statements` refers to `database`.
-struct VerifiedLog {
-  // Takes ownership of the open raft.db. It verifies nothing; open_and_verify_log() does that.
-  explicit VerifiedLog(Database opened) : database(std::move(opened)) {}
-
-  VerifiedLog(const VerifiedLog&) = delete;
-  VerifiedLog& operator=(const VerifiedLog&) = delete;
+  Segment(const Segment&) = delete;
+  Segment& operator=(const Segment&) = delete;
 
   Database database;
   PreparedStatements statements{database};
-  StoredLog stored;
-  bool is_first_start = false;  // True if the `identity` file does not exist yet.
-  // True if the WAL has data but no complete transaction, because a crash interrupted the first
+  HardStateRow row = read_hard_state(statements.read_hard_state);
+  // True if the WAL had data but no complete transaction, because a crash interrupted the first
   // one.
   bool wal_is_torn = false;
 };
 
-// Creates raft.db with `identity` and the term, vote, start position and entries of `initial`.
-// Durable on return; after a crash the file is either complete or absent. Throws StoreError.
-void create_log_database(DataDirectory& directory,
-                         const raft::Identity& identity,
-                         const raft::RecoveredLog& initial);
+// A log that has passed the startup checks, together with its contents.
+struct VerifiedLog {
+  std::unique_ptr<Segment> current;
+  std::unique_ptr<Segment> previous;  // May be null if all its entries are compacted.
+  Index first_in_current;  // The entries before this one are in `previous`, or are compacted.
+  raft::Identity identity;
+  raft::RecoveredLog recovered;
+  bool is_first_start = false;  // True if the `identity` file does not exist yet.
+};
+
+// Opens the file of the segment with that number, and verifies its format and its hard state.
+// Changes no file. Throws StoreError.
+std::unique_ptr<Segment> open_segment(const DataDirectory& directory, std::uint64_t number);
 
 // Returns the ID of the node that owns `directory`, according to its `identity` file. Throws
 // StoreError if that file is missing or corrupt.
 NodeId read_node_id(const DataDirectory& directory);
 
-// Opens raft.db, reads the whole log, and verifies it together with the WAL, the `identity` file
+// Reads the whole log, and verifies it together with the WALs, the `identity` file
 // (the directory's owner) and the `incarnations` file (the recent process starts). Changes no file.
 // Throws StoreError at the first problem, or if the directory does not belong to `expected_node`.
 std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
                                                  const NodeId& expected_node);
 
 // Records a new start of the node by setting its incarnation (start counter) to
-// max(stored value, `min_previous`) + 1. Updates `log`, then raft.db, the `incarnations` file and
-// the `identity` file, in that order. Throws StoreError if a write fails.
+// max(stored value, `min_previous`) + 1. Updates `log`, then the current segment, the
+// `incarnations` file and the `identity` file, in that order. Throws StoreError if a write fails.
 //
 // The incarnation is 0 until the first call, which distinguishes a directory that has never been
 // started from one that has lost files.
 void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous);
 
-// Atomically replaces the `identity` file in `directory`. Durable on return. Throws StoreError.
-void write_identity_file(DataDirectory& directory, const IdentityFile& identity_file);
+// Atomically replaces the `identity` file with one that describes `log`. With `clean_shutdown`,
+// the current segment must have been checkpointed. Durable on return. Throws StoreError.
+void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown);
 
 }  // namespace graftd::store::log

@@ -3,6 +3,7 @@
 #include "core/ensure.hpp"
 #include "core/kv/command.hpp"
 #include "store/data_directory.hpp"
+#include "store/database_file.hpp"
 #include "store/failed_write.hpp"
 #include "store/log/files.hpp"
 #include "store/log/incarnations_file.hpp"
@@ -10,47 +11,65 @@
 #include "store/log/tables.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <random>
 #include <stdexcept>
+#include <tuple>
 #include <utility>
 
 namespace graftd::store::log {
 
 namespace {
 
-// The WAL size (4 MiB) at which a write performs the checkpoint itself. It is reached only if
-// maybe_checkpoint() is not called or a single write is very large.
-constexpr int wal_pages_max = 1024;
+constexpr std::size_t wal_page_bytes = page_bytes(Journal::wal);
+// A checkpoint copies the new entries. It is worthwhile if the WAL is this many times larger, as it
+// is after many small commits, and if it is small enough to delay the next write only briefly.
+constexpr std::uint64_t checkpoint_gain_min = 4;
+constexpr std::uint64_t checkpoint_bytes_max = 4 << 20;
+// The WAL size (128 MiB) at which a write performs a checkpoint whatever it costs.
+constexpr int wal_pages_max = 32768;
+// A checkpoint that a full disk has prevented is tried again after this many pages.
+constexpr int retry_pages = 1024;
 
-// The free pages (16 MiB) that are kept for future entries. Beyond this, each compaction returns a
-// few pages to the file system.
-constexpr std::int64_t free_pages_max = 4096;
-// A compaction that frees many pages shows that the log is growing quickly and will soon reuse
-// them, so it keeps this many more for each. Shrinking the file moves pages that are in use, which
-// writes each of them two more times.
-constexpr std::int64_t kept_pages_per_freed_page = 8;
+// Runs `write`, and returns false if it fails because the disk is full.
+bool try_with_space(const std::function<void()>& write) {
+  try {
+    write();
+    return true;
+  } catch (const NoSpaceError&) {
+    return false;
+  } catch (const SqliteError& error) {
+    if (!error.is_no_space()) {
+      throw;
+    }
+    return false;
+  }
+}
 
 }  // namespace
 
 struct LogStore::Impl {
   Impl(DataDirectory& directory_, std::unique_ptr<VerifiedLog> log_)
-      : directory(directory_), log(std::move(log_)) {
-    const raft::RecoveredLog& recovered = log->stored.recovered;
-    row = {.hard_state = recovered.hard_state, .end = last_position(recovered)};
-    base = recovered.base;
+      : directory(directory_), log(std::move(log_)), base(log->recovered.base) {
+    segment_bytes =
+        wal_page_bytes * static_cast<std::uint64_t>(database().query_integer("PRAGMA page_count"));
   }
 
-  // Performs a clean shutdown. If a step fails, the next start recovers as after a crash. The WAL
-  // is truncated last, because startup rejects an empty WAL unless the `identity` file records a
-  // clean shutdown.
+  // Performs a clean shutdown. If a step fails, the next start recovers as after a crash. The
+  // current WAL is truncated last, because startup rejects an empty WAL unless the `identity` file
+  // records a clean shutdown.
   ~Impl() {
     try {
-      log->database.checkpoint();
-      write_identity_file(directory,
-                          {.identity = identity(),
-                           .clean_shutdown = true,
-                           .rows_digest = compute_rows_digest(log->database)});
-      log->database.checkpoint_and_truncate_wal();
+      record_segment();
+      if (log->previous && !needs_previous()) {
+        log->previous->database.clear();
+      }
+      if (log->previous) {
+        log->previous->database.checkpoint_and_truncate_wal();
+      }
+      database().checkpoint();
+      write_identity_file(directory, *log, true);
+      database().checkpoint_and_truncate_wal();
     } catch (const std::exception&) {
       return;
     }
@@ -59,140 +78,186 @@ struct LogStore::Impl {
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
 
-  raft::Identity& identity() { return log->stored.identity; }
+  Database& database() const { return log->current->database; }
 
-  std::string path() const { return directory.path_of("raft.db"); }
+  PreparedStatements& statements() const { return log->current->statements; }
+
+  HardStateRow& row() const { return log->current->row; }
+
+  std::string path() const { return directory.path_of(segment_file(row().segment)); }
+
+  bool needs_previous() const { return log->first_in_current > base.index.next(); }
 
   bool commit(const raft::LogWrite& write);
-  void maybe_checkpoint(int wal_pages);
-  void execute(const raft::LogWrite& write);
+  void run_maintenance(int pages);
+  void begin_segment();
+  void record_segment();
   void checkpoint();
-  void reset(Position to);
+  void execute(const raft::LogWrite& write);
+  void set_base(Position to);
   void truncate_from(Index from);
-  void compact(Position to);
   void append(std::span<const Entry> entries);
 
   DataDirectory& directory;
   std::unique_ptr<VerifiedLog> log;
-  HardStateRow row;  // The current term, vote and last position.
   Position base;
+  std::uint64_t segment_bytes = 0;  // The size of the entries in the current segment.
+  std::uint64_t wal_entry_bytes =
+      0;  // The part of that which has been added since the last checkpoint.
   int checkpoint_threshold = wal_pages_max;  // In WAL pages.
+  int maintenance_postponed_until = 0;       // In WAL pages.
   // True from a checkpoint until the next commit, which must call rewrite_metadata_rows().
   bool wal_is_new = false;
+  bool is_identity_file_stale = false;  // It names the previous segment.
 };
 
 // Returns false, with the log unchanged, if the disk is full.
 bool LogStore::Impl::commit(const raft::LogWrite& write) {
-  const HardStateRow old_row = row;
-  const Position old_base = base;
-  try {
-    execute(write);
-  } catch (const NoSpaceError&) {
-    return false;
-  } catch (const SqliteError& error) {
-    if (!error.is_no_space()) {
-      throw;
+  const auto old = std::tuple(row(), base, log->first_in_current);
+  if (!try_with_space([&] { execute(write); })) {
+    std::tie(row(), base, log->first_in_current) = old;
+    if (!needs_previous() && !is_identity_file_stale) {
+      log->previous.reset();
+      directory.remove(segment_file(row().segment + 1) + "-wal");
     }
-    row = old_row;
-    base = old_base;
     // The failed write may have left frames past the end of the WAL, which would look like a
     // corrupt transaction after a crash. Force a checkpoint after the next successful write.
     checkpoint_threshold = 0;
     return false;
   }
   wal_is_new = wal_is_new && !write.changes_log();
-  if (log->database.wal_pages() >= checkpoint_threshold) {
+  if (database().wal_pages() >= checkpoint_threshold) {
     checkpoint();
   }
   return true;
 }
 
-// If a checkpoint has been postponed for lack of space, this threshold rises by the same amount.
-void LogStore::Impl::maybe_checkpoint(int wal_pages) {
-  const int deferred_pages = std::max(checkpoint_threshold - wal_pages_max, 0);
-  if (log->database.wal_pages() >= wal_pages + deferred_pages) {
+void LogStore::Impl::run_maintenance(int pages) {
+  const auto wal_bytes = static_cast<std::uint64_t>(database().wal_pages()) * wal_page_bytes;
+  const auto bytes_min = static_cast<std::uint64_t>(pages) * wal_page_bytes;
+  if (database().wal_pages() < maintenance_postponed_until || is_identity_file_stale) {
+    return;
+  }
+  if (segment_bytes >= bytes_min && !needs_previous()) {
+    begin_segment();
+  } else if (wal_bytes >= bytes_min &&
+             wal_entry_bytes <= std::min(checkpoint_bytes_max, wal_bytes / checkpoint_gain_min)) {
     checkpoint();
+  }
+}
+
+// The other file is reused if it is open, because an fsync of a WAL that grows takes twice as long
+// as one of a WAL that is overwritten. It gets its number only when there is no way back.
+void LogStore::Impl::begin_segment() {
+  const HardStateRow next_row{row().hard_state, row().end, row().segment + 1};
+  std::unique_ptr<Segment> next = std::move(log->previous);
+  const auto initialize = [&](Database& empty) {
+    create_tables(empty, log->identity, {next_row.hard_state, next_row.end}, base, {});
+  };
+  const bool is_created = try_with_space([&] {
+    if (next) {
+      next->database.clear();
+      next->database.checkpoint();
+      initialize(next->database);
+    } else {
+      create_database(directory, segment_file(next_row.segment), Journal::wal, initialize);
+      next = open_segment(directory, next_row.segment);
+    }
+  });
+  if (!is_created) {
+    maintenance_postponed_until = database().wal_pages() + retry_pages;
+    return;
+  }
+  next->row = next_row;
+  log->previous = std::exchange(log->current, std::move(next));
+  log->first_in_current = next_row.end.index.next();
+  segment_bytes = wal_entry_bytes = 0;
+  checkpoint_threshold = wal_pages_max;
+  maintenance_postponed_until = 0;
+  is_identity_file_stale = true;
+  try_with_space([&] { record_segment(); });
+}
+
+// Until this has succeeded, the new segment has no entries, so a start may use either.
+void LogStore::Impl::record_segment() {
+  if (is_identity_file_stale) {
+    Transaction transaction(database());
+    rewrite_metadata_rows(statements(), log->identity, row(), base);
+    transaction.commit();
+    write_identity_file(directory, *log, false);
+    wal_is_new = is_identity_file_stale = false;
   }
 }
 
 // If the disk is full, the checkpoint is postponed. The data is durable in the WAL, which keeps
 // growing.
 void LogStore::Impl::checkpoint() {
-  try {
-    log->database.checkpoint();
+  if (try_with_space([&] { database().checkpoint(); })) {
     checkpoint_threshold = wal_pages_max;
+    maintenance_postponed_until = 0;
+    wal_entry_bytes = 0;
     wal_is_new = true;
-  } catch (const SqliteError& error) {
-    if (!error.is_no_space()) {
-      throw;
-    }
-    checkpoint_threshold = log->database.wal_pages() + wal_pages_max;
+  } else {
+    checkpoint_threshold = maintenance_postponed_until = database().wal_pages() + retry_pages;
   }
 }
 
 void LogStore::Impl::execute(const raft::LogWrite& write) {
   if (write.peer_incarnations) {
-    write_incarnations_file(directory, identity(), *write.peer_incarnations);
+    write_incarnations_file(directory, log->identity, *write.peer_incarnations);
   }
   if (!write.changes_log()) {
     return;
   }
-  Transaction transaction(log->database);
+  record_segment();
+  Transaction transaction(database());
   if (write.reset) {
-    reset(*write.reset);
+    statements().truncate_from.bind(std::uint64_t{0}).run();
+    set_base(row().end = *write.reset);
+    log->first_in_current = base.index.next();
   }
   if (write.truncate_from) {
     truncate_from(*write.truncate_from);
   }
   append(write.entries);
   if (write.compact_to) {
-    compact(*write.compact_to);
+    ensure(write.compact_to->index > base.index && write.compact_to->index <= row().end.index,
+           "the compaction target is an entry of the log");
+    set_base(*write.compact_to);
   }
   if (write.hard_state) {
-    row.hard_state = *write.hard_state;
+    row().hard_state = *write.hard_state;
   }
   if (wal_is_new) {
-    rewrite_metadata_rows(log->statements, identity(), row, base);
+    rewrite_metadata_rows(statements(), log->identity, row(), base);
   } else {
-    write_hard_state_row(log->statements, row);
+    write_hard_state_row(statements(), row());
   }
   transaction.commit();
 }
 
-void LogStore::Impl::reset(Position to) {
-  log->statements.truncate_from.bind(std::uint64_t{0}).run();
-  write_base_row(log->statements, to);
+// The entries up to the base remain until their segment is reused.
+void LogStore::Impl::set_base(Position to) {
+  write_base_row(statements(), to);
   base = to;
-  row.end = to;
-}
-
-// The replica compacts in small steps, so that the deletion does not delay other writes.
-void LogStore::Impl::compact(Position to) {
-  ensure(to.index > base.index && to.index <= row.end.index,
-         "the compaction target is an entry of the log");
-  const std::int64_t free_pages_before = log->database.query_integer("PRAGMA freelist_count");
-  log->statements.compact_to.bind(to.index.value).run();
-  write_base_row(log->statements, to);
-  base = to;
-  const std::int64_t free_pages = log->database.query_integer("PRAGMA freelist_count");
-  if (free_pages > free_pages_max + kept_pages_per_freed_page * (free_pages - free_pages_before)) {
-    log->database.execute("PRAGMA incremental_vacuum(64)");
-  }
 }
 
 // `from` may be past the end, if the entries to remove were appended and truncated within one batch
-// and so never written.
+// and so never written. The previous segment is not changed: its entries count only up to the
+// first one in the current segment, or else up to the end of the log.
 void LogStore::Impl::truncate_from(Index from) {
   ensure(from > base.index, "truncation starts after the base of the log");
-  if (from > row.end.index) {
+  if (from > row().end.index) {
     return;
   }
-  log->statements.truncate_from.bind(from.value).run();
-  row.end = base;
+  statements().truncate_from.bind(from.value).run();
+  log->first_in_current = std::min(log->first_in_current, from);
+  row().end = base;
   if (from.prev() != base.index) {
-    Statement& query = log->statements.read_position.bind(from.prev().value);
+    Segment& segment = from == log->first_in_current ? *log->previous : *log->current;
+    Statement& query = segment.statements.read_position.bind(from.prev().value);
     ensure(query.step(), "the log has no gaps");
-    row.end = {{query.integer(0)}, {query.integer(1)}, {query.integer(2)}};
+    row().end = {{query.integer(0)}, {query.integer(1)}, {query.integer(2)}};
     query.reset();
   }
 }
@@ -200,13 +265,15 @@ void LogStore::Impl::truncate_from(Index from) {
 // Checks the invariants that open() verifies, so that a log that it would reject is never written.
 void LogStore::Impl::append(std::span<const Entry> entries) {
   for (const Entry& entry : entries) {
-    ensure(entry.index == row.end.index.next(), "an appended entry has the next index");
-    ensure(entry.term >= row.end.term, "terms never decrease along the log");
-    ensure(entry.log_hash == next_log_hash(row.end.log_hash, entry.term, entry.payload),
+    ensure(entry.index == row().end.index.next(), "an appended entry has the next index");
+    ensure(entry.term >= row().end.term, "terms never decrease along the log");
+    ensure(entry.log_hash == next_log_hash(row().end.log_hash, entry.term, entry.payload),
            "an appended entry continues the log hash");
-    row.end = position_of(entry);
+    row().end = position_of(entry);
+    segment_bytes += approximate_bytes(entry);
+    wal_entry_bytes += approximate_bytes(entry);
   }
-  append_entries(log->statements, entries);
+  append_entries(statements(), entries);
 }
 
 StorageId random_storage_id() {
@@ -229,7 +296,13 @@ LogStore LogStore::create(DataDirectory& directory,
                           raft::Identity identity,
                           const raft::RecoveredLog& initial) {
   const Incarnation min_previous = std::exchange(identity.incarnation, Incarnation{});
-  create_log_database(directory, identity, initial);
+  create_database(directory, segment_file(0), Journal::wal, [&](Database& database) {
+    create_tables(database,
+                  identity,
+                  {initial.hard_state, last_position(initial)},
+                  initial.base,
+                  initial.entries);
+  });
   return open(directory, identity.node, min_previous);
 }
 
@@ -247,16 +320,16 @@ LogStore::~LogStore() = default;
 LogStore::LogStore(LogStore&&) noexcept = default;
 LogStore& LogStore::operator=(LogStore&&) noexcept = default;
 
-const raft::Identity& LogStore::identity() const { return impl_->identity(); }
+const raft::Identity& LogStore::identity() const { return impl_->log->identity; }
 
 Position LogStore::base() const { return impl_->base; }
 
 raft::RecoveredLog LogStore::release_recovered() {
-  return std::exchange(impl_->log->stored.recovered, raft::RecoveredLog());
+  return std::exchange(impl_->log->recovered, raft::RecoveredLog());
 }
 
 void LogStore::align_with_snapshot(const Position& snapshot_position) {
-  raft::RecoveredLog& recovered = impl_->log->stored.recovered;
+  raft::RecoveredLog& recovered = impl_->log->recovered;
   std::optional<Position> local;
   if (snapshot_position.index == recovered.base.index) {
     local = recovered.base;
@@ -281,18 +354,18 @@ void LogStore::align_with_snapshot(const Position& snapshot_position) {
 // After a crash at any step the node can start, as a member of either the old cluster or the new
 // one.
 void LogStore::force_new_cluster(const ClusterId& cluster, const raft::LogWrite& write) {
-  raft::Identity& identity = impl_->identity();
+  raft::Identity& identity = impl_->log->identity;
   identity.cluster = {};
   try {
-    write_identity_file(impl_->directory, {.identity = identity, .clean_shutdown = false});
+    write_identity_file(impl_->directory, *impl_->log, false);
     identity.cluster = cluster;
-    Transaction transaction(impl_->log->database);
-    write_identity_row(impl_->log->statements, identity);
+    Transaction transaction(impl_->database());
+    write_identity_row(impl_->statements(), identity);
     impl_->append(write.entries);
-    impl_->row.hard_state = write.hard_state.value();
-    write_hard_state_row(impl_->log->statements, impl_->row);
+    impl_->row().hard_state = write.hard_state.value();
+    write_hard_state_row(impl_->statements(), impl_->row());
     transaction.commit();
-    write_identity_file(impl_->directory, {.identity = identity, .clean_shutdown = false});
+    write_identity_file(impl_->directory, *impl_->log, false);
   } catch (const std::exception& error) {
     abort_on_failed_write(impl_->path(), error);
   }
@@ -312,10 +385,10 @@ bool LogStore::try_write(const raft::LogWrite& write) {
   }
 }
 
-void LogStore::maybe_checkpoint(int wal_pages) {
+void LogStore::run_maintenance(int pages) {
   try {
-    impl_->maybe_checkpoint(wal_pages);
-  } catch (const SqliteError& error) {
+    impl_->run_maintenance(pages);
+  } catch (const std::runtime_error& error) {
     abort_on_failed_write(impl_->path(), error);
   }
 }

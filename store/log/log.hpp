@@ -13,8 +13,13 @@
 // some of them could cause the loss of committed data. The module therefore fsyncs every write and
 // refuses to start from data that it cannot verify.
 //
-// The data is in the SQLite database raft.db. One raft::LogWrite is one transaction with one fsync.
-// The whole log is read into memory at startup; afterwards the database serves no reads for Raft.
+// The log is a series of segments, each a SQLite database in WAL mode. One raft::LogWrite is one
+// transaction with one fsync in the current segment, which has the newest entries and all other
+// rows. The whole log is read into memory at startup; afterwards it serves no reads for Raft.
+//
+// Two files take turns. Once all entries of the previous segment are compacted, its file is cleared
+// and begins the next one. Large entries therefore live and die in a WAL, and are written only
+// once.
 //
 //   log.hpp                 LogStore, the interface for other modules
 //   tables.hpp              the schema, the row checksums and the SQL statements
@@ -30,7 +35,8 @@
 //     terms never decrease, and each log hash continues the previous one.
 //   * The hard state row records the last position in the same transaction as the entries, so a
 //     log that has lost its tail is not mistaken for a shorter log.
-//   * raft.db belongs to the same directory as the `identity` file and is not older than it.
+//   * The current segment belongs to the same directory as the `identity` file and is not older
+//   than it.
 //
 // Snapshots are in store/state. The caller decides when to compact, and must make the snapshot
 // durable first. See docs/internals/storage.md.
@@ -40,7 +46,7 @@ namespace graftd::store::log {
 // Returns a random, nonzero ID for a data directory that is about to be initialized.
 StorageId random_storage_id();
 
-// The durable Raft log, term and vote of one node, stored in the SQLite database raft.db.
+// The durable Raft log, term and vote of one node.
 //
 // After startup only the disk thread may use the object, except that any thread may call
 // identity(). The DataDirectory must outlive it.
@@ -109,13 +115,10 @@ class LogStore {
   // retry. Aborts the process on any other failure. Requires: the new entries continue the log.
   bool try_write(const raft::LogWrite& write);
 
-  // The default WAL size for maybe_checkpoint(), in pages (2 MiB). It is small enough that a
-  // checkpoint delays the next write only briefly, and large enough that the extra fsync is rare.
-  static constexpr int idle_checkpoint_pages = 512;
-  // Checkpoints the WAL into raft.db if it has at least `wal_pages` pages. Call it between writes,
-  // while no write is waiting. A full disk postpones the checkpoint; any other failure aborts the
-  // process.
-  void maybe_checkpoint(int wal_pages = idle_checkpoint_pages);
+  // Begins a new segment if the current one has `pages` pages of entries and the previous one is
+  // compacted, or performs a checkpoint if the WAL has that many pages and few entries. Call it
+  // between writes. A full disk postpones the work; any other failure aborts the process.
+  void run_maintenance(int pages = 512);
 
  private:
   struct Impl;

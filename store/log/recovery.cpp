@@ -29,6 +29,26 @@ void expect_no_more_rows(Statement& statement, const std::string& label) {
   }
 }
 
+void check_entry(const Entry& entry, std::uint64_t checksum, const Position& previous) {
+  if (entry.index != previous.index.next()) {
+    throw CorruptionError(fmt::format("{} is missing (the next stored entry is {})",
+                                      entry_label(previous.index.next()),
+                                      entry.index.value));
+  }
+  verify_checksum(row_checksum(entry), checksum, entry_label(entry.index));
+  if (entry.log_hash != next_log_hash(previous.log_hash, entry.term, entry.payload)) {
+    throw CorruptionError(fmt::format("{} does not follow from {}: the hash chain is broken",
+                                      entry_label(entry.index),
+                                      entry_label(previous.index)));
+  }
+  if (entry.term < previous.term) {
+    throw CorruptionError(fmt::format(
+        "{} has an older term than {}", entry_label(entry.index), entry_label(previous.index)));
+  }
+}
+
+}  // namespace
+
 raft::Identity read_identity(Statement& row) {
   expect_row(row, "the identity row");
   raft::Identity identity{.cluster = {std::string(row.text(0))},
@@ -48,48 +68,15 @@ Position read_base(Statement& row) {
   return base;
 }
 
-void check_entry(const Entry& entry, std::uint64_t checksum, const Position& previous) {
-  if (entry.index != previous.index.next()) {
-    throw CorruptionError(fmt::format("{} is missing (the next stored entry is {})",
-                                      entry_label(previous.index.next()),
-                                      entry.index.value));
-  }
-  verify_checksum(row_checksum(entry), checksum, entry_label(entry.index));
-  if (entry.log_hash != next_log_hash(previous.log_hash, entry.term, entry.payload)) {
-    throw CorruptionError(fmt::format("{} does not follow from {}: the hash chain is broken",
-                                      entry_label(entry.index),
-                                      entry_label(previous.index)));
-  }
-  if (entry.term < previous.term) {
-    throw CorruptionError(fmt::format(
-        "{} has an older term than {}", entry_label(entry.index), entry_label(previous.index)));
-  }
-}
-
-std::vector<Entry> read_entries(Statement& row, Position previous) {
-  std::vector<Entry> entries;
-  while (row.step()) {
-    Entry entry{.index = {row.integer(0)},
-                .term = {row.integer(1)},
-                .log_hash = {row.integer(2)},
-                .payload = std::string(row.blob(3))};
-    check_entry(entry, row.integer(4), previous);
-    previous = position_of(entry);
-    entries.push_back(std::move(entry));
-  }
-  return entries;
-}
-
-}  // namespace
-
 HardStateRow read_hard_state(Statement& row) {
   expect_row(row, "the hard state row (term and vote)");
   HardStateRow state{.hard_state = {.term = {row.integer(0)}, .vote = std::nullopt},
-                     .end = {{row.integer(2)}, {row.integer(3)}, {row.integer(4)}}};
+                     .end = {{row.integer(2)}, {row.integer(3)}, {row.integer(4)}},
+                     .segment = row.integer(5)};
   if (!row.is_null(1)) {
     state.hard_state.vote = NodeId{std::string(row.text(1))};
   }
-  verify_checksum(row_checksum(state), row.integer(5), "the hard state row (term and vote)");
+  verify_checksum(row_checksum(state), row.integer(6), "the hard state row (term and vote)");
   expect_no_more_rows(row, "the hard state row (term and vote)");
   return state;
 }
@@ -117,20 +104,17 @@ Digest compute_rows_digest(Database& database) {
   return {checksum_in("state") + 3 * checksum_in("base")};
 }
 
-StoredLog read_log(PreparedStatements& statements) {
-  StoredLog log{.identity = read_identity(statements.read_identity), .recovered = {}};
-  const HardStateRow state = read_hard_state(statements.read_hard_state);
-  log.recovered.hard_state = state.hard_state;
-  log.recovered.base = read_base(statements.read_base);
-  log.recovered.entries = read_entries(statements.read_entries, log.recovered.base);
-  const Position end = log.recovered.entries.empty() ? log.recovered.base
-                                                     : position_of(log.recovered.entries.back());
-  if (end != state.end) {
-    throw CorruptionError(fmt::format("the log ends with {}, but was written up to {}",
-                                      entry_label(end.index),
-                                      entry_label(state.end.index)));
+Position last_position(const raft::RecoveredLog& recovered) {
+  return recovered.entries.empty() ? recovered.base : position_of(recovered.entries.back());
+}
+
+void read_entries(PreparedStatements& statements, Index end, raft::RecoveredLog& log) {
+  Statement& row = statements.read_entries.bind(last_position(log).index.value + 1, end.value);
+  while (row.step()) {
+    Entry entry{{row.integer(0)}, {row.integer(1)}, {row.integer(2)}, row.blob(3)};
+    check_entry(entry, row.integer(4), last_position(log));
+    log.entries.push_back(std::move(entry));
   }
-  return log;
 }
 
 }  // namespace graftd::store::log

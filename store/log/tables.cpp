@@ -14,7 +14,8 @@ constexpr std::array schema_statements = {
     "CREATE TABLE entry(idx INTEGER PRIMARY KEY, term INTEGER NOT NULL, log_hash INTEGER NOT NULL, "
     "payload BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT",
     "CREATE TABLE state(term INTEGER NOT NULL, vote TEXT, end_idx INTEGER NOT NULL, end_term "
-    "INTEGER NOT NULL, end_log_hash INTEGER NOT NULL, checksum INTEGER NOT NULL) STRICT",
+    "INTEGER NOT NULL, end_log_hash INTEGER NOT NULL, segment INTEGER NOT NULL, checksum INTEGER "
+    "NOT NULL) STRICT",
     "CREATE TABLE identity(cluster TEXT NOT NULL, node TEXT NOT NULL, directory INTEGER NOT NULL, "
     "incarnation INTEGER NOT NULL, checksum INTEGER NOT NULL) STRICT",
     "CREATE TABLE base(idx INTEGER NOT NULL, term INTEGER NOT NULL, log_hash INTEGER NOT NULL, "
@@ -43,6 +44,7 @@ Digest row_checksum(const HardStateRow& row) {
   writer.varint(row.end.index.value);
   writer.varint(row.end.term.value);
   writer.varint(row.end.log_hash.value);
+  writer.varint(row.segment);
   return digest_of(bytes);
 }
 
@@ -84,28 +86,18 @@ std::string read_schema(Database& database) {
 
 void create_tables(Database& database,
                    const raft::Identity& identity,
-                   const raft::RecoveredLog& initial) {
+                   const HardStateRow& row,
+                   const Position& base,
+                   std::span<const Entry> entries) {
   Transaction transaction(database);
   database.execute(fmt::format("PRAGMA application_id={}", application_id));
   database.execute(fmt::format("PRAGMA user_version={}", format_version));
   for (const char* table : schema_statements) {
     database.execute(table);
   }
-  Statement(database, "INSERT INTO base VALUES (?, ?, ?, ?)")
-      .bind(initial.base.index.value,
-            initial.base.term.value,
-            initial.base.log_hash.value,
-            base_row_checksum(initial.base).value)
-      .run();
-  database.execute("INSERT INTO state VALUES (0, NULL, 0, 0, 0, 0)");
-  database.execute("INSERT INTO identity VALUES ('', '', 0, 0, 0)");
   PreparedStatements statements{database};
-  write_identity_row(statements, identity);
-  append_entries(statements, initial.entries);
-  write_hard_state_row(
-      statements,
-      {.hard_state = initial.hard_state,
-       .end = initial.entries.empty() ? initial.base : position_of(initial.entries.back())});
+  rewrite_metadata_rows(statements, identity, row, base);
+  append_entries(statements, entries);
   transaction.commit();
 }
 
@@ -151,6 +143,7 @@ void write_hard_state_row(PreparedStatements& statements, const HardStateRow& ro
             row.end.index.value,
             row.end.term.value,
             row.end.log_hash.value,
+            row.segment,
             row_checksum(row).value)
       .run();
 }
@@ -165,7 +158,7 @@ void rewrite_metadata_rows(PreparedStatements& statements,
                           "DELETE FROM state",
                           "DELETE FROM base",
                           "INSERT INTO identity VALUES ('', '', 0, 0, 0)",
-                          "INSERT INTO state VALUES (0, NULL, 0, 0, 0, 0)",
+                          "INSERT INTO state VALUES (0, NULL, 0, 0, 0, 0, 0)",
                           "INSERT INTO base VALUES (0, 0, 0, 0)"}) {
     statements.database.execute(sql);
   }

@@ -8,32 +8,36 @@
 #include <span>
 #include <string>
 
-// The schema of raft.db and the functions that write its rows. See docs/internals/storage.md.
+// The schema of a segment of the log, and the functions that write its rows. See
+// docs/internals/storage.md.
 
 namespace graftd::store::log {
 
 // The format version of raft.db, stored as SQLite's user_version. Other versions are rejected.
-constexpr std::int64_t format_version = 5;
+constexpr std::int64_t format_version = 6;
 // SQLite's application_id of raft.db, "grft" in ASCII. It identifies the file to graftd and
 // file(1).
 constexpr std::int64_t application_id = 0x67726674;
-
-// Creates the tables of raft.db and stores `identity` and the term, vote, start position and
-// entries of `initial`, all in one transaction. Requires: `database` is empty.
-void create_tables(Database& database,
-                   const raft::Identity& identity,
-                   const raft::RecoveredLog& initial);
 
 // The single row of the `state` table: Raft's term and vote, and the position at which the log
 // ends. The position keeps a log that has lost its tail from being mistaken for a shorter log.
 struct HardStateRow {
   raft::HardState hard_state;
   Position end;  // The position of the last entry, or the base if there are no entries.
+  std::uint64_t segment = 0;  // The number of this segment; also 0 while it is being prepared.
 };
+
+// Creates the tables of a segment, with the given rows, in one transaction. `base` is the position
+// just before the log's first entry. Requires: `database` is empty.
+void create_tables(Database& database,
+                   const raft::Identity& identity,
+                   const HardStateRow& row,
+                   const Position& base,
+                   std::span<const Entry> entries);
 
 // Returns the checksum stored with `entry` in the `entry` table. It covers all other columns.
 Digest row_checksum(const Entry& entry);
-// Returns the checksum stored in the `state` table. It covers the term, vote and end position.
+// Returns the checksum stored in the `state` table. It covers all other columns.
 Digest row_checksum(const HardStateRow& row);
 // Returns the checksum stored in the `identity` table. It covers the cluster ID, node ID, storage
 // ID (the ID of the data directory) and incarnation (the number of the process start).
@@ -56,28 +60,31 @@ constexpr std::size_t insert_batch_rows = 8;
 // parameters per row.
 std::string make_insert_sql(std::size_t row_count);
 
-// The prepared SQL statements that read and write raft.db. Construct it as
+constexpr const char* read_hard_state_sql =
+    "SELECT term, vote, end_idx, end_term, end_log_hash, segment, checksum FROM state";
+
+// The prepared SQL statements that read and write a segment. Construct it as
 // `PreparedStatements{database}` once the tables exist. The database must outlive it.
 struct PreparedStatements {
   Database& database;
 
   Statement read_entries{database,
-                         "SELECT idx, term, log_hash, payload, checksum FROM entry ORDER BY idx"};
-  Statement read_hard_state{
-      database, "SELECT term, vote, end_idx, end_term, end_log_hash, checksum FROM state"};
+                         "SELECT idx, term, log_hash, payload, checksum FROM entry WHERE idx >= ? "
+                         "AND idx < ? ORDER BY idx"};
+  Statement read_first_index{database, "SELECT coalesce(min(idx), ?2) FROM entry WHERE idx > ?1"};
+  Statement read_hard_state{database, read_hard_state_sql};
   Statement read_identity{database,
                           "SELECT cluster, node, directory, incarnation, checksum FROM identity"};
   Statement read_base{database, "SELECT idx, term, log_hash, checksum FROM base"};
   Statement read_position{database, "SELECT idx, term, log_hash FROM entry WHERE idx = ?"};
 
   Statement truncate_from{database, "DELETE FROM entry WHERE idx >= ?"};
-  Statement compact_to{database, "DELETE FROM entry WHERE idx <= ?"};
   Statement write_base{database, "UPDATE base SET idx = ?, term = ?, log_hash = ?, checksum = ?"};
   Statement append_one{database, make_insert_sql(1)};
   Statement append_batch{database, make_insert_sql(insert_batch_rows)};
   Statement write_hard_state{database,
                              "UPDATE state SET term = ?, vote = ?, end_idx = ?, end_term = ?, "
-                             "end_log_hash = ?, checksum = ?"};
+                             "end_log_hash = ?, segment = ?, checksum = ?"};
   Statement write_identity{
       database,
       "UPDATE identity SET cluster = ?, node = ?, directory = ?, incarnation = ?, checksum = ?"};

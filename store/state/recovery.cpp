@@ -25,12 +25,8 @@ namespace {
 }
 
 void check_header(const DataDirectory& directory) {
-  if (!has_valid_header(directory.read("state.db", 100).value_or(""))) {
+  if (!has_valid_header(directory.read("state.db", 100).value_or(""), Journal::rollback)) {
     throw_corruption(directory, "is damaged: invalid database header");
-  }
-  if (directory.contains("state.db-journal")) {
-    throw_corruption(directory,
-                     "has a journal that was not created by graftd: another program wrote to it");
   }
 }
 
@@ -192,7 +188,7 @@ SnapshotRow read_snapshot_row(Statement& query) {
 }
 
 void create_state_database(DataDirectory& directory, const raft::Identity& identity) {
-  create_database(directory, "state.db", [&](Database& database) {
+  create_database(directory, "state.db", Journal::rollback, [&](Database& database) {
     create_tables(database, identity.node, identity.storage_id);
   });
 }
@@ -207,8 +203,7 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
       directory,
       "state.db",
       [&] {
-        Database database(
-            directory.real_path_of("state.db"), Database::OpenMode::existing, throttled_vfs());
+        Database database(directory.real_path_of("state.db"), Journal::rollback, throttled_vfs());
         check_format(database);
         state = std::make_unique<VerifiedState>(std::move(database));
         state->row = read_snapshot_row(state->statements.read_snapshot);

@@ -40,7 +40,8 @@ void create_state_database(DataDirectory& directory, const raft::Identity& ident
 // Runs the query PreparedStatements::read_snapshot and verifies its row. Throws CorruptionError.
 SnapshotRow read_snapshot_row(Statement& query);
 
-// Opens state.db, loads the whole snapshot into memory and verifies it, without changing the file.
+// Opens state.db, loads the whole snapshot into memory and verifies it. Changes the file only by
+// rolling back an interrupted transaction.
 // Throws StoreError if the file is corrupt, belongs to a node or directory other than `identity`,
 // or ends before `log_base`, the position just before the Raft log's first entry.
 std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& directory,

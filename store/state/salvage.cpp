@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 namespace graftd::store::state {
@@ -26,8 +27,8 @@ struct Log {
 
 Log read_log(DataDirectory& directory) {
   const auto verified = log::open_and_verify_log(directory, log::read_node_id(directory));
-  const Index last_index = log::last_position(verified->stored.recovered).index;
-  return {verified->stored.identity, std::move(verified->stored.recovered.entries), last_index};
+  const Index last_index = log::last_position(verified->recovered).index;
+  return {verified->identity, std::move(verified->recovered.entries), last_index};
 }
 
 kv::Snapshot release_snapshot(VerifiedState& state) {
@@ -137,38 +138,70 @@ bool for_each_readable_row(std::uint64_t first,
   return false;
 }
 
-Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_loss) {
-  try {
-    return read_log(directory);
-  } catch (const StoreError& error) {
-    on_loss(without_advice(error));
+// What is intact in one file of the log.
+struct SalvagedSegment {
+  std::vector<Entry> entries{};
+  std::optional<log::HardStateRow> row{};
+};
+
+SalvagedSegment salvage_segment(DataDirectory& directory, const std::string& name, Index first) {
+  if (const std::string wal = directory.read(name + "-wal", std::size_t{1} << 32).value_or("");
+      !wal.empty() && log::find_wal_corruption(wal)) {
+    directory.replace(name + "-wal", log::recompute_wal_checksums(wal));
   }
-  if (const std::string wal = directory.read("raft.db-wal", std::size_t{1} << 32).value_or("");
-      log::find_wal_corruption(wal)) {
-    directory.replace("raft.db-wal", log::recompute_wal_checksums(wal));
-  }
-  Log log;
+  SalvagedSegment segment;
   const auto add_entry = [&](Statement& row) {
     Entry entry{{row.integer(0)}, {row.integer(1)}, {row.integer(2)}, row.blob(3)};
     if (log::row_checksum(entry).value != row.integer(4)) {
       throw CorruptionError("an entry does not match its checksum");
     }
-    return log.entries.emplace_back(std::move(entry)).index.value;
+    return segment.entries.emplace_back(std::move(entry)).index.value;
   };
   try {
-    Database database(directory.real_path_of("raft.db"));
+    Database database(directory.real_path_of(name), Journal::wal);
     Statement query(database,
                     "SELECT idx, term, log_hash, payload, checksum FROM entry WHERE idx >= ?");
     for_each_readable_row(
         first.value,
         [&](std::uint64_t index) -> Statement& { return query.bind(index); },
         add_entry);
-    Statement hard_state(database,
-                         "SELECT term, vote, end_idx, end_term, end_log_hash, checksum FROM state");
-    log.last_index = log::read_hard_state(hard_state).end.index;
+    Statement hard_state(database, log::read_hard_state_sql);
+    segment.row = log::read_hard_state(hard_state);
   } catch (const std::runtime_error&) {
+    return segment;
+  }
+  return segment;
+}
+
+Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_loss) {
+  try {
+    return read_log(directory);
+  } catch (const StoreError& error) {
+    on_loss(without_advice(error));
+  }
+  SalvagedSegment current = salvage_segment(directory, log::segment_file(0), first);
+  SalvagedSegment previous = salvage_segment(directory, log::segment_file(1), first);
+  if (!current.row || (!previous.row && directory.contains(log::segment_file(1)))) {
     on_loss("it is unknown where the log ended, so the latest writes may be lost");
   }
+  const auto age = [&](const SalvagedSegment& segment) {
+    const Position last =
+        segment.entries.empty() ? Position{} : position_of(segment.entries.back());
+    return std::tuple(current.row && previous.row ? segment.row->segment : 0,
+                      last.term,
+                      last.index,
+                      segment.row.has_value());
+  };
+  if (age(previous) > age(current)) {
+    std::swap(current, previous);
+  }
+  Log log{.entries = std::move(previous.entries),
+          .last_index = current.row ? current.row->end.index : Index{}};
+  std::erase_if(log.entries, [&](const Entry& entry) {
+    return current.entries.empty() ? entry.index > log.last_index
+                                   : entry.index >= current.entries.front().index;
+  });
+  std::ranges::move(current.entries, std::back_inserter(log.entries));
   return log;
 }
 
@@ -177,7 +210,8 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
 class StateSalvage {
  public:
   StateSalvage(const DataDirectory& directory, const LossCallback& on_loss)
-      : state_(Database(directory.real_path_of("state.db"))), on_loss_(on_loss) {}
+      : state_(Database(directory.real_path_of("state.db"), Journal::rollback)),
+        on_loss_(on_loss) {}
 
   // Without the row that describes the snapshot, the result is at log index 0.
   kv::Snapshot run() {
@@ -301,7 +335,7 @@ class StateSalvage {
 kv::Snapshot read_snapshot(const DataDirectory& directory) {
   raft::Identity owner;
   try {
-    VerifiedState state(Database(directory.real_path_of("state.db")));
+    VerifiedState state(Database(directory.real_path_of("state.db"), Journal::rollback));
     const SnapshotRow row = read_snapshot_row(state.statements.read_snapshot);
     owner = {.node = row.node, .storage_id = row.storage_id};
   } catch (const std::runtime_error& error) {

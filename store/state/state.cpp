@@ -20,13 +20,10 @@ namespace graftd::store::state {
 
 namespace {
 
-// The WAL size (16 MiB) at which the WAL is checkpointed into state.db.
-constexpr int wal_pages_max = 4096;
 // Blocks are constantly written and deleted, so this many free pages (8 MiB) or half of the file,
 // whichever is more, are kept for reuse. Beyond that, the file shrinks in steps.
-constexpr std::int64_t free_pages_min = 2048;
-// A large delta commits its blocks in transactions of this size, which bounds the page cache and
-// the WAL.
+constexpr std::int64_t free_pages_min = (8 << 20) / page_bytes(Journal::rollback);
+// A large delta commits its blocks in transactions of this size, which bounds the page cache.
 constexpr std::uint64_t transaction_bytes_max = 4 << 20;
 // A larger delta shows that snapshots are falling behind, so it is written at full speed.
 constexpr std::uint64_t throttled_bytes_max = 16 << 20;
@@ -77,26 +74,13 @@ struct StateStore::Impl {
                   verified->statements,
                   verified->row.generation,
                   std::move(verified->usage)) {
-    // If SQLite spilled a page to the WAL and then changed it again, it would rewrite the checksums
-    // of all later frames, and so write them twice.
+    // Each spill of the cache would need two more fsyncs of the journal.
     verified->database.execute("PRAGMA cache_spill=OFF");
     incoming.generation = verified->statements.newest_generation.step()
                               ? verified->statements.newest_generation.integer(0)
                               : 0;
     verified->statements.newest_generation.reset();
   }
-
-  // If the checkpoint fails, the data is still durable in the WAL.
-  ~Impl() {
-    try {
-      verified->database.checkpoint_and_truncate_wal();
-    } catch (const SqliteError&) {
-      return;
-    }
-  }
-
-  Impl(const Impl&) = delete;
-  Impl& operator=(const Impl&) = delete;
 
   // The progress of a snapshot transfer from the leader.
   struct IncomingSnapshot {
@@ -121,8 +105,6 @@ struct StateStore::Impl {
   bool collect_garbage(std::uint64_t garbage_bytes_min);
   void collect_overdue_garbage(std::uint64_t bytes);
   BlockUsage save_versions(const std::deque<kv::KeyVersion>& versions);
-  void checkpoint_if_due();
-  void truncate_wal();
   WriteResult save(const kv::SnapshotDelta& delta);
   WriteResult save(const kv::SnapshotChunk& chunk);
   SnapshotRow write_metadata(std::uint64_t generation, const kv::SnapshotMetadata& metadata);
@@ -136,8 +118,6 @@ struct StateStore::Impl {
   IncomingSnapshot incoming;
   BlockUsage incoming_usage;
   bool has_stale_generations = true;
-  bool has_vacuumed = false;
-  int checkpoint_threshold = wal_pages_max;
   std::chrono::steady_clock::time_point last_commit_at{};  // When the previous commit() began.
 };
 
@@ -168,12 +148,10 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
     if (!error.is_no_space()) {
       throw;
     }
-    truncate_wal();
     return std::nullopt;
   }
   const std::uint64_t bytes = result.bytes;
   on_committed(write, std::move(result));
-  checkpoint_if_due();
   return bytes;
 }
 
@@ -181,14 +159,11 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
 bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
   const ScopedThrottle throttle(maintenance_sleep_max);
   try {
-    const bool has_more = collect_garbage(garbage_bytes_min) || vacuum_step();
-    checkpoint_if_due();
-    return has_more;
+    return collect_garbage(garbage_bytes_min) || vacuum_step();
   } catch (const SqliteError& error) {
     if (!error.is_no_space()) {
       throw;
     }
-    truncate_wal();
     return false;
   }
 }
@@ -210,13 +185,11 @@ void StateStore::Impl::collect_overdue_garbage(std::uint64_t bytes) {
     for (std::uint64_t covered = 0; covered < bytes && bytes_since_collected > overdue_bytes;
          covered += bytes_per_overdue_step) {
       collect_garbage(default_garbage_bytes_min);
-      checkpoint_if_due();
     }
   } catch (const SqliteError& error) {
     if (!error.is_no_space()) {
       throw;
     }
-    truncate_wal();
   }
 }
 
@@ -239,34 +212,6 @@ void StateStore::Impl::on_committed(const kv::SnapshotWrite& write, WriteResult 
     has_stale_generations = true;
   }
   verified->row = std::move(*result.row);
-}
-
-// If the disk is full, the checkpoint is postponed. The data is durable in the WAL, which keeps
-// growing.
-void StateStore::Impl::checkpoint_if_due() {
-  if (verified->database.wal_pages() < checkpoint_threshold) {
-    return;
-  }
-  try {
-    verified->database.checkpoint();
-    checkpoint_threshold = wal_pages_max;
-  } catch (const SqliteError& error) {
-    if (!error.is_no_space()) {
-      throw;
-    }
-    checkpoint_threshold = verified->database.wal_pages() + wal_pages_max / 4;
-  }
-}
-
-// Releases the WAL space that a failed write has used, because the Raft log may need it.
-void StateStore::Impl::truncate_wal() {
-  try {
-    verified->database.checkpoint_and_truncate_wal();
-  } catch (const SqliteError& error) {
-    if (!error.is_no_space()) {
-      throw;
-    }
-  }
 }
 
 SnapshotRow StateStore::Impl::write_metadata(std::uint64_t generation,
@@ -293,7 +238,6 @@ BlockUsage StateStore::Impl::save_versions(const std::deque<kv::KeyVersion>& ver
     if (writer.usage().bytes - committed_bytes >= transaction_bytes_max) {
       committed_bytes = writer.usage().bytes;
       verified->database.execute("COMMIT");
-      checkpoint_if_due();
       verified->database.execute("BEGIN IMMEDIATE");
     }
     if (version.revision() > verified->row.metadata.revisions.current) {
@@ -376,15 +320,11 @@ bool StateStore::Impl::delete_stale_generations() {
 bool StateStore::Impl::vacuum_step() {
   const std::int64_t free_pages_limit =
       std::max(free_pages_min, verified->database.query_integer("PRAGMA page_count") / 2);
-  if (verified->database.query_integer("PRAGMA freelist_count") > free_pages_limit) {
-    verified->database.execute("PRAGMA incremental_vacuum(256)");
-    has_vacuumed = true;
-    return true;
+  if (verified->database.query_integer("PRAGMA freelist_count") <= free_pages_limit) {
+    return false;
   }
-  if (std::exchange(has_vacuumed, false)) {
-    verified->database.checkpoint();  // The file shrinks only at a checkpoint.
-  }
-  return false;
+  verified->database.execute("PRAGMA incremental_vacuum(64)");
+  return true;
 }
 
 StateStore StateStore::open(DataDirectory& directory,
@@ -448,13 +388,16 @@ Stores open_stores(DataDirectory& directory, log::LogStore log) {
 
 bool verify_stores(DataDirectory& directory, const NodeId& expected_node) {
   const std::unique_ptr<log::VerifiedLog> log = log::open_and_verify_log(directory, expected_node);
-  const Position base = log->stored.recovered.base;
-  const Position end = log::last_position(log->stored.recovered);
+  const Position base = log->recovered.base;
+  const Position end = log::last_position(log->recovered);
   if (!has_state_database(directory, base)) {
     return end.index.value > 0;
   }
+  if (!directory.read("state.db-journal", 1).value_or("").empty()) {
+    return end.index.value > 0;  // Opening state.db would roll a transaction back.
+  }
   const std::unique_ptr<VerifiedState> state =
-      open_and_verify_state(directory, log->stored.identity, base);
+      open_and_verify_state(directory, log->identity, base);
   return end.index.value > 0 || state->row.metadata.position.index.value > 0;
 }
 

@@ -21,6 +21,8 @@
 //     and the last chunk makes it current, so an interrupted transfer leaves the old snapshot
 //     intact.
 //
+// The database has a rollback journal, so a new value is written once.
+//
 // Each put and delete is appended once to the `block` table, from which startup rebuilds both the
 // keys and the MVCC history. Sessions and leases are opaque records in the `metadata` table.
 //
@@ -55,11 +57,8 @@ class StateStore {
                          const raft::Identity& identity,
                          Position log_base);
 
-  // Checkpoints the WAL into state.db, truncates the WAL and closes the database. Ignores SQLite
-  // errors, because committed writes are already durable.
   ~StateStore();
   StateStore(StateStore&&) noexcept;
-  // Closes this store as the destructor does, then takes over the other one.
   StateStore& operator=(StateStore&&) noexcept;
 
   // Moves out the state machine snapshot that open() loaded from state.db. Call it once, before the
@@ -110,7 +109,8 @@ struct Stores {
 // Throws StoreError.
 Stores open_stores(DataDirectory& directory, log::LogStore log);
 
-// Runs the startup checks on the log and the snapshot in `directory` without changing any file.
+// Runs the startup checks on the log and the snapshot in `directory` without changing any file,
+// and therefore not on a snapshot whose last transaction was interrupted.
 // Throws the StoreError that would keep `expected_node` from starting. Returns true if the node has
 // ever stored a log entry or a snapshot, which shows that it has been a member of a cluster.
 bool verify_stores(DataDirectory& directory, const NodeId& expected_node);

@@ -56,6 +56,7 @@ std::string expected_schema() {
 }
 
 void create_tables(Database& database, const NodeId& node, StorageId storage_id) {
+  database.execute("PRAGMA auto_vacuum=INCREMENTAL");
   Transaction transaction(database);
   database.execute(fmt::format("PRAGMA application_id={}", application_id));
   database.execute(fmt::format("PRAGMA user_version={}", format_version));

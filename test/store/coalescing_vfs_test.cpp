@@ -19,7 +19,7 @@ TEST_CASE("the coalescing VFS writes the pages of a commit in one call") {
   write_file_bytes(scratch / "db", "");
   const ChildResult child = run_in_child([&] {
     install_failing_disk(DiskFault::failed_write, 1'000'000'000, 0);
-    Database database(scratch / "db", Database::OpenMode::existing, coalescing_vfs());
+    Database database(scratch / "db", store::Journal::wal, coalescing_vfs());
     database.execute("CREATE TABLE t(x)");
     const std::uint64_t before = disk_call_count();
     database.execute("INSERT INTO t VALUES (zeroblob(20000))");
@@ -27,7 +27,8 @@ TEST_CASE("the coalescing VFS writes the pages of a commit in one call") {
   });
   CHECK(child.stderr_text == "");
   CHECK(child.exit_code == 0);
-  CHECK(Database(scratch / "db").query_integer("SELECT length(x) FROM t") == 20000);
+  CHECK(Database(scratch / "db", store::Journal::wal).query_integer("SELECT length(x) FROM t") ==
+        20000);
 }
 
 TEST_CASE("the coalescing VFS writes each page of a checkpoint separately") {
@@ -35,7 +36,7 @@ TEST_CASE("the coalescing VFS writes each page of a checkpoint separately") {
   write_file_bytes(scratch / "db", "");
   const ChildResult child = run_in_child([&] {
     install_failing_disk(DiskFault::failed_write, 1'000'000'000, 0);
-    Database database(scratch / "db", Database::OpenMode::existing, coalescing_vfs());
+    Database database(scratch / "db", store::Journal::wal, coalescing_vfs());
     database.execute("CREATE TABLE t(x); INSERT INTO t VALUES (zeroblob(20 * 4096))");
     const std::uint64_t before = disk_call_count();
     database.checkpoint();
@@ -50,7 +51,7 @@ TEST_CASE(
   const ScratchDirectory scratch;
   write_file_bytes(scratch / "db", "");
   {
-    Database database(scratch / "db", Database::OpenMode::existing, coalescing_vfs());
+    Database database(scratch / "db", store::Journal::wal, coalescing_vfs());
     database.execute("PRAGMA cache_size=2; CREATE TABLE t(n, x)");
     Transaction transaction(database);
     for (int row = 0; row < 50; ++row) {
@@ -58,7 +59,7 @@ TEST_CASE(
     }
     transaction.commit();
   }
-  Database plain(scratch / "db");
+  Database plain(scratch / "db", Journal::wal);
   CHECK(plain.query_integer("SELECT sum(n) FROM t") == 50 * 51 / 2);
   CHECK_FALSE(plain.quick_check());
 }

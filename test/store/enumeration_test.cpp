@@ -1,3 +1,4 @@
+#include "store/log/files.hpp"
 #include "test/store/failing_disk.hpp"
 #include "test/store/script.hpp"
 
@@ -21,7 +22,8 @@ namespace {
 // The number of retries after which a full disk gets free space again.
 constexpr int attempts_max = 3;
 
-// Small enough that the log's WAL is checkpointed several times during the script.
+// Small enough that the log's WAL is checkpointed, and its segment changes, several times during
+// the script.
 constexpr int test_wal_pages = 10;
 // Small enough that garbage is collected several times during the script.
 constexpr std::uint64_t test_garbage_bytes_min = 1;
@@ -54,7 +56,7 @@ void retry_until_space(const Attempt& attempt) {
 void execute_step(state::Stores& stores, const Step& step) {
   if (const auto* write = std::get_if<raft::LogWrite>(&step)) {
     retry_until_space([&] { return stores.log.try_write(*write); });
-    stores.log.maybe_checkpoint(test_wal_pages);
+    stores.log.run_maintenance(test_wal_pages);
   } else if (const auto* state = std::get_if<kv::SnapshotWrite>(&step)) {
     retry_until_space([&] { return stores.state.try_write(*state).has_value(); });
     stores.state.run_maintenance(test_garbage_bytes_min);  // Performs only one step.
@@ -134,6 +136,8 @@ class FaultEnumerator {
     DataDirectory directory(path);
     CHECK(sim::describe_difference(open_or_create_stores(directory).release_recovered(),
                                    expected(script_.size())) == "");
+    const auto identity = log::decode_identity_file(read_file_bytes(path + "/identity"));
+    CHECK(identity.value().segment >= (script_.size() == 1 ? 0 : 4));
     return count;
   }
 
@@ -226,7 +230,7 @@ void check_each_call(DiskFault fault, const std::string& name, bool io_errors, b
   MESSAGE(label << counts.cases << " calls, each in its own run; " << counts.power_cuts
                 << " lost power, " << counts.aborted << " aborted, " << counts.start_failures
                 << " failed to start, " << counts.finished << " finished");
-  CHECK(counts.cases > 50);
+  CHECK(counts.cases > 30);
 }
 
 void check_both_scripts(DiskFault fault, const std::string& name, bool io_errors) {

@@ -175,7 +175,9 @@ int disk_truncate(sqlite3_file* base, sqlite3_int64 size) {
 
 int disk_sync(sqlite3_file* base, int flags) {
   FailingFile& file = to_failing_file(base);
-  if (should_fail(DiskOperation::sync)) {
+  // SQLite syncs an empty rollback journal when it closes it, and rightly ignores the result.
+  const bool is_redundant = file.unsynced.empty() && real_file_size(file) == 0;
+  if (!is_redundant && should_fail(DiskOperation::sync)) {
     drop_unsynced(file, false);
     return SQLITE_IOERR_FSYNC;
   }

@@ -24,7 +24,7 @@ struct LogWorkload {
   std::uint64_t next_batch = 1;  // The number to pass to make_batch next.
   raft::LogWrite (*make_batch)(const LogModel&, std::uint64_t number);
   std::uint64_t batches_per_round = 12;
-  int wal_pages = 0;  // The threshold for maybe_checkpoint() between writes; 0 disables the call.
+  int wal_pages = 0;  // The threshold for run_maintenance() between writes; 0 disables the call.
 };
 
 // Returns a batch with only a term and a vote, which adds one page to the WAL.
@@ -58,7 +58,7 @@ void write_round(const LogWorkload& workload, int report_fd) {
       _exit(ack_after_failure_exit_code);
     }
     if (workload.wal_pages > 0) {
-      log.maybe_checkpoint(workload.wal_pages);
+      log.run_maintenance(workload.wal_pages);
     }
   }
 }
@@ -147,23 +147,21 @@ TEST_CASE("D2, D7: a node stops at its first failed fsync or write") {
 
 TEST_CASE("D2: an fsync failure during a WAL checkpoint also stops the node") {
   const ScratchDirectory scratch;
-  // Each commit adds one page to the WAL, and fsync number n + 11 completes the commit of page n.
+  // Each commit adds one page to the WAL, and fsync number n + 7 completes the commit of page n.
   // The last page is followed by two fsyncs for the checkpoint and one for the restarted WAL.
-  // write() checkpoints at 1,024 pages, and maybe_checkpoint() at the threshold that it is given.
-  for (int pages : {20, 1024}) {
-    const auto full_at = static_cast<std::uint64_t>(pages) + 11;
-    for (std::uint64_t fail_at = full_at; fail_at <= full_at + 3; ++fail_at) {
-      std::filesystem::remove_all(scratch / "data");
-      LogWorkload workload{.path = scratch / "data",
-                           .model = {},
-                           .make_batch = vote_batch,
-                           .batches_per_round = full_at + 3,
-                           .wal_pages = pages == 20 ? pages : 0};
-      const ChildResult child = run_with_fault(workload, DiskFault::failed_sync, fail_at, 0);
-      CAPTURE(fail_at);
-      CHECK(child.signal == SIGABRT);
-      CHECK(workload.next_batch == full_at - 13);
-    }
+  constexpr int pages = 20;
+  constexpr std::uint64_t full_at = pages + 7;
+  for (std::uint64_t fail_at = full_at; fail_at <= full_at + 3; ++fail_at) {
+    std::filesystem::remove_all(scratch / "data");
+    LogWorkload workload{.path = scratch / "data",
+                         .model = {},
+                         .make_batch = vote_batch,
+                         .batches_per_round = full_at + 3,
+                         .wal_pages = pages};
+    const ChildResult child = run_with_fault(workload, DiskFault::failed_sync, fail_at, 0);
+    CAPTURE(fail_at);
+    CHECK(child.signal == SIGABRT);
+    CHECK(workload.next_batch == 18);
   }
 }
 

@@ -23,7 +23,7 @@ std::string create_empty_file(const std::string& path) {
 
 TEST_CASE("D12, D13: the durability and safety settings are in effect") {
   const ScratchDirectory scratch;
-  Database database(create_empty_file(scratch / "db"));
+  Database database(create_empty_file(scratch / "db"), store::Journal::wal);
   CHECK(database.query_text("PRAGMA journal_mode") == "wal");
   CHECK(database.query_text("PRAGMA locking_mode") == "exclusive");
   CHECK(database.query_integer("PRAGMA synchronous") == 2);
@@ -38,10 +38,11 @@ TEST_CASE("D12, D13: the durability and safety settings are in effect") {
 
 TEST_CASE("D13: a setting that does not take effect is an error") {
   const ScratchDirectory scratch;
-  CHECK_THROWS_WITH_AS(
-      Database(":memory:"), "PRAGMA mmap_size is unavailable and cannot be set to 0", SqliteError);
+  CHECK_THROWS_WITH_AS(Database(":memory:", store::Journal::wal),
+                       "PRAGMA mmap_size is unavailable and cannot be set to 0",
+                       SqliteError);
   try {
-    const Database database(":memory:");
+    const Database database(":memory:", store::Journal::wal);
   } catch (const SqliteError& error) {
     CHECK_FALSE(error.is_corruption());
   }
@@ -49,16 +50,16 @@ TEST_CASE("D13: a setting that does not take effect is an error") {
 
 TEST_CASE("a missing file is not created, and a symbolic link is not followed") {
   const ScratchDirectory scratch;
-  CHECK_THROWS_AS(Database(scratch / "missing"), SqliteError);
+  CHECK_THROWS_AS(Database(scratch / "missing", store::Journal::wal), SqliteError);
   CHECK_FALSE(std::filesystem::exists(scratch / "missing"));
   create_empty_file(scratch / "db");
   std::filesystem::create_symlink(scratch / "db", scratch / "link");
-  CHECK_THROWS_AS(Database(scratch / "link"), SqliteError);
+  CHECK_THROWS_AS(Database(scratch / "link", store::Journal::wal), SqliteError);
 }
 
 TEST_CASE("values are bound according to their types and read back unchanged") {
   const ScratchDirectory scratch;
-  Database database(create_empty_file(scratch / "db"));
+  Database database(create_empty_file(scratch / "db"), store::Journal::wal);
   database.execute("CREATE TABLE t(a, b, c, d, e)");
   const std::string bytes("\0\xff\0", 3);
   const std::optional<std::string> null_value;
@@ -80,7 +81,7 @@ TEST_CASE("values are bound according to their types and read back unchanged") {
 
 TEST_CASE("a transaction that is not committed is rolled back") {
   const ScratchDirectory scratch;
-  Database database(create_empty_file(scratch / "db"));
+  Database database(create_empty_file(scratch / "db"), store::Journal::wal);
   database.execute("CREATE TABLE t(x)");
   {
     const Transaction transaction(database);
@@ -95,7 +96,7 @@ TEST_CASE("a transaction that is not committed is rolled back") {
 
 TEST_CASE("the WAL grows until an explicit checkpoint") {
   const ScratchDirectory scratch;
-  Database database(create_empty_file(scratch / "db"));
+  Database database(create_empty_file(scratch / "db"), store::Journal::wal);
   database.execute("CREATE TABLE t(x)");
   for (int i = 0; i < 1100; ++i) {
     database.execute("INSERT INTO t VALUES (1)");
@@ -111,7 +112,7 @@ TEST_CASE("the WAL grows until an explicit checkpoint") {
 
 TEST_CASE("deleting rows does not rewrite the freed pages") {
   const ScratchDirectory scratch;
-  Database database(create_empty_file(scratch / "db"), Database::OpenMode::create);
+  Database database(create_empty_file(scratch / "db"), store::Journal::wal);
   database.execute("CREATE TABLE t(x)");
   {
     Transaction transaction(database);
@@ -129,7 +130,7 @@ TEST_CASE("deleting rows does not rewrite the freed pages") {
 
 TEST_CASE("an error contains SQLite's message and result code") {
   const ScratchDirectory scratch;
-  Database database(create_empty_file(scratch / "db"));
+  Database database(create_empty_file(scratch / "db"), store::Journal::wal);
   CHECK_THROWS_WITH_AS(database.execute("SELECT * FROM void"),
                        "SQL logic error (SQLite 1: no such table: void)",
                        SqliteError);

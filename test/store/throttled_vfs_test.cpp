@@ -24,7 +24,7 @@ constexpr std::uint64_t never_fail = 1'000'000'000;
 
 struct ThrottledDatabase {
   explicit ThrottledDatabase(const std::string& path)
-      : database(path, Database::OpenMode::existing, throttled_vfs()) {}
+      : database(path, store::Journal::rollback, throttled_vfs()) {}
 
   void insert(int bytes) {
     Transaction transaction(database);
@@ -37,7 +37,7 @@ struct ThrottledDatabase {
 
 std::string create_with_table(const std::string& path) {
   write_file_bytes(path, "");
-  Database database(path);
+  Database database(path, store::Journal::rollback);
   database.execute("CREATE TABLE t(x)");
   return path;
 }
@@ -51,41 +51,24 @@ std::uint64_t count_syncs(const std::function<void()>& work) {
 
 }  // namespace
 
-TEST_CASE("the throttled VFS syncs a large write in steps and a small one once") {
+TEST_CASE("the throttled VFS syncs a large write in steps and a small one only for its commit") {
   const ScratchDirectory scratch;
   const std::string path = create_with_table(scratch / "db");
   const ChildResult child = run_in_child([&] {
     install_failing_disk(DiskFault::failed_sync, never_fail, 0);
     ThrottledDatabase throttled(path);
-    throttled.insert(10);  // Creates the WAL.
-    REQUIRE(count_syncs([&] { throttled.insert(10); }) == 1);
+    throttled.insert(10);  // Creates the journal.
+    REQUIRE(count_syncs([&] { throttled.insert(10); }) == 4);
     const std::uint64_t steps = large_write_bytes / sync_step_bytes;
     const std::uint64_t commit_syncs = count_syncs([&] { throttled.insert(large_write_bytes); });
     REQUIRE(commit_syncs >= steps);
-    REQUIRE(commit_syncs <= steps + 3);
-    REQUIRE(count_syncs([&] { throttled.database.checkpoint(); }) >= steps);
+    REQUIRE(commit_syncs <= steps + 8);
   });
   CHECK(child.stderr_text == "");
   CHECK(child.exit_code == 0);
-  Database plain(path);
+  Database plain(path, Journal::rollback);
   CHECK(plain.query_text("SELECT group_concat(length(x)) FROM t") ==
         "10,10," + std::to_string(large_write_bytes));
-}
-
-TEST_CASE("the throttled VFS writes a WAL with one call per step") {
-  const ScratchDirectory scratch;
-  const std::string path = create_with_table(scratch / "db");
-  const ChildResult child = run_in_child([&] {
-    install_failing_disk(DiskFault::failed_write, never_fail, 0);
-    ThrottledDatabase throttled(path);
-    throttled.database.execute("PRAGMA cache_spill=OFF");
-    const std::uint64_t before = disk_call_count();
-    throttled.insert(large_write_bytes);
-    REQUIRE(disk_call_count() - before <= large_write_bytes / sync_step_bytes + 4);
-  });
-  CHECK(child.stderr_text == "");
-  CHECK(child.exit_code == 0);
-  CHECK(Database(path).query_integer("SELECT length(x) FROM t") == large_write_bytes);
 }
 
 TEST_CASE("the sync steps of a very large write grow, so that a lagging writer can catch up") {

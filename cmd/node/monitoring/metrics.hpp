@@ -34,9 +34,9 @@ struct MetricsInput {
   const RequestStats& requests;
   const net::Histogram& log_write_latencies;
   sinks::Stats events;
-  // The size of raft.db, including its WAL.
+  // The size of raft.db and raft2.db, including their WALs.
   std::uint64_t log_file_bytes = 0;
-  std::uint64_t state_file_bytes = 0;  // The size of state.db, including its WAL.
+  std::uint64_t state_file_bytes = 0;  // The size of state.db.
   std::uint64_t free_bytes = 0;        // Free space on the file system of the data directory.
   std::uint64_t pending_writes = 0;
   net::Histogram::Snapshot etcd_log_writes{};  // log_write_latencies with etcd's buckets.

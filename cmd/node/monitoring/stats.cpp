@@ -75,7 +75,8 @@ http::Response StatsCollector::metrics() const {
       .requests = sources_.requests.stats(),
       .log_write_latencies = write_latencies_,
       .events = sources_.events.stats(),
-      .log_file_bytes = database_bytes(directory + "/raft.db"),
+      .log_file_bytes =
+          database_bytes(directory + "/raft.db") + database_bytes(directory + "/raft2.db"),
       .state_file_bytes = database_bytes(directory + "/state.db"),
       .free_bytes = free_disk_bytes(directory),
       .pending_writes = sources_.requests.pending_writes(),

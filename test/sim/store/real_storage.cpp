@@ -183,7 +183,7 @@ WriteResult RealStorage::write(const raft::LogWrite& write) {
   return attempt([&] {
     const bool done = stores_->log.try_write(write);
     if (done) {
-      stores_->log.maybe_checkpoint(sim_wal_pages);
+      stores_->log.run_maintenance(sim_wal_pages);
     }
     return done;
   });

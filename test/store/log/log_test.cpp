@@ -3,6 +3,7 @@
 #include "core/formation/formation.hpp"
 #include "core/kv/command.hpp"
 #include "store/data_directory.hpp"
+#include "store/database_file.hpp"
 #include "store/log/files.hpp"
 #include "store/log/tables.hpp"
 #include "test/store/scratch.hpp"
@@ -138,7 +139,9 @@ TEST_CASE("a directory that was created but never started starts as a new one") 
   const std::string path = scratch / "data";
   {
     store::DataDirectory directory(path);
-    create_log_database(directory, new_identity("node0"), {});
+    store::create_database(directory, "raft.db", store::Journal::wal, [](store::Database& empty) {
+      create_tables(empty, new_identity("node0"), {}, {}, {});
+    });
   }
   store::DataDirectory directory(path);
   CHECK(LogStore::open(directory, node0, {1'700'000'000}).identity().incarnation ==
@@ -219,6 +222,7 @@ TEST_CASE("random batches and restarts give the same log as an in-memory model")
   for (int i = 0; i < 300; ++i) {
     const raft::LogWrite write = random_write(model, random, 300);
     log->write(write);
+    log->run_maintenance(1);
     model.apply(write);
     if (random.below(15) == 0) {
       log.reset();
@@ -233,55 +237,85 @@ TEST_CASE("random batches and restarts give the same log as an in-memory model")
   CHECK(model.entries.size() > 100);
 }
 
-TEST_CASE("the WAL stays small however much is written") {
-  const ScratchDirectory scratch;
-  std::vector<Entry> entries;
-  {
-    store::DataDirectory directory(scratch / "data");
-    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
-    for (int i = 0; i < 18; ++i) {
-      write_mebibyte(log, entries);
-      REQUIRE(directory.file_size("raft.db-wal") < 6 << 20);
-    }
-    CHECK(directory.file_size("raft.db") > 14 << 20);
-    CHECK(directory.file_size("raft.db-wal") > 3 << 20);
-  }
-  CHECK(reopen(scratch / "data").entries == entries);
-}
-
-TEST_CASE("the WAL stays even smaller with checkpoints between writes") {
-  const ScratchDirectory scratch;
-  std::vector<Entry> entries;
-  {
-    store::DataDirectory directory(scratch / "data");
-    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
-    for (int i = 0; i < 8; ++i) {
-      write_mebibyte(log, entries);
-      log.maybe_checkpoint();
-      REQUIRE(directory.file_size("raft.db-wal") < 5 << 19);
-    }
-    CHECK(directory.file_size("raft.db") > 6 << 20);
-    CHECK(directory.file_size("raft.db-wal") > 3 << 19);
-  }
-  CHECK(reopen(scratch / "data").entries == entries);
-}
-
-TEST_CASE("a large compaction keeps its free pages for reuse, and a small one returns some") {
+TEST_CASE("small commits are checkpointed, so the WAL stays small") {
   const ScratchDirectory scratch;
   store::DataDirectory directory(scratch / "data");
   LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
-  std::vector<Entry> entries;
-  for (int i = 0; i < 32; ++i) {
-    write_mebibyte(log, entries);
+  Position last;
+  for (int i = 0; i < 1000; ++i) {
+    const Payload payload = kv::encode_command(kv::Put{{{"key", "value"}}});
+    const Entry entry{last.index.next(), {1}, next_log_hash(last.log_hash, {1}, payload), payload};
+    log.write({.entries = {entry}});
+    log.run_maintenance();
+    last = position_of(entry);
   }
-  const auto size_after_compaction = [&](std::size_t last_entry) {
-    log.write({.compact_to = position_of(entries[last_entry])});
-    log.maybe_checkpoint(1);
-    return directory.file_size("raft.db");
+  CHECK(directory.file_size("raft.db-wal") < 5 << 19);
+}
+
+TEST_CASE("large entries that are compacted in time never reach a database file") {
+  const ScratchDirectory scratch;
+  std::vector<Entry> entries;
+  {
+    store::DataDirectory directory(scratch / "data");
+    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+    for (std::size_t i = 0; i < 40; ++i) {
+      write_mebibyte(log, entries);
+      if (i >= 4) {
+        log.write({.compact_to = position_of(entries[i - 4])});
+      }
+      log.run_maintenance();
+      REQUIRE(directory.file_size("raft.db") + directory.file_size("raft2.db") < 64 << 10);
+      REQUIRE(directory.file_size("raft.db-wal") + directory.file_size("raft2.db-wal") < 12 << 20);
+    }
+  }
+  CHECK(reopen(scratch / "data").entries == std::vector(entries.end() - 4, entries.end()));
+}
+
+TEST_CASE("a missing, outdated or misplaced segment is detected, unless it is compacted") {
+  const ScratchDirectory scratch;
+  const std::string path = scratch / "data";
+  std::vector<Entry> entries;
+  std::map<std::string, std::string> old, files;
+  {
+    store::DataDirectory directory(path);
+    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+    for (std::size_t segment = 0; segment < 3; ++segment) {
+      write_mebibyte(log, entries);
+      if (segment > 0) {
+        log.write({.compact_to = position_of(entries[segment - 1])});
+      }
+      log.run_maintenance(1);
+      old = segment == 0 ? read_files(path) : old;
+    }
+    write_mebibyte(log, entries);  // Segment 3 has this entry, and segment 2 the one before.
+    files = read_files(path);
+  }
+  const auto error_with = [&](const std::map<std::string, std::string>& changes) {
+    std::map<std::string, std::string> changed = changes;
+    changed.insert(files.begin(), files.end());
+    replace_files(path, changed);
+    return store_error_of(
+        [&] { CHECK(reopen(path).entries == std::vector(entries.end() - 2, entries.end())); });
   };
-  const auto full_size = size_after_compaction(0);
-  CHECK(size_after_compaction(28) == full_size);
-  CHECK(size_after_compaction(29) < full_size);
+  CHECK(error_with({}) == "");
+  CHECK(error_with({{"identity", old["identity"]}}) == "");
+  for (const std::string name : {"raft.db", "raft2.db"}) {
+    CAPTURE(name);
+    const std::string wal = name + "-wal";
+    const std::string other = name == "raft.db" ? "raft2.db" : "raft.db";
+    CHECK(error_with({{name, ""}}).starts_with(path + "/" + name));
+    CHECK(error_with({{wal, ""}}).starts_with(path + "/" + name));
+    CHECK(error_with({{name, old[name]}, {wal, old[wal]}}).starts_with(path + "/" + name));
+    CHECK(error_with({{name, files[other]}, {wal, files[other + "-wal"]}})
+              .starts_with(path + "/" + name));
+  }
+  replace_files(path, files);
+  {
+    store::DataDirectory directory(path);
+    LogStore::open(directory, node0).write({.compact_to = position_of(entries[2])});
+  }
+  write_file_bytes(path + "/raft.db", "compacted");
+  CHECK(reopen(path).entries == std::vector{entries.back()});
 }
 
 TEST_CASE("M17: another node's directory is rejected with an error that names both nodes") {
@@ -414,10 +448,9 @@ TEST_CASE("a crash while forcing a new cluster leaves a usable directory") {
   const ChildResult last = run_in_child([&] {
     store::DataDirectory directory(path);
     LogStore log = LogStore::open(directory, node0);
-    write_identity_file(
-        directory,
-        {.identity = {{}, node0, log.identity().storage_id, log.identity().incarnation},
-         .clean_shutdown = false});
+    directory.replace(
+        "identity",
+        encode_identity_file({{{}, node0, log.identity().storage_id, log.identity().incarnation}}));
   });
   CHECK(last.signal == 0);
   store::DataDirectory directory(path);

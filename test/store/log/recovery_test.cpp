@@ -38,7 +38,7 @@ std::string open_error_at(const std::string& path, raft::RecoveredLog* recovered
 }
 
 void execute_sql(const std::string& path, const std::string& sql) {
-  store::Database database(path + "/raft.db");
+  store::Database database(path + "/raft.db", store::Journal::wal);
   database.execute(sql);
   database.checkpoint_and_truncate_wal();
 }
@@ -103,7 +103,7 @@ TEST_CASE("entries with valid checksums must also form a hash chain") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   const auto replace_entry = [&](Entry entry) {
-    store::Database database(scratch / "data/raft.db");
+    store::Database database(scratch / "data/raft.db", store::Journal::wal);
     store::Statement(database, "DELETE FROM entry WHERE idx = ?").bind(entry.index.value).run();
     PreparedStatements statements{database};
     append_entries(statements, {&entry, 1});
@@ -118,12 +118,12 @@ TEST_CASE("entries with valid checksums must also form a hash chain") {
 TEST_CASE("a newer format is rejected without being reported as corruption") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
-  execute_sql(scratch / "data", "PRAGMA user_version = 6");
+  execute_sql(scratch / "data", "PRAGMA user_version = 7");
   const Files before = read_files(scratch / "data");
   CHECK(open_error_at(scratch / "data") ==
         (scratch / "data/raft.db") +
-            " has format 6, but this version of graftd supports "
-            "format 5 only; use the graftd version that wrote it");
+            " has format 7, but this version of graftd supports format 6 only; use the graftd "
+            "version that wrote it");
   CHECK(read_files(scratch / "data") == before);
 }
 
@@ -249,7 +249,7 @@ TEST_CASE("D12: a raft.db that another program has open is not reported as corru
   const ScratchDirectory scratch;
   make_log(scratch / "data");
   const ChildResult child = run_in_child([&] {
-    store::Database other(scratch / "data/raft.db");
+    store::Database other(scratch / "data/raft.db", store::Journal::wal);
     CHECK(other.query_integer("SELECT count(*) FROM entry") == 200);
     const ChildResult second = run_in_child([&] {
       store::DataDirectory directory(scratch / "data");

@@ -185,7 +185,10 @@ TEST_CASE("D4: a WAL whose first transaction is torn is emptied before it is reu
   };
   const std::vector<Entry> entries = entries_after({}, {1}, 2000);
   const std::string wal = crash_after([&](LogStore& log) {
-    log.maybe_checkpoint(1);
+    for (std::uint64_t term = 1; term <= 20; ++term) {
+      log.write({.hard_state = raft::HardState{{term}, {}}});
+    }
+    log.run_maintenance(20);
     log.write({.entries = entries});
   });
   REQUIRE(count_frames(wal) > 20);

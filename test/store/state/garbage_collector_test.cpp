@@ -30,7 +30,8 @@ struct SavedState {
   // Closes the store, runs `sql` and returns its result, and checks the recovered state.
   std::int64_t restart(const std::string& sql = "SELECT 0") {
     store.reset();
-    const std::int64_t result = store::Database(scratch / "data/state.db").query_integer(sql);
+    const std::int64_t result =
+        store::Database(scratch / "data/state.db", store::Journal::rollback).query_integer(sql);
     store = node.open_state();
     check_matches(store->release_recovered(), source);
     return result;
@@ -111,11 +112,11 @@ TEST_CASE_FIXTURE(SavedState, "D10: the blocks of an interrupted save are ignore
   }
   store.reset();
   const auto execute = [&](const std::string& sql) {
-    store::Database database(scratch / "data/state.db");
+    store::Database database(scratch / "data/state.db", store::Journal::rollback);
     database.execute(sql);
     database.checkpoint_and_truncate_wal();
   };
-  const std::string old_row = store::Database(scratch / "data/state.db")
+  const std::string old_row = store::Database(scratch / "data/state.db", store::Journal::rollback)
                                   .query_text(
                                       "SELECT 'head = ' || quote(head) || ', checksum = ' "
                                       "|| checksum FROM snapshot");

@@ -69,9 +69,6 @@ class StoppedNode {
       put("last", "last value");
       log.write({.entries = entries_});
     }
-    for (const char* name : {"/raft.db", "/state.db"}) {
-      store::Database(path + name).checkpoint_and_truncate_wal();
-    }
     files = read_files(path);
   }
 

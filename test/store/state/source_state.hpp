@@ -101,10 +101,11 @@ struct NodeDirectory {
 
 // Creates state.db with empty tables and opens it directly, without a StateStore.
 inline store::Database create_empty_state(store::DataDirectory& directory) {
-  store::create_database(directory, "state.db", [](store::Database& database) {
-    store::state::create_tables(database, node0, {1});
-  });
-  return store::Database(directory.real_path_of("state.db"));
+  store::create_database(
+      directory, "state.db", store::Journal::rollback, [](store::Database& database) {
+        store::state::create_tables(database, node0, {1});
+      });
+  return store::Database(directory.real_path_of("state.db"), store::Journal::rollback);
 }
 
 // Checks that the recovered snapshot `found` equals `expected`.

@@ -41,7 +41,7 @@ std::string open_error_at(const std::string& path, Position base = {}) {
 }
 
 void execute_sql(const std::string& path, const std::string& sql) {
-  store::Database database(path + "/state.db");
+  store::Database database(path + "/state.db", store::Journal::rollback);
   database.execute(sql);
   database.checkpoint_and_truncate_wal();
 }
@@ -230,9 +230,7 @@ TEST_CASE("the disk space of deleted keys is released") {
   while (store.run_maintenance()) {
   }
   CHECK(std::filesystem::file_size(path + "/state.db") < 10'000'000);
-  source.put("a", "1");
-  store.write(source.drain_delta());
-  CHECK(std::filesystem::file_size(path + "/state.db-wal") < 40'000'000);
+  CHECK(std::filesystem::file_size(path + "/state.db-journal") == 0);
 }
 
 TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and left unchanged") {
@@ -278,12 +276,12 @@ TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and le
   check_rejected("snapshot row is missing");
   execute_sql(path, "CREATE TABLE more(a)");
   check_rejected("schema is not that of");
-  execute_sql(path, "PRAGMA user_version=10");
+  execute_sql(path, "PRAGMA user_version=11");
   check_rejected(
-      "has format 10, but this version of graftd supports format 9 only; use the graftd version "
+      "has format 11, but this version of graftd supports format 10 only; use the graftd version "
       "that wrote it");
   execute_sql(path, "PRAGMA user_version=3");
-  check_rejected("has format 3, but this version of graftd supports format 9 only");
+  check_rejected("has format 3, but this version of graftd supports format 10 only");
   write_file_bytes(path + "/state.db", "");
   check_rejected("header");
   check_rejected("is an old copy", {{506}, {2}, {1}});
