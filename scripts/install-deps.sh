@@ -40,7 +40,7 @@ for group in "$@"; do
     programs) optional+=(patroni python3-etcd postgresql python3-etcd3gw nodejs npm) ;;
     manifests) required+=(python3-yaml) ;;
     package) required+=(debhelper) ;;
-    bench) required+=(etcd-server wrk python3 libbenchmark-dev) ;;
+    bench) required+=(etcd-server python3 openssl golang-go golang-golang-x-net-dev libbenchmark-dev) ;;
     *)
       echo "install-deps: unknown group \"$group\"; the groups are listed at the top of $0" >&2
       exit 2
@@ -58,7 +58,7 @@ fi
 declare -A program_of=([g++]=g++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache [nodejs]=node
   [npm]=npm [chromium]=chromium [python3]=python3 [curl]=curl [iproute2]=tc [nftables]=nft
   [clang]=clang++ [clang-format]=clang-format [procps]=ps [docker.io]=dockerd [iptables]=iptables
-  [etcd-server]=etcd [wrk]=wrk [debootstrap]=debootstrap [qemu-system-x86]=qemu-system-x86_64
+  [etcd-server]=etcd [debootstrap]=debootstrap [qemu-system-x86]=qemu-system-x86_64
   [cpio]=cpio [prometheus]=promtool [git]=git [shellcheck]=shellcheck [flake8]=flake8)
 is_installed() {
   local program=${program_of[$1]:-}

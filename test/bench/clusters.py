@@ -1,6 +1,7 @@
 """Runs graftd and etcd clusters on loopback behind a common interface, for the benchmarks."""
 
 import base64
+import http.client
 import json
 import os
 import shutil
@@ -12,17 +13,16 @@ import time
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from harness import Ports, graftd, wait_until  # noqa: E402
+from harness import Ports, graftd, tls_context, wait_until  # noqa: E402
 
 PROGRAM = graftd()
-ETCD = os.environ.get("ETCD", "etcd")
 START_TIMEOUT_S = 300  # A node may have to load or receive gigabytes.
 
 
-def request_json(url, body=None, timeout=2):
+def request_json(url, body=None, timeout=2, tls=None):
     """Sends a GET request, or a POST request if `body` is given, and returns the parsed JSON response."""
     data = None if body is None else json.dumps(body).encode()
-    with urllib.request.urlopen(urllib.request.Request(url, data=data), timeout=timeout) as response:
+    with urllib.request.urlopen(url, data, timeout, context=tls) as response:
         return json.loads(response.read() or b"{}")
 
 
@@ -40,9 +40,8 @@ def cpu_s_of(process):
 class Cluster:
     """A context manager that starts the nodes and waits for a leader. Nodes are identified by index.
 
-    A subclass provides: `api`, the value for `graftd client bench -api`; start(node), which returns
-    when the node is ready; and find_leader(), which returns (node,) or None, so that node 0 is a true
-    value.
+    A subclass provides start(node), which returns when the node is ready, and find_leader(), which
+    returns (node,) or None, so that node 0 is a true value.
     """
 
     def __init__(self, name, count=3):
@@ -73,11 +72,11 @@ class Cluster:
             log.close()
             if kind is not None:
                 with open(log.name, encoding="utf-8", errors="replace") as file:
-                    print(f"--- {self.name} node{node} ---\n{file.read()[-2000:]}")
+                    print(f"--- {self.name} node{node} ---\n{file.read()[-2000:]}", file=sys.stderr)
         shutil.rmtree(self.directory)
 
-    def spawn(self, node, command):
-        self.processes[node] = subprocess.Popen(command, stdin=subprocess.DEVNULL,
+    def spawn(self, node, command, environment=None):
+        self.processes[node] = subprocess.Popen(command, stdin=subprocess.DEVNULL, env=environment,
                                                 stdout=self.logs[node], stderr=self.logs[node])
 
     def kill(self, node, signal_number):
@@ -88,11 +87,11 @@ class Cluster:
         self.processes[node] = None
 
     def wait_for(self, node, description, condition):
-        """Waits until `condition` is true. Fails at once if the node exits."""
+        """Returns the first true result of `condition`. Fails at once if the node exits."""
         def check():
             assert self.processes[node].poll() is None, f"{self.name} node{node} has exited"
             return condition()
-        wait_until(f"{self.name} node{node} {description}", check, START_TIMEOUT_S, 0.02)
+        return wait_until(f"{self.name} node{node} {description}", check, START_TIMEOUT_S, 0.02)
 
     def restart(self, node, signal_number):
         """Stops and starts a node. Returns the seconds from its start to its first linearizable read."""
@@ -123,10 +122,6 @@ class Cluster:
     def leader(self):
         return wait_until(f"{self.name}: a leader", self.find_leader, START_TIMEOUT_S)[0]
 
-    def resident_mb(self):
-        """Returns the largest resident set size of any node, in MiB."""
-        return max(self.memory_bytes(node, "VmRSS") for node in self.running()) / (1 << 20)
-
     def proc_number(self, node, file_name, name):
         """Returns the number on the line `name` of a file in the node's /proc directory."""
         with open(f"/proc/{self.processes[node].pid}/{file_name}", encoding="ascii") as file:
@@ -140,21 +135,14 @@ class Cluster:
         """Returns, for each running node, the bytes that it has caused to be written to the disk."""
         return [self.proc_number(node, "io", "write_bytes") for node in self.running()]
 
-    def cpu_s(self):
-        """Returns the total user and system CPU seconds of the running nodes."""
-        return sum(cpu_s_of(self.processes[node].pid) for node in self.running())
+    def cpu_s(self, nodes=None):
+        """Returns the total user and system CPU seconds of `nodes`, by default of all running nodes."""
+        return sum(cpu_s_of(self.processes[node].pid) for node in nodes or self.running())
 
     def loop_cpu_s(self, node):
         """Returns the CPU seconds of a node's main thread, which runs the replica loop."""
         pid = self.processes[node].pid
         return cpu_s_of(f"{pid}/task/{pid}")
-
-    def wait_idle(self, seconds):
-        """Waits until the nodes have been nearly idle for `seconds`."""
-        before = float("-inf")
-        while (now := self.cpu_s()) > before + 0.015 + seconds / 50:
-            before = now
-            time.sleep(seconds)
 
     def settle(self):
         """Waits up to a minute for a second in which the nodes use little CPU time and write little."""
@@ -163,7 +151,7 @@ class Cluster:
             time.sleep(1)
             if self.cpu_s() - cpu_s < 0.1 and sum(self.written_bytes()) - written < 1 << 20:
                 return
-        print(f"  warning: {self.name} is still busy a minute after the last request")
+        print(f"  warning: {self.name} is still busy a minute after the last request", file=sys.stderr)
 
     def disk_bytes(self):
         """Returns the disk space that node 0's data directory occupies."""
@@ -174,20 +162,15 @@ class Cluster:
 
 
 class Graftd(Cluster):
-    api = "graftd"
-
-    @staticmethod
-    def range_script(prefix):
-        """Returns a Lua script for wrk that reads all keys with this prefix."""
-        return f"wrk.path = '/v1/kv?prefix={prefix}'\n"
+    """Nodes of `graftd node`."""
 
     @staticmethod
     def large_store_flags(quota_bytes):
         """Returns the flags that set the quota and turn automatic compaction off, which is etcd's default."""
         return "-quota-bytes", str(quota_bytes), "-auto-compaction", "off"
 
-    def __init__(self, program, *flags, name="graftd", count=3):
-        super().__init__(name, count)
+    def __init__(self, program, *flags, count=3):
+        super().__init__("graftd", count)
         self.program = program
         self.flags = flags
 
@@ -203,25 +186,10 @@ class Graftd(Cluster):
         for node in self.running():
             self.wait_for(node, "a voter", lambda: self.is_voter(node))
 
-    def add(self):
-        """Starts one more node and returns its index."""
-        node = len(self.http)
-        self.http.append(Ports.allocate())
-        self.raft.append(Ports.allocate())
-        self.processes.append(None)
-        self.logs.append(open(os.path.join(self.directory, f"log{node}"), "ab"))
-        self.start(node)
-        return node
-
     def is_voter(self, node):
         members = request_json(f"http://{self.endpoint(self.leader())}/v1/members")["members"]
         return any(member["id"] == f"node{node}" and member["role"] == "voter"
                    for member in members)
-
-    def entries_since_snapshot(self):
-        """Returns the largest number of applied entries that any node's snapshot does not cover."""
-        statuses = [request_json(f"http://{self.endpoint(node)}/v1/status") for node in self.running()]
-        return max(status["applied_index"] - status["snapshot_index"] for status in statuses)
 
     def is_ready(self, node):
         try:
@@ -241,49 +209,76 @@ class Graftd(Cluster):
         return None
 
 
-class Etcd(Cluster):
-    api = "etcd"
+class EtcdMembers(Cluster):
+    """Three members that `command`, which runs etcd or `graftd etcd`, starts from etcd's flags.
 
-    @staticmethod
-    def range_script(prefix):
-        end = prefix[:-1] + chr(ord(prefix[-1]) + 1)
-        body = json.dumps({"key": base64_text(prefix), "range_end": base64_text(end)})
-        return f"wrk.method = 'POST'; wrk.path = '/v3/kv/range'; wrk.body = '{body}'\n"
+    `certificates` is a directory with ca.crt, tls.crt and tls.key for mutual TLS on the client and
+    peer ports, or None. `variables` are added to the environment.
+    """
 
-    def __init__(self, *flags):
-        super().__init__("etcd")
-        self.flags = flags
+    def __init__(self, name, command, certificates, variables):
+        super().__init__(name)
+        self.command = command
+        self.certificates = certificates
+        self.environment = {**os.environ, **variables}
+        self.tls = tls_context(certificates) if certificates else None
+
+    def url(self, port):
+        return f"{'https' if self.tls else 'http'}://127.0.0.1:{port}"
+
+    def tls_flags(self):
+        files = {"cert-file": "tls.crt", "key-file": "tls.key", "trusted-ca-file": "ca.crt"}
+        flags = ["client-cert-auth", *(f"{flag}={self.certificates}/{file}" for flag, file in files.items())]
+        return [prefix + flag for prefix in ("--", "--peer-") for flag in flags]
+
+    def launch(self, node, state):
+        peers = ",".join(f"node{other}={self.url(port)}" for other, port in enumerate(self.raft))
+        peer, client = self.url(self.raft[node]), self.url(self.http[node])
+        self.spawn(node, [*self.command, "--name", f"node{node}", "--data-dir", self.data(node),
+                          "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+                          "--listen-client-urls", client, "--advertise-client-urls", client,
+                          "--initial-cluster", peers, "--initial-cluster-state", state,
+                          *(self.tls_flags() if self.tls else ())], self.environment)
 
     def start_all(self):
         for node in range(len(self.http)):
-            self.launch(node)
-
-    def wait_for_voters(self):
+            self.launch(node, "new")
         for node in self.running():
-            self.wait_for(node, "ready", lambda: self.status(node))
-
-    def launch(self, node):
-        peers = ",".join(f"node{n}=http://127.0.0.1:{port}" for n, port in enumerate(self.raft))
-        peer = f"http://127.0.0.1:{self.raft[node]}"
-        client = f"http://{self.endpoint(node)}"
-        self.spawn(node, [ETCD, "--name", f"node{node}", "--data-dir", self.data(node),
-                          "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                          "--listen-client-urls", client, "--advertise-client-urls", client,
-                          "--initial-cluster", peers, "--log-level", "error", *self.flags])
+            self.wait_for_reads(node)
 
     def start(self, node):
-        self.launch(node)
-        self.wait_for(node, "ready", lambda: self.status(node))
+        self.launch(node, "existing")
+        self.wait_for_reads(node)
+
+    def wait_for_reads(self, node):
+        self.call(node, "kv/range", timeout=1, key=base64_text("key"))
+
+    def call(self, node, path, timeout=10, **fields):
+        """Repeats a request to the node's JSON gateway until it succeeds, and returns the response."""
+        def attempt():
+            try:
+                return request_json(f"{self.url(self.http[node])}/v3/{path}", fields, timeout, self.tls)
+            except (OSError, http.client.HTTPException):
+                return None
+        return self.wait_for(node, f"answering {path}", attempt)
 
     def status(self, node):
-        try:
-            return request_json(f"http://{self.endpoint(node)}/v3/maintenance/status", {})
-        except (OSError, ValueError):
-            return None
+        return self.call(node, "maintenance/status")
+
+    def term(self):
+        return int(self.status(self.leader())["raftTerm"])
 
     def find_leader(self):
         for node in self.running():
             status = self.status(node)
-            if status and status.get("leader") == status["header"]["member_id"]:
+            if status.get("leader") == status["header"]["member_id"]:
                 return (node,)
         return None
+
+    def remove_and_add(self, node):
+        """Replaces a follower in the membership, and leaves it stopped and without data."""
+        leader = self.leader()
+        self.call(leader, "cluster/member/remove", ID=self.status(node)["header"]["member_id"])
+        self.kill(node, signal.SIGKILL)
+        shutil.rmtree(self.data(node))
+        self.call(leader, "cluster/member/add", peerURLs=[self.url(self.raft[node])])

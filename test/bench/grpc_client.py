@@ -1,6 +1,5 @@
 """A blocking gRPC client that needs little CPU time, because it shares the cores with the servers."""
 
-import contextlib
 import os
 import socket
 import struct
@@ -8,10 +7,8 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "hostile"))
 import wire  # noqa: E402
-from wire import PUT, RANGE, TXN, WATCH, field, parse_fields, varint  # noqa: E402, F401
+from wire import RANGE, TXN, field, parse_fields, varint  # noqa: E402, F401
 
-COMPACT = "/etcdserverpb.KV/Compact"
-STATUS = "/etcdserverpb.Maintenance/Status"
 PREFIX_BYTES = 5  # The compression flag and the length that precede each gRPC message.
 
 
@@ -53,11 +50,6 @@ class Connection:
         self.reader.close()
         self.socket.close()
 
-    def interrupt(self):
-        """Makes a call that another thread is waiting for fail."""
-        with contextlib.suppress(OSError):
-            self.socket.shutdown(socket.SHUT_RDWR)
-
     def call(self, method, request):
         """Performs a unary call and returns the top-level fields of the response."""
         self.start(method, request)
@@ -65,30 +57,7 @@ class Connection:
             self.read_frame()
         return parse_fields(b"".join(self.chunks)[PREFIX_BYTES:])
 
-    def response_size(self, method, request):
-        """Performs a unary call, discards the response as it arrives, and returns its size in bytes."""
-        self.start(method, request)
-        size = -PREFIX_BYTES
-        while not self.has_ended:
-            self.read_frame()
-            if self.chunks:
-                size += sum(map(len, self.chunks))
-                self.chunks.clear()
-        return size
-
-    def stream_responses(self, method, request):
-        """Starts a streaming call with one request, and yields the top-level fields of each response."""
-        self.start(method, request, is_last=False)
-        buffer = bytearray()
-        while not self.has_ended:
-            self.read_frame()
-            buffer += b"".join(self.chunks)
-            self.chunks.clear()
-            while len(buffer) >= (end := PREFIX_BYTES + int.from_bytes(buffer[1:PREFIX_BYTES], "big")):
-                yield parse_fields(buffer[PREFIX_BYTES:end])
-                del buffer[:end]
-
-    def start(self, method, request, is_last=True):
+    def start(self, method, request):
         """Opens a stream and sends `request` as fast as the server's flow control allows."""
         self.stream += 2
         self.stream_window, self.has_ended, self.chunks = self.initial_window, False, []
@@ -101,7 +70,7 @@ class Connection:
                 output.clear()
                 self.read_frame()
                 continue
-            flags = wire.END_STREAM if is_last and size == len(rest) else 0
+            flags = wire.END_STREAM if size == len(rest) else 0
             output += (struct.pack(">IBI", size << 8 | wire.DATA, flags, self.stream), rest[:size])
             rest = rest[size:]
             self.connection_window -= size

@@ -42,7 +42,7 @@ def step(name):
 
 
 def write_without_errors(cluster, store, numbers):
-    errors = store.write_all([cluster.http[cluster.leader()]], numbers)[1]
+    errors = store.write_all([cluster.http[cluster.leader()]], numbers)
     assert not errors, f"a healthy cluster rejected writes: {errors}"
 
 

@@ -1,4 +1,4 @@
-"""Writes, lists and verifies Kubernetes-shaped objects of 1 to 20 KiB through the etcd API."""
+"""Writes and verifies Kubernetes-shaped objects of 1 to 20 KiB through the etcd API."""
 
 import argparse
 import collections
@@ -169,40 +169,23 @@ class Objects:
             self.versions[number] += 1
             self.mod_revisions[number] = revision
 
-    def write_all(self, ports, numbers, batch=50, clients=4, should_stop=lambda: False):
+    def write_all(self, ports, numbers, batch=50, clients=4):
         """Writes each of `numbers` once, in random order and `batch` per transaction.
 
-        Returns the numbers that were written before should_stop() became true, and a Counter of the
-        failed attempts by message.
+        Returns a Counter of the failed attempts by message.
         """
         order = list(numbers)
         random.Random(len(order)).shuffle(order)
-        starts, written = iter(range(0, len(order), batch)), []
+        starts = iter(range(0, len(order), batch))
 
         def run_client(_):
             with Client(ports) as client:
-                while not should_stop() and (start := next(starts, None)) is not None:
+                for start in starts:
                     self.write(client, order[start:start + batch])
-                    written.extend(order[start:start + batch])
                 return client.errors
 
         with concurrent.futures.ThreadPoolExecutor(clients) as pool:
-            errors = sum(pool.map(run_client, range(clients)), collections.Counter())
-        return written, errors
-
-    def pages(self, page_size):
-        """Yields the numbers of each page of a list, and the Range request that Kubernetes sends for it."""
-        numbers, revision = self.numbers, self.revision()
-        for start in numbers[::page_size]:
-            yield (numbers[start:start + page_size],
-                   key_range(numbers[start:]) + field(3, page_size) + field(4, revision))
-
-    def list_all(self, port, page_size):
-        """Lists all objects in pages. Checks only the size of each response, to save CPU time."""
-        with Connection(port) as connection:
-            for page, request in self.pages(page_size):
-                overhead = connection.response_size(RANGE, request) - stored_bytes(page)
-                assert 0 < overhead < 100 + 40 * len(page), f"the page at {key(page.start)} has a wrong size"
+            return sum(pool.map(run_client, range(clients)), collections.Counter())
 
     def verify(self, port, at_own_revision=False, every=1):
         """Compares every `every`-th page of 500 objects, and the count, with what the node on `port` holds.

@@ -21,8 +21,8 @@
 // This header and sample_entries.hpp are their fixtures. Build the program with `cmake --build
 // build/release --target graftd_bench`.
 //
-// The Python files measure real processes end to end, and compare graftd with etcd or with other
-// builds. scripts/bench.sh runs compare.py.
+// The other files measure real processes end to end, and compare graftd with etcd or with another
+// build. scripts/bench.sh runs compare.py.
 
 namespace graftd::bench {
 

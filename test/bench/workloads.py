@@ -1,0 +1,183 @@
+"""The workloads of scripts/bench.sh. docs/internals/benchmark-method.md describes them.
+
+A workload is a function that takes a Run and yields (measurement, figure) for each of its rows.
+"""
+
+import concurrent.futures
+import dataclasses
+import functools
+import json
+import math
+import os
+import re
+import subprocess
+import time
+import urllib.request
+
+import objects
+from objects import GIB, MIB
+
+SMALL_VALUE_BYTES = 256
+BATCH = 50
+HISTORY_CHANGES_PER_GIB = 300_000
+RESUMED_WATCHES = 2000
+LOAD_TIMEOUT_S = 3600
+ETCD_APPLY_FUNCTION = r"EtcdServer\)\.applyAll$"
+
+
+class Run:
+    """One running cluster, with the load generator and the command-line options."""
+
+    def __init__(self, cluster, generator, options):
+        self.cluster = cluster
+        self.generator = generator
+        self.options = options
+        self.object_count = objects.count_for(options.size)
+        self.size_text = f"{options.size / MIB:,.0f} MiB"
+        self.problems = []
+
+    def load(self, workload, nodes=None, **flags):
+        """Runs a workload of load/workloads.go against `nodes`, by default all, and returns its report."""
+        nodes = nodes or [self.cluster.leader(), *self.cluster.followers()]
+        flags = {"endpoints": ",".join(map(self.cluster.endpoint, nodes)),
+                 "duration": f"{self.options.seconds}s", **flags}
+        if self.cluster.certificates:
+            flags["certificate"] = os.path.join(self.cluster.certificates, "tls")
+        arguments = [f"-{name.replace('_', '-')}={value}" for name, value in flags.items()]
+        report = json.loads(subprocess.check_output([self.generator, *arguments, workload], timeout=LOAD_TIMEOUT_S))
+        if report["failures"]:
+            self.problems.append(f"{report['failures']} failures, the last of which was: {report['last_error']}")
+        return report
+
+
+def watch_delay(run):
+    report = run.load("watch-delay", connections=3, rate=7, value_bytes=SMALL_VALUE_BYTES)
+    yield "watch delay on a follower at 7 writes/s, p50 (ms)", report["p50"]
+
+
+def fan_out(run):
+    report = run.load("fan-out", connections=101, clients=100, watchers=1000, value_bytes=SMALL_VALUE_BYTES)
+    yield "one write at a time to 1,000 watchers (writes/s)", report["rate"]
+
+
+def resume(run):
+    changes = HISTORY_CHANGES_PER_GIB * run.options.size // GIB
+    run.load("create", objects=changes, value_bytes=16, batch=BATCH, clients=4)
+    quiet_objects = {"prefix": "/quiet/", "objects": RESUMED_WATCHES}
+    run.load("create", **quiet_objects, value_bytes=16)
+    run.cluster.settle()
+    follower = run.cluster.followers()[:1]
+    before = run.cluster.cpu_s(follower)
+    run.load("resume", follower, **quiet_objects, connections=1)
+    yield f"{RESUMED_WATCHES:,} resumed prefix watches, CPU time (s)", run.cluster.cpu_s(follower) - before
+
+
+def run_updates(run):
+    return run.load("update", objects=2000)
+
+
+def update(run):
+    yield "updates of 1 to 20 KiB (per second)", run_updates(run)["rate"]
+
+
+def raft_thread(run):
+    measure = etcd_apply_loop_s if run.cluster.name == "etcd" else graftd_raft_thread_s
+    cpu_s, report = measure(run, run.cluster.leader())
+    yield "Raft thread or etcd's apply loop, CPU time per update (µs)", cpu_s / report["count"] * 1e6
+
+
+def graftd_raft_thread_s(run, leader):
+    """Runs the updates, and returns the CPU time of the leader's Raft thread and the report."""
+    before = run.cluster.loop_cpu_s(leader)
+    report = run_updates(run)
+    return run.cluster.loop_cpu_s(leader) - before, report
+
+
+def etcd_apply_loop_s(run, leader):
+    """Like graftd_raft_thread_s(). The apply loop is a goroutine, so only etcd's profiler can time it."""
+    cluster = run.cluster
+    url = f"{cluster.url(cluster.http[leader])}/debug/pprof/profile?seconds={math.ceil(run.options.seconds) + 2}"
+    path = os.path.join(cluster.directory, "profile")
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, open(path, "wb") as file:
+        response = pool.submit(urllib.request.urlopen, url, timeout=LOAD_TIMEOUT_S, context=cluster.tls)
+        time.sleep(0.5)  # The profiler does not confirm that it has started.
+        report = run_updates(run)
+        file.write(response.result().read())
+    summary = subprocess.check_output(["go", "tool", "pprof", "-top", "-unit=ms", "-nodefraction=0",
+                                       "-symbolize=none", f"-focus={ETCD_APPLY_FUNCTION}", path], text=True)
+    return float(re.search(r"accounting for ([\d.]+)", summary)[1]) / 1000, report
+
+
+def large_put(run):
+    yield "puts of 256 KiB (per second)", run.load("put", clients=8, objects=100, value_bytes=256 << 10)["rate"]
+
+
+def small_requests(run):
+    small_objects = {"objects": 1000, "value_bytes": SMALL_VALUE_BYTES}
+    run.load("create", **small_objects)
+    for workload, requests in (("get", "linearizable gets"), ("put", "puts")):
+        for clients, label in ((1, "1 client"), (64, "64 clients")):
+            report = run.load(workload, **small_objects, clients=clients)
+            yield f"{requests} of {SMALL_VALUE_BYTES} bytes, {label} (per second)", report["rate"]
+
+
+def fill(run, label, **flags):
+    """Creates --size of objects, and yields the rate and the bytes that a member writes for them."""
+    before = sum(run.cluster.written_bytes())
+    report = run.load("create", objects=run.object_count, **flags)
+    seconds = report["count"] / report["rate"]
+    yield f"{label} (MiB/s)", report["value_bytes"] / MIB / seconds
+    run.cluster.settle()
+    per_member = (sum(run.cluster.written_bytes()) - before) / len(run.cluster.running())
+    yield f"{label}, bytes written to disk per byte of value", per_member / report["value_bytes"]
+
+
+def load(run):
+    yield from fill(run, f"load of {run.size_text}")
+    heap = max(run.cluster.memory_bytes(node, "RssAnon") for node in run.cluster.running())
+    yield f"heap after the load of {run.size_text} (MiB)", heap / MIB
+
+
+def batched_load(run, disk=""):
+    yield from fill(run, f"batched load of {run.size_text}{disk}", batch=BATCH, clients=4)
+
+
+def replace(run):
+    follower = run.cluster.followers()[0]
+    run.cluster.remove_and_add(follower)
+    begin = time.monotonic()
+    run.cluster.start(follower)
+    yield f"replacing a member at {run.size_text} (s)", time.monotonic() - begin
+
+
+def steady(run):
+    run.cluster.settle()
+    report = run.load("steady", objects=run.object_count, connections=3, rate=800,
+                      duration=f"{run.options.steady_seconds}s")
+    yield f"write latency under steady load at {run.size_text}, p99.9 (ms)", report["p999"]
+
+
+@dataclasses.dataclass
+class Scenario:
+    """Workloads that run in order on one new cluster. The later ones need the data of the first."""
+
+    workloads: dict
+    is_repeated: bool = True  # The scenarios that depend on --size take too long for several rounds.
+    has_cloud_disk: bool = False
+    variables: dict = dataclasses.field(default_factory=dict)
+
+
+SCENARIOS = [
+    Scenario({"watch-delay": watch_delay}),
+    Scenario({"fan-out": fan_out}),
+    Scenario({"resume": resume}, is_repeated=False),
+    Scenario({"update": update}),
+    Scenario({"raft-thread": raft_thread}, variables={"GRAFTD_HTTP_THREADS": "3", "ETCD_ENABLE_PPROF": "true"}),
+    Scenario({"large-put": large_put}),
+    Scenario({"small": small_requests}),
+    Scenario({"batched-load": batched_load}, is_repeated=False),
+    Scenario({"cloud-disk": functools.partial(batched_load, disk=" on a cloud disk")},
+             is_repeated=False, has_cloud_disk=True),
+    Scenario({"load": load, "replace": replace, "steady": steady}, is_repeated=False),
+]
+NAMES = [name for scenario in SCENARIOS for name in scenario.workloads]
