@@ -2,7 +2,7 @@
 """Benchmarks three members of `graftd etcd` against three of etcd over gRPC, and prints a Markdown table.
 
 GRAFTD names the graftd binary (default: the release build), and ETCD the etcd binary (default: etcd).
-The data directories are created in TMPDIR. Each figure is also printed to standard error as soon as it
+The data directories are created in TMPDIR. Each result is also printed to standard error as soon as it
 is known. The exit code is 1 if a request failed, an event was missing or a leader changed.
 """
 
@@ -47,18 +47,18 @@ def make_certificates(directory):
          "-addext", "subjectAltName=IP:127.0.0.1", "-addext", "extendedKeyUsage=serverAuth,clientAuth")
 
 
-def format_figure(figure):
-    if figure is None:
+def format_result(result):
+    if result is None:
         return "n/a"
-    return f"{figure:,.0f}" if figure >= 100 else f"{figure:#.3g}"
+    return f"{result:,.0f}" if result >= 100 else f"{result:#.3g}"
 
 
-def format_ratio(figure, reference):
-    return format_figure(figure / reference if figure is not None and reference else None)
+def format_ratio(result, reference):
+    return format_result(result / reference if result is not None and reference else None)
 
 
 class Comparison:
-    """Runs the scenarios on each system in turn, and collects the figures."""
+    """Runs the scenarios on each system in turn, and collects the results."""
 
     def __init__(self, options, directory):
         self.options = options
@@ -66,8 +66,8 @@ class Comparison:
         self.commands = {"graftd": [PROGRAM, "etcd"], "etcd": [ETCD]}
         if options.before:
             self.commands["before"] = [options.before, "etcd"]
-        # Maps a measurement, a TLS mode and a system to the figure of each round.
-        self.figures = collections.defaultdict(lambda: collections.defaultdict(list))
+        # Maps a measurement, a TLS mode and a system to the result of each round.
+        self.results = collections.defaultdict(lambda: collections.defaultdict(list))
         self.problems = []
 
     def run(self, scenario):
@@ -88,7 +88,7 @@ class Comparison:
         return EtcdMembers(system, command, self.directory if tls == "mutual" else None, scenario.variables)
 
     def run_round(self, scenario, names, system, tls):
-        """Runs workloads on a new cluster. A failure is recorded, so that the other figures are not lost."""
+        """Runs workloads on a new cluster. A failure is recorded, so that the other results are not lost."""
         cluster = self.make_cluster(scenario, system, tls)
         run = workloads.Run(cluster, os.path.join(self.directory, "load"), self.options)
         try:
@@ -96,9 +96,9 @@ class Comparison:
                 cluster.settle()
                 term = cluster.term()
                 for name in names:
-                    for measurement, figure in scenario.workloads[name](run):
-                        print(f"{system}, TLS {tls}: {measurement}: {format_figure(figure)}", file=sys.stderr)
-                        self.figures[measurement][tls, system].append(figure)
+                    for measurement, result in scenario.workloads[name](run):
+                        print(f"{system}, TLS {tls}: {measurement}: {format_result(result)}", file=sys.stderr)
+                        self.results[measurement][tls, system].append(result)
                 if cluster.term() != term:
                     run.problems.append("there was an election")
         except (AssertionError, OSError, subprocess.SubprocessError, ZeroDivisionError) as error:
@@ -111,13 +111,13 @@ class Comparison:
         for system in references:
             header += [system, f"graftd / {system}"]
         rows = [header, ["---", "---"] + ["---:"] * (len(header) - 2)]
-        for measurement, rounds in self.figures.items():
-            medians = {key: statistics.median(figures) for key, figures in rounds.items()}
+        for measurement, rounds in self.results.items():
+            medians = {key: statistics.median(results) for key, results in rounds.items()}
             for tls in TLS_MODES[self.options.tls]:
-                figure = medians.get((tls, "graftd"))
-                row = [measurement, tls, format_figure(figure)]
+                result = medians.get((tls, "graftd"))
+                row = [measurement, tls, format_result(result)]
                 for reference in (medians.get((tls, system)) for system in references):
-                    row += [format_figure(reference), format_ratio(figure, reference)]
+                    row += [format_result(reference), format_ratio(result, reference)]
                 rows.append(row)
         return "\n".join(f"| {' | '.join(row)} |" for row in rows)
 

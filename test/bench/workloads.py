@@ -1,6 +1,6 @@
 """The workloads of scripts/bench.sh. docs/internals/benchmark-method.md describes them.
 
-A workload is a function that takes a Run and yields (measurement, figure) for each of its rows.
+A workload is a function that takes a Run and yields (measurement, result) for each of its rows.
 """
 
 import concurrent.futures
