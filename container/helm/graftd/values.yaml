@@ -15,7 +15,9 @@ replicas: 3
 # Additional flags of `graftd node`, such as [-quota-bytes=512MiB, -log-format=json].
 extraArgs: []
 
-# A member derives its default storage quota from the memory limit; see docs/operations/sizing.md.
+# A member keeps all values in memory, so a limit that fits etcd may be too low: with 1 GiB of data,
+# the heap is about five times etcd's. The default storage quota follows from the limit; see
+# docs/operations/sizing.md.
 resources:
   requests: {cpu: 250m, memory: 2Gi}
   limits: {memory: 2Gi}
