@@ -34,7 +34,7 @@ class ScriptBuilder {
     compact();
     append(1, 50);
     // Each of these rounds begins a new segment of the log, and then truncates the previous one.
-    for (int round = 0; round < 4; ++round) {
+    for (int round = 0; round < 5; ++round) {
       append(3, 14'000);
       overwrite_suffix(2);
       if (round == 2) {
