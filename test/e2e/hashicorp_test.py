@@ -65,7 +65,8 @@ class Hashicorp(unittest.TestCase):
             tails = [argument for name in cluster.members for argument in ("-tail", cluster.log_path(name))]
             with Vizor(directory, "serve", *tails) as vizor:
                 first = self.wait_agreement(vizor, 3)
-                cluster.apply(first, 60)
+                # A server logs its index only with a snapshot, which needs 20 new entries.
+                cluster.apply(first, 60 + 20)
                 wait_until("a snapshot of the writes",
                            lambda: self.state(vizor)["nodes"][first]["applied"] >= 60)
                 cluster.kill(first)
