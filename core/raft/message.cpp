@@ -54,6 +54,7 @@ void write_body(ByteWriter& out, const AppendRequest& request) {
   out.varint(request.prev_term.value);
   out.varint(request.commit.value);
   out.varint(request.round);
+  out.boolean(request.commit_only);
   out.varint(request.entries.size());
   for (const Entry& entry : request.entries) {
     out.varint(entry.term.value);
@@ -69,6 +70,7 @@ AppendRequest read_append_request(ByteReader& in) {
   request.prev_term = {in.varint()};
   request.commit = {in.varint()};
   request.round = in.varint();
+  request.commit_only = in.boolean();
   request.entries.resize(in.list_size(10));
   Index index = request.prev_index;
   for (Entry& entry : request.entries) {
@@ -106,6 +108,7 @@ AppendReply read_append_reply(ByteReader& in) {
 void write_body(ByteWriter& out, const InstallSnapshotRequest& request) {
   out.varint(request.transfer_id);
   out.varint(request.chunk);
+  out.varint(request.acknowledged);
   write_position(out, request.position);
   out.boolean(request.done);
   out.varint(request.items);
@@ -116,6 +119,7 @@ InstallSnapshotRequest read_install_request(ByteReader& in) {
   InstallSnapshotRequest request;
   request.transfer_id = in.varint();
   request.chunk = in.varint();
+  request.acknowledged = in.varint();
   request.position = read_position(in);
   request.done = in.boolean();
   request.items = in.varint();

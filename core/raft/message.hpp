@@ -25,6 +25,8 @@ struct AppendRequest {
   // reads (thesis §6.4), and to probe followers.
   std::uint64_t round = 0;
   std::vector<Entry> entries;
+  // True if the request only announces `commit`. A follower that accepts it sends no reply.
+  bool commit_only = false;
 };
 
 // A follower's response to an AppendRequest.
@@ -47,8 +49,7 @@ struct AppendReply {
 };
 
 // The InstallSnapshot RPC: one chunk of the leader's snapshot, for a follower that needs entries
-// that the leader has compacted (thesis §5.3, figure 5.3). One chunk is in flight at a time, and
-// its reply requests the next one.
+// that the leader has compacted (thesis §5.3, figure 5.3). Several chunks can be in flight.
 struct InstallSnapshotRequest {
   // Identifies the transfer within a term. Each has its own snapshot.
   std::uint64_t transfer_id = 0;
@@ -57,14 +58,17 @@ struct InstallSnapshotRequest {
   bool done = false;        // True for the last chunk.
   std::uint64_t items = 0;  // The number of items in `data`. Raft only reports it in events.
   std::string data{};       // Opaque to Raft.
+  // The number of chunks that the follower has acknowledged. A follower that has fewer has lost
+  // them in a restart.
+  std::uint64_t acknowledged = 0;
 };
 
-// A follower's response to an InstallSnapshotRequest. It requests another chunk or reports that the
-// transfer is complete.
+// A follower's response to one or more InstallSnapshotRequests. It acknowledges chunks or reports
+// that the transfer is complete.
 struct InstallSnapshotReply {
   std::uint64_t transfer_id = 0;  // Echoes InstallSnapshotRequest::transfer_id.
-  // The number of the chunk to send next. 0 in reply to a later chunk means that the follower does
-  // not have the earlier ones, so the transfer must restart.
+  // The number of chunks that are durable. 0 after a higher number means that the follower has lost
+  // or discarded them, so the transfer must restart.
   std::uint64_t next_chunk = 0;
   // Once the transfer is complete or unnecessary, the index up to which the follower matches the
   // leader's log. Otherwise 0.

@@ -129,10 +129,11 @@ class Raft {
   void on_peer_handshake(StepContext& ctx, const PeerHandshake& peer);
   // Returns the time at which tick() must be called next. Any input can change it.
   Instant deadline() const;
-  // Ends a batch of inputs. A leader sends the entries that were proposed in the batch, and starts
-  // one heartbeat round for all of its reads. A follower requests one read index for all of its.
+  // Ends a batch of inputs. A leader sends the entries that were proposed in the batch, starts one
+  // heartbeat round for all of its reads, and announces a commit that no other message will carry.
+  // A follower requests one read index for all of its reads.
   void end_batch(StepContext& ctx);
-  // Returns true if proposals or reads wait for end_batch().
+  // Returns true if proposals, reads or a commit wait for end_batch().
   bool needs_batch_end() const;
 
   // ---- Leader operations ----
@@ -555,6 +556,8 @@ class Raft {
   void replicate(StepContext& ctx);
   void replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress);
   void send_append(StepContext& ctx, const NodeId& peer, Progress& progress, bool with_entries);
+  bool needs_commit_notice(const Progress& progress) const;
+  void announce_commit(StepContext& ctx);
   void send_heartbeats(StepContext& ctx);
   void send_heartbeat(StepContext& ctx, const NodeId& peer, Progress& progress);
   void on_append_request(StepContext& ctx, const Message& message, const AppendRequest& request);

@@ -50,11 +50,18 @@ void Raft::end_batch(StepContext& ctx) {
   if (is_leader() && std::exchange(leader_state().has_unsent_proposals, false)) {
     replicate(ctx);
   }
+  if (is_leader()) {
+    announce_commit(ctx);
+  }
 }
 
 bool Raft::needs_batch_end() const {
-  return is_leader() ? leader_state().has_unsent_proposals || can_start_read_round()
-                     : can_send_read_request();
+  if (!is_leader()) {
+    return can_send_read_request();
+  }
+  return leader_state().has_unsent_proposals || can_start_read_round() ||
+         std::ranges::any_of(leader_state().peers,
+                             [this](const auto& peer) { return needs_commit_notice(peer.second); });
 }
 
 std::uint64_t Raft::sustainable_write_rate(Instant now, std::uint64_t minority_rate_min) const {
@@ -165,7 +172,34 @@ void Raft::send_append(StepContext& ctx,
     const Index last = request.entries.empty() ? prev->index : request.entries.back().index;
     progress.on_sent(last, total_bytes(request.entries));
   }
+  progress.sent_commit = commit_;
   send(ctx, peer, std::move(request), false);
+}
+
+// While entries are uncommitted, another commit follows within one round of writes, and while the
+// follower has entries to receive, they carry the commit index. A busy leader thus sends no notice.
+bool Raft::needs_commit_notice(const Progress& progress) const {
+  return progress.sent_commit < commit_ && commit_ == log_.last_index() &&
+         progress.state() == Progress::State::replicate && progress.next() > commit_;
+}
+
+// Without the notice, a follower's watches would wait for the next write or heartbeat. The next
+// heartbeat makes up for a notice that is lost.
+void Raft::announce_commit(StepContext& ctx) {
+  for (auto& [peer, progress] : leader_state().peers) {
+    if (needs_commit_notice(progress)) {
+      progress.sent_commit = commit_;
+      send(ctx,
+           peer,
+           AppendRequest{.prev_index = commit_,
+                         .prev_term = log_.last_position().term,
+                         .commit = commit_,
+                         .round = leader_state().round,
+                         .entries = {},
+                         .commit_only = true},
+           false);
+    }
+  }
 }
 
 void Raft::send_heartbeats(StepContext& ctx) {
@@ -234,6 +268,9 @@ void Raft::on_append_request(StepContext& ctx,
   const Index match{request.prev_index.value + request.entries.size()};
   matched_ = std::max(matched_, match);
   advance_commit(ctx, std::min(request.commit, match), "leader");
+  if (request.commit_only) {
+    return;
+  }
   reply_to_append(
       ctx,
       message.from,

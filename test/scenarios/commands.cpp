@@ -376,6 +376,8 @@ void Interpreter::set_option(const std::string& name, std::uint64_t value) {
     cluster_.options.remove_unreachable_after = std::chrono::milliseconds(value);
   } else if (name == "quota_bytes") {
     quota_bytes_ = value;
+  } else if (name == "commit_notices") {
+    cluster_.carries_commit_notices = value != 0;
   } else if (name == "session_ttl_ms") {
     cluster_.options.session_ttl = std::chrono::milliseconds(value);
   } else {

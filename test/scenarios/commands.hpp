@@ -47,7 +47,8 @@
 //                         snapshot_bytes_max, snapshot_chunk_bytes_max, trailing_logs,
 //                         uncommitted_bytes_max, remove_unreachable_after_ms or session_ttl_ms.
 //                         quota_bytes sets the quota of the members in later `cluster`, `members`
-//                         and `join` commands.
+//                         and `join` commands. Unless commit_notices is 1, the network loses every
+//                         request that only announces a commit, so that followers lag behind.
 //
 // ---- Time ----
 //

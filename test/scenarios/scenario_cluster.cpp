@@ -92,6 +92,10 @@ replica::Callbacks ScenarioCluster::make_callbacks(const NodeId& id, Server& ser
           [&server](kv::SnapshotWrite write) { server.snapshot_write = std::move(write); },
       .send =
           [this, &server](raft::Message message) {
+            const auto* append = std::get_if<raft::AppendRequest>(&message.body);
+            if (append != nullptr && append->commit_only && !carries_commit_notices) {
+              return;
+            }
             const Member* member = server.replica->configuration().find(message.to);
             in_flight.push_back({std::move(message),
                                  server.disk.storage_id(),

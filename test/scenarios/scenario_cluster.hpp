@@ -30,7 +30,8 @@ class ScenarioCluster {
     StorageId expected_storage_id;  // The receiver's ID in the sender's configuration, or 0.
   };
 
-  replica::Options options;  // Used by later calls of start().
+  replica::Options options;             // Used by later calls of start().
+  bool carries_commit_notices = false;  // If false, the network loses them.
 
   // Removes all servers and the record of their handshakes. Leaves `in_flight` unchanged.
   void clear();

@@ -152,7 +152,9 @@ std::string format_position(Index index, Term term) {
 }
 
 std::string describe_body(const raft::AppendRequest& request) {
-  std::string text = request.entries.empty() ? "heartbeat" : "append";
+  std::string text = request.commit_only       ? "notice"
+                     : request.entries.empty() ? "heartbeat"
+                                               : "append";
   text += " after " + format_position(request.prev_index, request.prev_term);
   for (const Entry& entry : request.entries) {
     text += fmt::format(" [{}]", describe(entry));
