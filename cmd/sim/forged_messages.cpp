@@ -50,7 +50,8 @@ raft::MessageBody fuzz_snapshot_chunk(Rng& rng, Term near_term, Index last_index
   raft::InstallSnapshotRequest request{
       .transfer_id = fuzz_number(rng),
       .chunk = fuzz_number(rng),
-      .position = {{fuzz_number(rng, last_index.value)}, {fuzz_number(rng, near_term.value)}, {9}}};
+      .position = {{fuzz_number(rng, last_index.value)}, {fuzz_number(rng, near_term.value)}, {9}},
+      .acknowledged = fuzz_number(rng)};
   replica::ChunkPayload chunk;
   chunk.records.resize(rng.below(3));
   chunk.kvs.resize(rng.below(3));

@@ -47,6 +47,7 @@ void randomize_snapshots(Plan& plan, Rng& rng) {
   options.trailing_logs = rng.chance(300'000) ? 0 : rng.skewed(1, 300);
   options.trailing_bytes_max = rng.skewed(1, 1 << 16);
   options.snapshot_chunk_bytes_max = rng.skewed(256, 8192);
+  options.snapshot_window_chunks = rng.skewed(1, 16);
 }
 
 NetworkPlan random_network_plan(Rng& rng) {

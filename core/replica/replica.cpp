@@ -350,7 +350,7 @@ void Replica::Impl::on_peer_link_change(StepContext& ctx, const raft::PeerLinkCh
   if (leader_.view().leader == link.peer) {
     dispatch_queued(ctx);
   }
-  snapshot_sender_.on_connected(ctx, link.peer);
+  snapshot_sender_.on_connected(link.peer);
 }
 
 void Replica::Impl::on_snapshot_written(StepContext& ctx, const SnapshotWritten& written) {
@@ -689,7 +689,8 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   }
   expire_requests(ctx);
   proposer_.advance(ctx);
-  if (state_.index() >= raft_.commit_index() && !txn_results_.has_work()) {
+  if (state_.index() >= raft_.commit_index() && !txn_results_.has_work() &&
+      !snapshot_sender_.has_work()) {
     next_slice_.reset();
   } else if (is_tick || !next_slice_) {
     next_slice_ = now + options_.apply_slice_pause;

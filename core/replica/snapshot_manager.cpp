@@ -18,6 +18,11 @@ constexpr std::uint64_t keys_freed_per_step = 500;
 // of keys, which take memory until they are saved.
 constexpr std::size_t unsaved_versions_max = 100'000;
 
+template <class Item>
+void append_moved(std::vector<Item>& to, std::vector<Item>& from) {
+  std::ranges::move(from, std::back_inserter(to));
+}
+
 }  // namespace
 
 bool can_take_snapshot(const raft::Raft& raft, const AppliedState& state) {
@@ -77,9 +82,7 @@ void SnapshotManager::on_snapshot_written(StepContext& ctx,
   } else {
     on_chunk_written(ctx, std::get<ChunkWrite>(completed), on_restored);
   }
-  if (incoming_ && incoming_->queued_chunk) {
-    write_chunk(ctx, std::move(*std::exchange(incoming_->queued_chunk, std::nullopt)));
-  }
+  write_queued_chunks(ctx);
 }
 
 // ---- Saving the applied state ----
@@ -177,12 +180,10 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
     incoming_ = IncomingSnapshot{.id = ++last_incoming_id_,
                                  .from = message.from,
                                  .term = message.term,
-                                 .transfer_id = request.transfer_id,
-                                 .position = request.position};
+                                 .transfer_id = request.transfer_id};
   }
-  incoming_->position = request.position;  // Advances if the leader extends the transfer.
   incoming_->last_message_at = ctx.now.mono;
-  if (request.chunk > incoming_->durable_chunks) {
+  if (request.acknowledged > incoming_->durable_chunks) {
     // This member restarted, and then received a late copy of the first chunk. See failure case S10
     // (docs/internals/reliability.md).
     incoming_.reset();
@@ -193,7 +194,8 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
         ctx,
         message.from,
         {.transfer_id = request.transfer_id, .next_chunk = incoming_->durable_chunks});
-  } else if (!incoming_->has_unwritten_chunk) {
+  } else if (request.chunk == incoming_->loaded_chunks &&
+             request.chunk < incoming_->durable_chunks + options_.snapshot_window_chunks) {
     accept_chunk(ctx, std::move(chunk));
   }
 }
@@ -233,23 +235,26 @@ void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
     return;
   }
   incoming_->metadata = chunk.metadata;  // nullopt except in the last chunk.
-  incoming_->has_unwritten_chunk = true;
-  kv::SnapshotChunk snapshot_chunk{.first = incoming_->durable_chunks == 0,
-                                   .records = std::move(chunk.records),
-                                   .kvs = std::move(chunk.kvs),
-                                   .metadata = std::move(chunk.metadata),
-                                   .changes = std::move(chunk.changes)};
-  if (in_flight_) {
-    incoming_->queued_chunk = std::move(snapshot_chunk);
-  } else {
-    write_chunk(ctx, std::move(snapshot_chunk));
+  if (!incoming_->queued) {
+    incoming_->queued.emplace().first = incoming_->loaded_chunks == 0;
   }
+  ++incoming_->loaded_chunks;
+  // A base key never follows a change to the same key, so all base keys can be written first.
+  kv::SnapshotChunk& queued = *incoming_->queued;
+  append_moved(queued.records, chunk.records);
+  append_moved(queued.kvs, chunk.kvs);
+  append_moved(queued.changes, chunk.changes);
+  queued.metadata = std::move(chunk.metadata);
+  write_queued_chunks(ctx);
 }
 
-void SnapshotManager::write_chunk(StepContext& ctx, kv::SnapshotChunk chunk) {
+void SnapshotManager::write_queued_chunks(StepContext& ctx) {
+  if (in_flight_ || !incoming_ || !incoming_->queued) {
+    return;
+  }
   ensure(!superseded_, "no chunk overwrites a snapshot that is yet to be adopted");
-  in_flight_ = ChunkWrite{incoming_->id};
-  ctx.out.snapshot_write = std::move(chunk);
+  in_flight_ = ChunkWrite{incoming_->id, incoming_->loaded_chunks};
+  ctx.out.snapshot_write = *std::exchange(incoming_->queued, std::nullopt);
 }
 
 void SnapshotManager::on_chunk_written(StepContext& ctx,
@@ -258,9 +263,8 @@ void SnapshotManager::on_chunk_written(StepContext& ctx,
   if (!incoming_ || incoming_->id != write.incoming_id) {
     return;  // The chunk belongs to an abandoned transfer.
   }
-  incoming_->has_unwritten_chunk = false;
-  ++incoming_->durable_chunks;
-  if (incoming_->metadata) {  // That was the last chunk.
+  incoming_->durable_chunks = write.chunks;
+  if (incoming_->metadata && write.chunks == incoming_->loaded_chunks) {  // That was the last one.
     install(ctx, std::move(*std::exchange(incoming_, std::nullopt)), on_restored);
   } else {
     raft_.send_snapshot_reply(

@@ -29,7 +29,8 @@ kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const Applie
 //
 // Both kinds of write go to Effects::snapshot_write, and only one is in flight at a time. The last
 // chunk of a received snapshot therefore never overwrites a newer save. A chunk is acknowledged
-// only when it is durable. See failure case S9 (docs/internals/reliability.md).
+// only when it is durable. See failure case S9 (docs/internals/reliability.md). The chunks that
+// arrive during a write share the next one.
 class SnapshotManager {
  public:
   // Schedules the first periodic check for a due snapshot, counting from `now`. `self` is this
@@ -54,8 +55,9 @@ class SnapshotManager {
   Instant next_deadline() const { return next_check_; }
 
   // Handles a chunk of the leader's snapshot; `chunk` is the decoded payload of `request`. A chunk
-  // that is out of order or corrupt is answered with the number of the chunk to send next. See
-  // failure case S13 (docs/internals/reliability.md).
+  // that is out of order is dropped, because the leader repeats it. If earlier chunks are lost or
+  // this one is corrupt, the reply restarts the transfer. See failure case S13
+  // (docs/internals/reliability.md).
   void on_snapshot_request(StepContext& ctx,
                            const raft::Message& message,
                            const raft::InstallSnapshotRequest& request,
@@ -81,15 +83,14 @@ class SnapshotManager {
     NodeId from;
     Term term;
     std::uint64_t transfer_id = 0;
-    Position position;
     Instant last_message_at{};
+    std::uint64_t loaded_chunks = 0;
     std::uint64_t durable_chunks = 0;
     kv::StateMachine store{};
     kv::Sessions sessions{};
-    kv::Leases leases{};               // Moved into `store` with the last chunk.
-    bool has_unwritten_chunk = false;  // The next chunk is loaded but not durable yet.
-    // That chunk, while it waits for another write to complete.
-    std::optional<kv::SnapshotChunk> queued_chunk{};
+    kv::Leases leases{};  // Moved into `store` with the last chunk.
+    // The loaded chunks that wait for another write to complete, merged into one.
+    std::optional<kv::SnapshotChunk> queued{};
     // Only the last chunk carries the metadata, so a value also means "last chunk received".
     std::optional<kv::SnapshotMetadata> metadata{};
   };
@@ -102,6 +103,7 @@ class SnapshotManager {
 
   struct ChunkWrite {
     std::uint64_t incoming_id = 0;
+    std::uint64_t chunks = 0;  // The number of chunks that are durable after this write.
   };
 
   using DiskWrite = std::variant<DeltaWrite, ChunkWrite>;
@@ -115,7 +117,7 @@ class SnapshotManager {
   // Adds a chunk to incoming_. Returns false if the chunk or the completed snapshot is corrupt.
   bool load_chunk(const ChunkPayload& chunk);
   void accept_chunk(StepContext& ctx, ChunkPayload&& chunk);
-  void write_chunk(StepContext& ctx, kv::SnapshotChunk chunk);
+  void write_queued_chunks(StepContext& ctx);
   void on_chunk_written(StepContext& ctx,
                         const ChunkWrite& write,
                         const std::function<void()>& on_restored);

@@ -20,6 +20,16 @@ constexpr int extensions_max = 8;
 
 }  // namespace
 
+bool SnapshotSender::Transfer::can_send() const {
+  const bool has_sent_all = in_flight > 0 && unacknowledged[in_flight - 1].done;
+  return in_flight < window && !has_sent_all;
+}
+
+void SnapshotSender::Transfer::go_back() {
+  in_flight = 0;
+  window = 1;
+}
+
 void SnapshotSender::advance(StepContext& ctx) {
   const std::vector<NodeId> awaiting = raft_.peers_awaiting_snapshot();
   if (awaiting.empty() && transfers_.empty()) {
@@ -38,31 +48,36 @@ void SnapshotSender::advance(StepContext& ctx) {
     }
   }
   for (const NodeId& peer : awaiting) {
-    const auto found = transfers_.find(peer);
-    if (found == transfers_.end()) {
-      if (can_take_snapshot(raft_, state_)) {
-        start(ctx, peer);
-      }
-    } else if (ctx.now.mono - found->second.sent_at >= options_.election_timeout) {
-      send_chunk(ctx, peer, found->second);
+    if (!transfers_.contains(peer) && can_take_snapshot(raft_, state_)) {
+      start(peer, ctx.now.mono);
+    }
+  }
+  for (auto& [peer, transfer] : transfers_) {
+    if (ctx.now.mono - transfer.progress_at >= options_.election_timeout) {
+      transfer.go_back();
+    }
+    if (transfer.can_send()) {
+      send_chunk(ctx, peer, transfer);
     }
   }
 }
 
-void SnapshotSender::start(StepContext& ctx, const NodeId& peer) {
+bool SnapshotSender::has_work() const {
+  return std::ranges::any_of(transfers_,
+                             [](const auto& transfer) { return transfer.second.can_send(); });
+}
+
+void SnapshotSender::start(const NodeId& peer, Instant now) {
   Transfer started{.id = ++last_transfer_id_,
                    .reader = {state_.store(), peer},
-                   .extensions_left = extensions_max};
-  Transfer& transfer = transfers_.emplace(peer, std::move(started)).first->second;
-  transfer.in_flight.transfer_id = transfer.id;
-  set_target(transfer);
-  send_next_chunk(ctx, peer, transfer);
+                   .extensions_left = extensions_max,
+                   .progress_at = now};
+  set_target(transfers_.emplace(peer, std::move(started)).first->second);
 }
 
 void SnapshotSender::set_target(Transfer& transfer) {
   transfer.metadata = make_snapshot_metadata(raft_, state_);
   transfer.records = kv::collect_records(state_.store(), state_.sessions());
-  transfer.in_flight.position = transfer.metadata.position;
 }
 
 // Raft::compact() keeps the log for a follower up to a limit. Half of that limit is left for the
@@ -110,14 +125,18 @@ ChunkPayload SnapshotSender::next_chunk(Transfer& transfer) {
   return chunk;
 }
 
-void SnapshotSender::send_next_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
-  set_chunk(transfer.in_flight, next_chunk(transfer));
-  send_chunk(ctx, peer, transfer);
-}
-
 void SnapshotSender::send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
-  transfer.sent_at = ctx.now.mono;
-  raft_.send_snapshot_chunk(ctx, peer, transfer.in_flight);
+  if (transfer.in_flight == transfer.unacknowledged.size()) {
+    const ChunkPayload chunk = next_chunk(transfer);  // Can move the position.
+    transfer.unacknowledged.push_back({.transfer_id = transfer.id,
+                                       .chunk = transfer.acknowledged + transfer.in_flight,
+                                       .position = transfer.metadata.position});
+    set_chunk(transfer.unacknowledged.back(), chunk);
+  }
+  raft::InstallSnapshotRequest& request = transfer.unacknowledged[transfer.in_flight++];
+  request.acknowledged = transfer.acknowledged;
+  transfer.progress_at = ctx.now.mono;
+  raft_.send_snapshot_chunk(ctx, peer, request);
 }
 
 void SnapshotSender::on_snapshot_reply(StepContext& ctx,
@@ -129,25 +148,32 @@ void SnapshotSender::on_snapshot_reply(StepContext& ctx,
     return;
   }
   Transfer& transfer = found->second;
-  const bool has_lost_chunks = reply.next_chunk == 0 && transfer.in_flight.chunk > 0;
+  const bool has_lost_chunks = reply.next_chunk == 0 && transfer.acknowledged > 0;
   if (reply.match.value > 0) {
     state_.store().close_view(message.from);
     transfers_.erase(found);
     catching_up_.insert(message.from);
-  } else if (has_lost_chunks || transfer.reader.is_lost(state_.store())) {
-    // The follower has lost its chunks, or this member the history. advance() starts over with a
-    // fresh view. See failure case S10 (docs/internals/reliability.md).
+  } else if (has_lost_chunks) {
+    // advance() starts over with a fresh view. See failure case S10
+    // (docs/internals/reliability.md).
     state_.store().close_view(message.from);
     transfers_.erase(found);
-  } else if (reply.next_chunk == transfer.in_flight.chunk + 1 && !transfer.in_flight.done) {
-    ++transfer.in_flight.chunk;
-    send_next_chunk(ctx, message.from, transfer);
+  } else {
+    // Only a reply with a match index acknowledges the last chunk.
+    while (transfer.acknowledged < reply.next_chunk && !transfer.unacknowledged.empty() &&
+           !transfer.unacknowledged.front().done) {
+      transfer.unacknowledged.pop_front();
+      ++transfer.acknowledged;
+      transfer.in_flight -= transfer.in_flight > 0 ? 1 : 0;
+      transfer.window = std::min(transfer.window + 1, options_.snapshot_window_chunks);
+      transfer.progress_at = ctx.now.mono;
+    }
   }
 }
 
-void SnapshotSender::on_connected(StepContext& ctx, const NodeId& peer) {
+void SnapshotSender::on_connected(const NodeId& peer) {
   if (const auto found = transfers_.find(peer); found != transfers_.end()) {
-    send_chunk(ctx, peer, found->second);
+    found->second.go_back();
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,8 +20,10 @@ namespace graftd::replica {
 // Streams the leader's applied state to followers that need entries which the log no longer has
 // (thesis §5.3).
 //
-// A transfer reads a copy-on-write view of the store, so writes continue while it runs. One chunk
-// is in flight per follower, and the next is sent when the follower has made it durable.
+// A transfer reads a copy-on-write view of the store, so writes continue while it runs. The
+// follower acknowledges chunks when they are durable. As in TCP's slow start, the window of
+// unacknowledged chunks begins at one and grows with each acknowledgment. After a timeout it is one
+// again, and the transfer goes back to the first unacknowledged chunk.
 //
 // A large transfer can outlast the log entries that the follower needs after it. The transfer is
 // then extended: it continues with the changes from the MVCC history, and ends at a later entry.
@@ -31,17 +34,20 @@ class SnapshotSender {
       : options_(options), raft_(raft), state_(state) {}
 
   // Starts a transfer to each follower that needs one, ends those that are no longer needed, and
-  // resends chunks that have been unacknowledged for an election timeout.
+  // sends at most one chunk of each. Call it after every input.
   void advance(StepContext& ctx);
 
-  // Handles a follower's reply to a snapshot chunk. Sends the next chunk, or ends the transfer if
-  // the follower has installed the snapshot or lost its chunks. Ignores replies to other transfers.
+  // Returns true if advance() would send a chunk now.
+  bool has_work() const;
+
+  // Handles a follower's reply to snapshot chunks. Moves the window, or ends the transfer if the
+  // follower has installed the snapshot or lost its chunks. Ignores replies to other transfers.
   void on_snapshot_reply(StepContext& ctx,
                          const raft::Message& message,
                          const raft::InstallSnapshotReply& reply);
 
-  // Handles a new connection from `peer` by resending the snapshot chunk in flight to it, if any.
-  void on_connected(StepContext& ctx, const NodeId& peer);
+  // Handles a new connection from `peer` by treating the chunks in flight to it as lost.
+  void on_connected(const NodeId& peer);
 
   // Returns the index after which the log must be kept, or nullopt if no follower needs it. Without
   // those entries a follower would need another snapshot right away. Stops tracking followers that
@@ -66,15 +72,20 @@ class SnapshotSender {
     std::size_t records_sent = 0;
     // The number of times that the transfer may still be extended; 0 once it sends its records.
     int extensions_left = 0;
-    raft::InstallSnapshotRequest in_flight{};  // The unacknowledged chunk, kept for resending.
-    Instant sent_at{};
+    std::uint64_t acknowledged = 0;                             // The number of durable chunks.
+    std::deque<raft::InstallSnapshotRequest> unacknowledged{};  // The chunks after those.
+    std::size_t in_flight = 0;  // How many of `unacknowledged` were sent since the last go_back().
+    std::size_t window = 1;     // The limit of `in_flight`.
+    Instant progress_at{};      // When a chunk was last sent or acknowledged.
+
+    bool can_send() const;
+    void go_back();
   };
 
-  void start(StepContext& ctx, const NodeId& peer);
+  void start(const NodeId& peer, Instant now);
   void set_target(Transfer& transfer);
   bool needs_extension(const Transfer& transfer) const;
   ChunkPayload next_chunk(Transfer& transfer);
-  void send_next_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
   void send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
 
   const Options& options_;

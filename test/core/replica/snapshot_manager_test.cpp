@@ -27,6 +27,20 @@ struct SnapshotManagerFixture : MemberFixture {
         ctx, receive({2}, request), request, {.kvs = {kv}, .metadata = metadata});
   }
 
+  // Delivers a chunk with one key that is not the last chunk of its transfer.
+  void receive_chunk(std::uint64_t chunk, std::uint64_t acknowledged = 0) {
+    const raft::InstallSnapshotRequest request{.transfer_id = 1,
+                                               .chunk = chunk,
+                                               .position = {{9}, {2}, {5}},
+                                               .acknowledged = acknowledged};
+    snapshots.on_snapshot_request(
+        ctx, receive({2}, request), request, {.kvs = {{"k" + std::to_string(chunk), {"v", {1}}}}});
+  }
+
+  std::uint64_t last_acknowledgment() const {
+    return std::get<raft::InstallSnapshotReply>(out.messages_after_persist.back().body).next_chunk;
+  }
+
   void finish_write() {
     snapshots.on_snapshot_written(ctx, {}, [&] { restored = true; });
   }
@@ -66,6 +80,23 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
   CHECK(state.store().find("k") != nullptr);
   CHECK(std::get<raft::InstallSnapshotReply>(out.messages_after_persist.at(0).body).match ==
         Index{9});
+}
+
+TEST_CASE_FIXTURE(SnapshotManagerFixture,
+                  "the chunks that arrive during a write share the next one, up to the window") {
+  options.snapshot_window_chunks = 4;
+  for (const std::uint64_t chunk : {0U, 1U, 3U, 1U, 2U, 3U, 4U}) {
+    receive_chunk(chunk);
+  }
+  finish_write();
+  CHECK(last_acknowledgment() == 1);
+  const auto& merged = std::get<kv::SnapshotChunk>(out.snapshot_write.value());
+  CHECK_FALSE(merged.first);
+  CHECK(merged.kvs.size() == 3);
+  finish_write();
+  CHECK(last_acknowledgment() == 4);
+  receive_chunk(7, 6);  // S10: The leader counts chunks that this member does not have.
+  CHECK(last_acknowledgment() == 0);
 }
 
 TEST_CASE_FIXTURE(SnapshotManagerFixture,

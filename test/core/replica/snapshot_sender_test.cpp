@@ -30,6 +30,7 @@ struct SnapshotSenderFixture : MemberFixture {
 
   void reply(const raft::InstallSnapshotReply& body) {
     sender.on_snapshot_reply(ctx, receive(raft.term(), body), body);
+    sender.advance(ctx);
   }
 
   SnapshotSender sender{options, raft, state};
@@ -63,9 +64,34 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
                   "S10: a transfer starts over when the follower has lost its chunks") {
   reply({.transfer_id = 1, .next_chunk = 1});
   reply({.transfer_id = 1, .next_chunk = 0});
-  sender.advance(ctx);
   CHECK(last_chunk().transfer_id == 2);
   CHECK(last_chunk().chunk == 0);
+}
+
+TEST_CASE_FIXTURE(SnapshotSenderFixture,
+                  "the window grows with each acknowledgment, and is one again after a timeout") {
+  options.snapshot_window_chunks = 4;
+  for (int i = 0; i < 30; ++i) {
+    execute(kv::Put{{{"key" + std::to_string(i), "v"}}});
+  }
+  reply({.transfer_id = 1, .next_chunk = 1});
+  reply({.transfer_id = 1, .next_chunk = 0});
+  const auto last_sent_after = [&](std::uint64_t acknowledged) {
+    for (reply({.transfer_id = 2, .next_chunk = acknowledged}); sender.has_work();) {
+      sender.advance(ctx);
+    }
+    return last_chunk().chunk;
+  };
+  CHECK_FALSE(sender.has_work());
+  CHECK(last_sent_after(1) == 2);
+  CHECK(last_sent_after(3) == 6);
+  CHECK(last_sent_after(5) == 8);
+  wait(options.election_timeout);
+  sender.advance(ctx);
+  CHECK(last_chunk().chunk == 5);
+  CHECK(last_chunk().acknowledged == 5);
+  CHECK_FALSE(sender.has_work());
+  CHECK(last_sent_after(9) == 12);  // The follower was only slow.
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture, "the history and the keys share the limit of a chunk") {
@@ -80,7 +106,6 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture, "the history and the keys share the lim
   // The transfer starts over, and now includes the new keys.
   reply({.transfer_id = 1, .next_chunk = 1});
   reply({.transfer_id = 1, .next_chunk = 0});
-  sender.advance(ctx);
   REQUIRE(last_chunk().transfer_id == 2);
   CHECK(last_chunk().data.size() > 30'000);
   CHECK(last_chunk().data.size() < 45'000);
