@@ -62,6 +62,7 @@ struct WatchCursor : WatchQueueHook {
   enum class State : std::uint8_t {
     behind,    // The revisions from `next_revision` on have yet to be searched for an event.
     ready,     // There is an event at `next_revision`.
+    stalled,   // The feed wakes the watch when its sweep has read `next_revision`.
     indexed,   // The feed wakes the watch at its next event.
     upcoming,  // The feed indexes the watch when it reaches `next_revision`.
     failed,    // The watch has ended with `error`.
@@ -77,6 +78,7 @@ struct WatchCursor : WatchQueueHook {
   State state = State::behind;
   bool starts_in_future = false;  // As of its creation.
   Revision next_revision;         // All earlier events have been delivered.
+  Revision reads_alone_at;        // At this cursor, the watch does not wait for the sweep.
   // When the next progress report is due. Unset while it is overdue and waits for the watch to
   // become current.
   std::optional<Instant> progress_at;

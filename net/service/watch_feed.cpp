@@ -33,6 +33,12 @@ constexpr std::size_t woken_per_lookup_max = 256;
 // A read can occupy the Raft thread for a millisecond or two.
 constexpr std::size_t reads_in_flight_max = 4;
 
+constexpr std::uint64_t window_bytes_max = 8 << 20;
+// A window is freed after this time. Until then, the sweep waits for the sets that are using it.
+constexpr Duration window_lifetime = std::chrono::milliseconds(250);
+// A watch that is fewer revisions than this before the recent events does not wait for the sweep.
+constexpr std::uint64_t swept_revisions_min = 64;
+
 std::uint64_t next_feed_id() {
   static std::atomic<std::uint64_t> last_id = 0;
   return ++last_id;
@@ -97,8 +103,21 @@ void WatchFeed::unpark(WatchCursor& watch) {
   } else if (watch.state == WatchCursor::State::upcoming) {
     const std::size_t erased = upcoming_.erase({watch.next_revision, watch.serial});
     ensure(erased == 1, "the cursor of an upcoming watch does not move");
+  } else if (watch.state == WatchCursor::State::stalled) {
+    const std::size_t erased = stalled_.erase({watch.next_revision, watch.serial});
+    ensure(erased == 1, "the cursor of a stalled watch does not move");
   }
   watch.state = WatchCursor::State::behind;
+}
+
+std::optional<SharedBatch> WatchFeed::read(const WatchCursor& watch, std::size_t bytes_max) {
+  if (!is_in_window(watch)) {
+    return read_recent(watch, bytes_max);
+  }
+  std::int64_t examined = 0;
+  SharedBatch batch = window_->read(watch, bytes_max, examined);
+  work_left_ -= wake_work + examined / scanned_events_per_unit;
+  return batch;
 }
 
 std::optional<SharedBatch> WatchFeed::read_recent(const WatchCursor& watch, std::size_t bytes_max) {
@@ -133,6 +152,89 @@ std::optional<SharedBatch> WatchFeed::read_recent(const WatchCursor& watch, std:
   }
   work_left_ -= (it - first) / scanned_events_per_unit;
   return batch;
+}
+
+// ---- The sweep ----
+
+// The replica finds the changes of a single key without scanning the history.
+bool WatchFeed::try_stall(WatchCursor& watch) {
+  const kv::KeyRange& range = watch.options.range;
+  if (!is_running_ || watch.next_revision.value + swept_revisions_min > start_revision_.value ||
+      watch.next_revision == watch.reads_alone_at || kv::is_one_key(range)) {
+    return false;
+  }
+  if (stalled_.empty() || range.from < stalled_range_.from) {
+    stalled_range_.from = range.from;
+  }
+  if (stalled_.empty() || !range.to || (stalled_range_.to && *range.to > *stalled_range_.to)) {
+    stalled_range_.to = range.to;
+  }
+  stalled_.emplace(std::pair(watch.next_revision, watch.serial), &watch);
+  watch.set->enqueue(watch, WatchCursor::State::stalled);
+  request_slice();
+  return true;
+}
+
+void WatchFeed::sweep() {
+  if (stalled_.empty() || is_sweeping_ || is_waking_ || (window_ && !runnable_.empty())) {
+    return;
+  }
+  const auto ahead = stalled_.lower_bound({swept_to_, 0});
+  const Revision oldest = stalled_.begin()->first.first;
+  const kv::WatchRequest request{
+      .range = stalled_range_,
+      .start_revision = ahead != stalled_.end() ? ahead->first.first : oldest,
+      .prev_kv = true,
+      .respond_immediately = true,
+      .is_continuation = true,
+      .bytes_max = window_bytes_max,
+      .keep_from = oldest,
+      .accepts_parts = true};
+  is_sweeping_ = true;
+  authorizer_.read_changes(
+      request,
+      feed_poll_timeout,
+      [weak = weak_from_this(), request](const replica::ClientResponse& result) {
+        if (const auto self = weak.lock()) {
+          self->on_window_result(request, result);
+        }
+      });
+}
+
+// After an error or a part of a large revision there is no window. The watches at that revision
+// then read alone, and each gets its own error or parts.
+void WatchFeed::on_window_result(const kv::WatchRequest& request,
+                                 const replica::ClientResponse& result) {
+  update_header(result);
+  is_sweeping_ = false;
+  is_waking_ = true;
+  window_.reset();
+  const auto* response = std::get_if<kv::WatchResponse>(&result.body);
+  if (response != nullptr && !response->batch.is_part) {
+    window_.emplace(request.range, request.start_revision, response->batch);
+    window_expiry_ = authorizer_.now() + window_lifetime;
+  }
+  wake_cursor_ = {request.start_revision, 0};
+  swept_to_ = window_ ? window_->end() : request.start_revision.next();
+  request_slice();
+}
+
+// A watch that stalled during the read may be outside the window's range. It stalls again, and
+// wake_cursor_ ensures that it is not woken a second time.
+void WatchFeed::wake_stalled() {
+  while (is_waking_ && work_left_ > slice_work / 4) {
+    const auto next = stalled_.lower_bound(wake_cursor_);
+    is_waking_ = next != stalled_.end() && next->first.first < swept_to_;
+    if (is_waking_) {
+      WatchCursor& watch = *next->second;
+      wake_cursor_ = {watch.next_revision, watch.serial + 1};
+      stalled_.erase(next);
+      watch.reads_alone_at = window_ ? Revision{} : watch.next_revision;
+      watch.set->enqueue(watch, WatchCursor::State::behind);
+      schedule(*watch.set);
+      work_left_ -= wake_work;
+    }
+  }
 }
 
 // ---- The long poll ----
@@ -326,7 +428,11 @@ void WatchFeed::run_slice() {
   work_left_ = slice_work;
   const bool is_freed = free_dropped();
   dispatch();
+  wake_stalled();
   const Instant now = authorizer_.now();
+  if (window_ && !is_waking_ && now >= window_expiry_) {
+    window_.reset();
+  }
   while (!timers_.empty() && timers_.begin()->first <= now) {
     WatchSet& set = *timers_.begin()->second;
     cancel_timer(set);
@@ -339,9 +445,10 @@ void WatchFeed::run_slice() {
     }
   }
   start_reads();
+  sweep();
   arm_timer();
   is_slice_requested_ = false;
-  if (!is_freed || !runnable_.empty() || (is_running_ && !is_polling_)) {
+  if (!is_freed || is_waking_ || !runnable_.empty() || (is_running_ && !is_polling_)) {
     request_slice();
   }
 }
@@ -371,10 +478,15 @@ void WatchFeed::start_reads() {
 }
 
 void WatchFeed::arm_timer() {
-  if (timers_.empty()) {
-    return;
+  if (!timers_.empty()) {
+    request_slice_at(timers_.begin()->first);
   }
-  const Instant due = timers_.begin()->first;
+  if (window_) {
+    request_slice_at(window_expiry_);
+  }
+}
+
+void WatchFeed::request_slice_at(Instant due) {
   const Instant time = due + timer_resolution - due.time_since_epoch() % timer_resolution;
   if (!alarms_.empty() && *alarms_.begin() <= time) {
     return;

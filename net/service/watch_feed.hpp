@@ -5,6 +5,7 @@
 #include "net/auth/authorizer.hpp"
 #include "net/round_robin.hpp"
 #include "net/service/encoded_events.hpp"
+#include "net/service/history_window.hpp"
 #include "net/service/revision_assembler.hpp"
 #include "net/service/watch_cursor.hpp"
 
@@ -30,6 +31,11 @@
 // event only marks the watch as ready. The events are read when the stream can send them: from the
 // feed's recent events, or from the replica if the cursor is older. A client that does not read
 // thus holds nothing but cursors. Each event is encoded once per format (encoded_events.hpp).
+//
+// After a restart, thousands of watches resume from old revisions. They stall until the feed's
+// sweep reaches them, which reads the history once for all of them, one HistoryWindow at a time.
+// The sweep moves toward the present and then starts again at the oldest stalled cursor, so a watch
+// waits for at most one pass. A watch reads alone only where that is cheap (see try_stall()).
 //
 // The feed works in slices of a few milliseconds, between which the event loop runs, and has at
 // most a few reads in flight at the replica. Users take turns for both.
@@ -84,7 +90,19 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   void unpark(WatchCursor& watch);
   // Returns about `bytes_max` of the events of `watch`, or nullopt if they must be read from the
   // replica. Never ends within a revision.
+  std::optional<SharedBatch> read(const WatchCursor& watch, std::size_t bytes_max);
   std::optional<SharedBatch> read_recent(const WatchCursor& watch, std::size_t bytes_max);
+
+  // ---- The sweep ----
+
+  bool is_in_window(const WatchCursor& watch) const { return window_ && window_->covers(watch); }
+
+  // Makes `watch` wait for the sweep. Returns false if it should read from the replica itself.
+  bool try_stall(WatchCursor& watch);
+  void sweep();
+  void on_window_result(const kv::WatchRequest& request, const replica::ClientResponse& result);
+  // Wakes the stalled watches that the latest read has reached, while the slice lasts.
+  void wake_stalled();
 
   // ---- The long poll ----
 
@@ -110,6 +128,7 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   void run_slice();
   void start_reads();
   void arm_timer();
+  void request_slice_at(Instant due);
 
   auth::Authorizer& authorizer_;
   std::shared_ptr<void> auth_subscription_;  // Makes idle watches check their permissions.
@@ -138,6 +157,16 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   Revision end_revision_;
   std::size_t undispatched_ = 0;           // The number of such events at the end of recent_.
   std::set<WatchSet*> awaiting_dispatch_;  // Scheduled when dispatched_revision() has advanced.
+
+  std::map<std::pair<Revision, std::uint64_t>, WatchCursor*> stalled_;  // By cursor and serial.
+  kv::KeyRange stalled_range_;  // Contains the ranges of all stalled watches.
+  bool is_sweeping_ = false;    // The next window is being read.
+  Revision swept_to_;           // The first revision after the latest read of the sweep.
+  // While is_waking_, the stalled watches from wake_cursor_ up to swept_to_ have yet to be woken.
+  std::pair<Revision, std::uint64_t> wake_cursor_;
+  bool is_waking_ = false;
+  std::optional<HistoryWindow> window_;  // Unset if that read has failed, or after window_expiry_.
+  Instant window_expiry_;
 
   std::int64_t work_left_ = 0;  // In the current slice, in units of about 0.2 µs.
   bool is_slice_requested_ = false;

@@ -204,9 +204,10 @@ bool WatchSet::reauthorize_next() {
 void WatchSet::enqueue(WatchCursor& watch, WatchCursor::State state) {
   watch.unlink();
   watch.state = state;
-  Queue& queue = state == WatchCursor::State::ready    ? ready_
-                 : state == WatchCursor::State::behind ? behind_
-                                                       : failed_;
+  Queue& queue = state == WatchCursor::State::ready     ? ready_
+                 : state == WatchCursor::State::behind  ? behind_
+                 : state == WatchCursor::State::stalled ? stalled_
+                                                        : failed_;
   queue.push_back(watch);
 }
 
@@ -277,9 +278,20 @@ bool WatchSet::search_next() {
     return false;
   }
   WatchCursor& watch = behind_.front();
-  const std::optional<SharedBatch> batch = feed_->read_recent(watch, 1);
-  batch ? skip_to_event(watch, *batch) : request_read();
-  return batch.has_value();
+  if (const std::optional<SharedBatch> batch = feed_->read(watch, 1)) {
+    skip_to_event(watch, *batch);
+    return true;
+  }
+  if (!ready_.empty() && feed_->is_in_window(ready_.front())) {
+    // The sweep would replace a window whose events this stream is still sending.
+    feed_->schedule_at(*this, feed_->window_expiry_);
+    return false;
+  }
+  if (feed_->try_stall(watch)) {
+    return true;
+  }
+  request_read();
+  return false;
 }
 
 std::optional<WatchOutput> WatchSet::next() {
@@ -339,7 +351,13 @@ std::optional<WatchOutput> WatchSet::next_events() {
   std::optional<Read> read = std::exchange(finished_read_, std::nullopt);
   std::optional<SharedBatch> batch = read && watch_of(*read) == &watch
                                          ? std::move(read->batch)
-                                         : feed_->read_recent(watch, output_bytes_max);
+                                         : feed_->read(watch, output_bytes_max);
+  // The only ready watch of a stream reads alone, so that a slow client does not need a whole
+  // window for each output.
+  if (!batch && &watch != &ready_.back() && !is_read_requested_ && feed_->try_stall(watch)) {
+    has_more_work_ = true;
+    return std::nullopt;
+  }
   needs_events_ = !batch;
   if (!batch) {
     request_read();
@@ -356,9 +374,14 @@ std::optional<WatchOutput> WatchSet::next_events() {
   if (events.empty()) {
     return std::nullopt;
   }
+  std::size_t bytes = 0;
   for (const SharedEvent& event : events) {
-    const std::size_t units = event_size(*event, watch.options.prev_kv) / event_bytes_per_unit;
-    feed_->work_left_ -= event_work + static_cast<std::int64_t>(units);
+    bytes += event_size(*event, watch.options.prev_kv);
+  }
+  feed_->work_left_ -=
+      event_work * std::ssize(events) + static_cast<std::int64_t>(bytes / event_bytes_per_unit);
+  if (bytes >= output_bytes_max / 2) {
+    watch.reads_alone_at = next_revision;  // Its next event is probably near.
   }
   return WatchOutput{.id = watch.id,
                      .events = std::move(events),
@@ -401,7 +424,7 @@ bool WatchSet::has_watch_starting_after(Revision current) const {
 
 bool WatchSet::try_pass_barrier() {
   ensure(barrier_.has_value(), "only a barrier that was set is passed");
-  if (!behind_.empty() || !ready_.empty() || !failed_.empty()) {
+  if (!behind_.empty() || !ready_.empty() || !stalled_.empty() || !failed_.empty()) {
     return false;
   }
   if (feed_->is_running_ && feed_->dispatched_revision() <= *barrier_) {

@@ -129,7 +129,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   // Returns true if there was a watch to check.
   bool reauthorize_next();
 
-  // Moves `watch` to the end of the queue for `state`. Requires: the feed does not hold the watch.
+  // Moves `watch` to the end of the queue for `state`. Requires: the watch is not waiting.
   void enqueue(WatchCursor& watch, WatchCursor::State state);
   void advance(WatchCursor& watch, Revision revision);
   void skip_to_event(WatchCursor& watch, const SharedBatch& batch);
@@ -162,6 +162,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::size_t large_watch_bytes_ = 0;  // The memory of the watches with long keys.
   Queue behind_;
   Queue ready_;
+  Queue stalled_;
   Queue held_back_;  // Ready watches whose next event is after the barrier.
   Queue failed_;     // Failed watches whose error has not been returned yet.
   std::optional<Revision> barrier_;

@@ -4,10 +4,13 @@
 #include "test/net/service/watch_fixture.hpp"
 
 #include <doctest/doctest.h>
+#include <fmt/core.h>
 
 #include <algorithm>
+#include <deque>
 #include <limits>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -148,6 +151,119 @@ TEST_CASE("a watch that has fallen behind searches for its next event although i
   reader.read();
   CHECK(reader.revisions(1) == std::vector<std::uint64_t>{2});
   CHECK(node.requests.empty());
+}
+
+TEST_CASE("watches that resume from old revisions share their reads of the history") {
+  WatchNode node;
+  constexpr std::uint64_t prefixes = 100;
+  const auto prefix = [](std::uint64_t number) { return "p" + std::to_string(number) + "/"; };
+  std::map<std::uint64_t, std::vector<std::uint64_t>> expected;
+  for (std::uint64_t i = 0; i < 5 * prefixes; ++i) {
+    node.put(prefix(i % prefixes));
+    expected[i % prefixes].push_back(node.state().revisions.current.value);
+    if (i % 30 == 0) {
+      displace_recent_events(node);  // The history needs several windows.
+    }
+  }
+  std::size_t stream_count = 1;
+  std::size_t room = std::numeric_limits<std::size_t>::max();
+  SUBCASE("on one stream") {}
+  SUBCASE("on one stream that is read slowly") { room = 7; }
+  SUBCASE("on a stream each") { stream_count = prefixes; }
+  std::deque<WatchReader> readers;
+  while (readers.size() < stream_count) {
+    readers.emplace_back(node).room = room;
+  }
+  const replica::ClientResponse state = node.state();
+  node.requests.clear();
+  for (std::uint64_t id = 0; id < prefixes; ++id) {
+    WatchSet& set = *readers[id % stream_count].set;
+    REQUIRE_FALSE(set.add(static_cast<std::int64_t>(id),
+                          {.range = kv::prefix_range(prefix(id)), .start_revision = {2}},
+                          state));
+    set.run();
+  }
+  node.run_pending();
+  for (std::uint64_t turn = 0; turn < prefixes; ++turn) {
+    readers.front().read(room);
+  }
+  CHECK(node.requests.size() < prefixes / 2);
+  for (std::uint64_t id = 0; id < prefixes; ++id) {
+    CHECK(readers[id % stream_count].revisions(static_cast<std::int64_t>(id)) == expected[id]);
+  }
+}
+
+TEST_CASE("watches that share the sweep miss nothing around large revisions and filters") {
+  WatchNode node;
+  Random rng(64);
+  std::vector<std::pair<std::uint64_t, std::string>> written;
+  std::vector<std::string> live;
+  std::set<std::uint64_t> deletes;
+  for (int round = 0; round < 400; ++round) {
+    const std::uint64_t revision = node.state().revisions.current.next().value;
+    kv::PutRequest put;
+    for (std::uint64_t i = round % 20 == 7 ? 1000 : 1 + rng.below(3); i > 0; --i) {
+      put.pairs.push_back({fmt::format("k{}/{}/{}", rng.below(10), round, i), "v"});
+      written.emplace_back(revision, put.pairs.back().key);
+      live.push_back(put.pairs.back().key);
+    }
+    REQUIRE(node.execute(put).revisions.current.value == revision);
+    if (round % 150 == 149) {
+      node.execute(kv::TxnRequest{{.then_ops = {kv::DeleteRangeOp{kv::prefix_range("k")}}}});
+      deletes.insert(revision + 1);
+      for (const std::string& key : std::exchange(live, {})) {
+        written.emplace_back(revision + 1, key);
+      }
+    }
+  }
+  std::deque<WatchReader> readers;
+  std::map<std::int64_t, WatchOptions> watches;
+  for (std::int64_t id = 0; id < 90; ++id) {
+    WatchReader& reader =
+        id < 3 ? readers.emplace_back(node) : readers[static_cast<std::size_t>(id % 3)];
+    watches[id] = {
+        .range = {"k" + std::to_string(rng.below(10)), "k" + std::to_string(rng.below(10))},
+        .start_revision = {1 + rng.below(400)},
+        .skips_puts = rng.below(10) == 0};
+    REQUIRE_FALSE(reader.set->add(id, watches[id], node.state()));
+    reader.room = rng.below(5);
+    reader.set->run();
+    if (rng.below(8) == 0) {
+      reader.set->remove(id);
+      watches.erase(id);
+    }
+    node.advance_time(std::chrono::milliseconds(rng.below(200)));
+  }
+  for (WatchReader& reader : readers) {
+    reader.read();
+  }
+  for (const auto& [id, options] : watches) {
+    std::vector<std::uint64_t> expected;
+    for (const auto& [revision, key] : written) {
+      if (revision >= options.start_revision.value && options.range.contains(key) &&
+          (!options.skips_puts || deletes.contains(revision))) {
+        expected.push_back(revision);
+      }
+    }
+    CHECK(readers[static_cast<std::size_t>(id % 3)].revisions(id) == expected);
+  }
+}
+
+TEST_CASE("a barrier waits for a watch that waits for the sweep") {
+  WatchNode node;
+  for (int i = 0; i < 100; ++i) {
+    node.put("a");
+  }
+  WatchReader reader(node);
+  reader.add(0, {.range = kv::prefix_range("b")});
+  const replica::ClientResponse state = node.state();
+  REQUIRE_FALSE(reader.set->add(1, {.range = kv::prefix_range("a"), .start_revision = {1}}, state));
+  reader.set->set_barrier(state.revisions.current);
+  reader.set->run();
+  CHECK_FALSE(reader.set->try_pass_barrier());
+  reader.read();
+  CHECK(reader.revisions(1).size() == 100);
+  CHECK(reader.set->try_pass_barrier());
 }
 
 TEST_CASE("a barrier holds back later events until all watches have reached it") {
