@@ -19,7 +19,7 @@ std::uint64_t gap_bytes(const store::HeapStats& stats) {
 
 }  // namespace
 
-void HeapMaintainer::on_tick() {
+void HeapMaintainer::on_tick(const Revisions& revisions) {
   const std::optional<store::HeapStats> stats = store::read_heap_stats();
   if (!stats) {
     return;
@@ -29,8 +29,10 @@ void HeapMaintainer::on_tick() {
   // A growing heap is likely to fill its gaps without help.
   const std::uint64_t tolerated = std::max(heap_gap_bytes_min, allocated_ / (is_growing ? 6 : 32));
   unmovable_gap_bytes_ = std::min(unmovable_gap_bytes_, gap_bytes(*stats));
-  if (!pass_ && gap_bytes(*stats) > unmovable_gap_bytes_ + tolerated) {
-    pass_ = Pass{.allocated_at_start = allocated_};
+  const bool is_idle = std::exchange(revision_, revisions.current) == revisions.current;
+  if (!pass_ && (is_idle || revisions.compacted != compacted_) &&
+      gap_bytes(*stats) > unmovable_gap_bytes_ + tolerated) {
+    pass_ = Pass{.allocated_at_start = allocated_, .compacted = revisions.compacted};
     schedule_slice();
   }
 }
@@ -60,6 +62,7 @@ void HeapMaintainer::finish_pass() {
   const store::HeapStats stats = store::read_heap_stats().value();
   const bool has_shrunk = stats.allocated + heap_gap_bytes_min < pass_->allocated_at_start;
   unmovable_gap_bytes_ = has_shrunk ? 0 : gap_bytes(stats);
+  compacted_ = has_shrunk ? compacted_ : pass_->compacted;
   pass_.reset();
 }
 

@@ -16,7 +16,8 @@ namespace graftd::node {
 // The allocator can return a page only if all objects on it are free, so a few surviving values can
 // hold on to the memory of many compacted ones. When such gaps add up, this class defragments the
 // heap: it has the replica copy its keys and values into the gaps, in short slices between other
-// work.
+// work. A busy store fills the gaps that its own buffers leave, so unless history was compacted,
+// this waits until the store is idle.
 //
 // Does nothing in a program without jemalloc. Use it only on the loop's thread.
 class HeapMaintainer {
@@ -25,13 +26,15 @@ class HeapMaintainer {
   HeapMaintainer(boost::asio::io_context& loop, replica::Replica& replica)
       : replica_(replica), timer_(loop) {}
 
-  // Examines the heap, and starts a defragmentation if one is due. Call it about once per second.
-  void on_tick();
+  // Examines the heap, and starts a defragmentation if one is due. Call it about once per second,
+  // with the store's current revisions.
+  void on_tick(const Revisions& revisions);
 
  private:
   // One defragmentation of the whole store.
   struct Pass {
     std::uint64_t allocated_at_start = 0;
+    Revision compacted;
     std::uint64_t next_part = 0;
   };
 
@@ -43,6 +46,8 @@ class HeapMaintainer {
   boost::asio::steady_timer timer_;
   std::optional<Pass> pass_;
   std::uint64_t allocated_ = 0;  // At the previous tick.
+  Revision revision_;            // At the previous tick.
+  Revision compacted_;           // The compaction whose gaps the passes have closed.
   // The size of the gaps that the last pass left, because they are between other objects.
   std::uint64_t unmovable_gap_bytes_ = 0;
 };

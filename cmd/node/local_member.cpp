@@ -14,7 +14,7 @@ LocalMember::LocalMember(boost::asio::io_context& loop,
                          const Options& options,
                          const raft::Identity& identity,
                          const replica::Replica& replica,
-                         peers::Network& peers,
+                         peers::NetworkThread& peers,
                          auth::AuthService& auth,
                          Shutdown& shutdown,
                          SubmitFunction submit,
@@ -32,8 +32,10 @@ LocalMember::LocalMember(boost::asio::io_context& loop,
 void LocalMember::connect(Configuration known_members,
                           const std::vector<formation::Report>& reports) {
   known_members_ = std::move(known_members);
-  peers_.set_configuration(known_members_);
-  peers_.learn_addresses(known_members_);
+  peers_.call([this](peers::Network& network) {
+    network.set_configuration(known_members_);
+    network.learn_addresses(known_members_);
+  });
   refresh();
   learn_addresses(reports);
 }
@@ -47,7 +49,7 @@ void LocalMember::learn_addresses(const std::vector<formation::Report>& reports)
                                    .storage_id = report.storage_id};
     }
   }
-  peers_.learn_addresses(seen);
+  peers_.call([&](peers::Network& network) { network.learn_addresses(seen); });
 }
 
 bool LocalMember::refresh() {
@@ -60,7 +62,7 @@ bool LocalMember::refresh() {
     return false;
   }
   known_members_ = std::move(current);
-  peers_.set_configuration(known_members_);
+  peers_.call([this](peers::Network& network) { network.set_configuration(known_members_); });
   formation_.machine().on_configuration(view());
   return true;
 }

@@ -7,7 +7,7 @@
 #include "cmd/node/options/options.hpp"
 #include "cmd/node/shutdown.hpp"
 #include "core/replica/replica.hpp"
-#include "net/peers/network.hpp"
+#include "net/peers/network_thread.hpp"
 
 #include <string>
 #include <vector>
@@ -27,7 +27,7 @@ class LocalMember {
               const Options& options,
               const raft::Identity& identity,
               const replica::Replica& replica,
-              peers::Network& peers,
+              peers::NetworkThread& peers,
               auth::AuthService& auth,
               Shutdown& shutdown,
               SubmitFunction submit,
@@ -73,7 +73,7 @@ class LocalMember {
   const Options& options_;
   const raft::Identity& identity_;
   const replica::Replica& replica_;
-  peers::Network& peers_;
+  peers::NetworkThread& peers_;
   auth::AuthService& auth_;
   Shutdown& shutdown_;
   const SubmitFunction submit_;

@@ -115,7 +115,9 @@ RunningNode::RunningNode(const Options& options,
           },
           [this](const event::TraceGap& gap) { asio::post(loop_, [this, gap] { emit(gap); }); }),
       peers_(loop,
+             options_.http_threads > 0,
              identity_,
+             opened.recovered.peer_incarnations,
              make_peer_limits(options_.replica),
              peer_callbacks(),
              options_.peer_certificates),
@@ -149,7 +151,7 @@ RunningNode::RunningNode(const Options& options,
 }
 
 void RunningNode::start(OpenedStore& opened) {
-  peers_.listen(options_.raft_listen);
+  peers_.call([this](peers::Network& network) { network.listen(options_.raft_listen); });
   auth_.start(std::exchange(logged_auth_, {}));
   member_.connect(std::move(opened.known_members), opened.reports);
   member_.publish(*liveness_.member);
@@ -189,7 +191,9 @@ void RunningNode::start_request(kv::Request&& request,
 }
 
 http::Response RunningNode::chaos(const http::Request& request) {
-  return rest::handle_chaos(request, peers_.faults(), instant_now());
+  return peers_.call([&](peers::Network& network) {
+    return rest::handle_chaos(request, network.faults(), instant_now());
+  });
 }
 
 LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
@@ -268,10 +272,6 @@ peers::Callbacks RunningNode::peer_callbacks() {
             emit(std::move(body));
           },
       .on_handshake = [this](raft::PeerHandshake peer) { replica_loop_.step(std::move(peer)); },
-      .last_incarnation_of =
-          [this](const NodeId& peer, StorageId storage_id) {
-            return replica_.last_incarnation_of(peer, storage_id);
-          },
       .on_unknown_dialer = [this](const std::string& address) { member_.on_dialed(address); },
       .on_superseded =
           [this](const std::string& reason) {
@@ -294,6 +294,9 @@ SubmitFunction RunningNode::internal_submit() {
 }
 
 void RunningNode::write_log(raft::LogWrite&& write) {
+  if (write.peer_incarnations) {
+    peers_.set_peer_incarnations(*write.peer_incarnations);
+  }
   const Instant now = instant_now();
   stats_.on_log_write_started(now);
   health_.on_log_write_started(now);
@@ -344,11 +347,12 @@ Timestamps RunningNode::read_clock() {
 
 // Publishes the health report, and emits the `node.stat` event that carries it.
 void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now) {
+  const std::map<NodeId, peers::LinkHealth> links = peers_.call(&peers::Network::link_health);
   viz::diagnosis::MemberReport report =
       health_.report({.now = now,
                       .status = status,
                       .members = replica_.members(now.mono),
-                      .links = peers_.link_health(),
+                      .links = links,
                       .requests = requests_.stats().key_requests()});
   report.version = GRAFTD_VERSION;
   report_certificate_expiry(options_, report);
@@ -395,8 +399,8 @@ void RunningNode::on_tick() {
   auth_.on_tick();
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
-  heap_.on_tick();
-  peers_.probe_members();
+  heap_.on_tick(status.revisions);
+  peers_.call(&peers::Network::probe_members);
   tick_timer_.expires_after(StatsCollector::interval);
   tick_timer_.async_wait([this](error_code error) {
     if (!error && !shutdown_.in_progress()) {

@@ -7,7 +7,7 @@
 //   replica::Loop          executes the replica's effects
 //   LogWriterThread        writes the Raft log and monitors free disk space
 //   SnapshotWriterThread   writes the state machine to disk
-//   peers::Network         the connections to the other members
+//   peers::NetworkThread   the connections to the other members
 //   LocalMember            address changes, and whether the node stays in its cluster
 //   AuthStateUpdater       passes the replicated auth state to the client port
 //   StatsCollector         metrics and periodic samples
@@ -29,7 +29,7 @@
 #include "cmd/nodelog/sd_notify.hpp"
 #include "core/replica/replica_loop.hpp"
 #include "net/lazy_timer.hpp"
-#include "net/peers/network.hpp"
+#include "net/peers/network_thread.hpp"
 #include "net/sinks/stream.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -142,7 +142,7 @@ class RunningNode {
   store::log::LogStore log_store_;
   const raft::Identity identity_;
   sinks::EventStream events_;
-  peers::Network peers_;
+  peers::NetworkThread peers_;
   kv::AuthRecord logged_auth_;  // Computed before the replica takes the recovered log.
   replica::Replica replica_;
   HeapMaintainer heap_{loop_, replica_};

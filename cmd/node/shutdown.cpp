@@ -40,7 +40,7 @@ void Shutdown::stop(int exit_code) {
   exit_code_ = exit_code;
   components_.systemd.notify_stopping();
   if (exit_code == 0) {
-    components_.peers.announce_shutdown();
+    components_.peers.call(&peers::Network::announce_shutdown);
   }
   drain();
 }

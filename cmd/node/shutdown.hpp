@@ -4,7 +4,7 @@
 #include "cmd/nodelog/operator_log.hpp"
 #include "cmd/nodelog/sd_notify.hpp"
 #include "core/replica/replica_loop.hpp"
-#include "net/peers/network.hpp"
+#include "net/peers/network_thread.hpp"
 #include "net/sinks/stream.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -26,7 +26,7 @@ class Shutdown {
     boost::asio::io_context& loop;
     ClientServer& client_server;
     replica::Loop& replica_loop;
-    peers::Network& peers;
+    peers::NetworkThread& peers;
     sinks::EventStream& events;
     nodelog::OperatorLog& operator_log;
     nodelog::SystemdNotifier& systemd;

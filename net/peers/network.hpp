@@ -20,7 +20,8 @@
 #include <vector>
 
 // The peers module transports Raft messages between servers over TCP, optionally with mutual TLS.
-// The rest of graftd uses it through Network, which runs entirely on one Asio event loop thread.
+// The rest of graftd uses it through Network, which runs entirely on one Asio event loop thread, or
+// through NetworkThread, which can give it a thread of its own.
 //
 // Each pair of members normally has two connections, called links. A server dials every other
 // member and sends on that outbound link; it receives on the inbound links that the others dial. If

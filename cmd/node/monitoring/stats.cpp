@@ -67,7 +67,7 @@ http::Response StatsCollector::metrics() const {
       .options = sources_.options,
       .status = sources_.replica.status(now),
       .members = sources_.replica.members(now),
-      .peers = sources_.peers.stats(),
+      .peers = sources_.peers.call(&peers::Network::stats),
       .dropped_messages = dropped_messages_,
       .http = sources_.client_server.stats(),
       .budget = sources_.client_server.budget(),

@@ -9,7 +9,7 @@
 #include "net/histogram.hpp"
 #include "net/metrics/process.hpp"
 #include "net/pause_monitor.hpp"
-#include "net/peers/network.hpp"
+#include "net/peers/network_thread.hpp"
 #include "net/sinks/stream.hpp"
 
 #include <chrono>
@@ -31,7 +31,7 @@ class StatsCollector {
   struct Sources {
     const Options& options;
     const replica::Replica& replica;
-    const peers::Network& peers;
+    peers::NetworkThread& peers;
     const ClientServer& client_server;
     const InFlightRequests& requests;
     const sinks::EventStream& events;
