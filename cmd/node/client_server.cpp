@@ -239,7 +239,7 @@ http::ServerOptions make_http_options(const Options& options) {
 HttpRouter::HttpRouter(const Options& options,
                        HttpCallbacks callbacks,
                        auth::AuthService& auth_service,
-                       http::Mailbox& mailbox)
+                       net::Mailbox& mailbox)
     : callbacks_(std::move(callbacks)),
       limits_(make_api_limits(options)),
       serves_json_apis_(options.serves_json_apis),
@@ -251,12 +251,11 @@ HttpRouter::HttpRouter(const Options& options,
             callbacks_.send_to_replica(
                 std::move(request), callbacks_.now() + timeout, {}, std::move(done));
           }),
-      authorizer_(
-          auth_service,
-          {.now = callbacks_.now,
-           .wall_now = wall_now,
-           .send_to_replica = callbacks_.send_to_replica,
-           .post = [&mailbox](http::Mailbox::Task task) { mailbox.post(std::move(task)); }}),
+      authorizer_(auth_service,
+                  {.now = callbacks_.now,
+                   .wall_now = wall_now,
+                   .send_to_replica = callbacks_.send_to_replica,
+                   .post = [&mailbox](net::Mailbox::Task task) { mailbox.post(std::move(task)); }}),
       etcd_(std::make_shared<etcd::ServiceContext>(
           authorizer_,
           etcd::Options{.member = callbacks_.member,
@@ -464,7 +463,7 @@ struct ClientServer::WorkerContext {
   explicit WorkerContext(asio::io_context& loop) : io_context(loop), responses(loop) {}
 
   asio::io_context& io_context;
-  http::Mailbox responses;
+  net::Mailbox responses;
   std::optional<HttpRouter> router;
 };
 
@@ -588,7 +587,7 @@ http::Handler ClientServer::add_worker(asio::io_context& loop,
 
 // Requests travel to the event loop through requests_, and responses return through `responses`,
 // which is null for the loop itself. A worker is woken once for all responses of one iteration.
-HttpCallbacks ClientServer::make_worker_callbacks(http::Mailbox* responses) {
+HttpCallbacks ClientServer::make_worker_callbacks(net::Mailbox* responses) {
   HttpCallbacks callbacks = callbacks_;
   callbacks.send_to_replica = [this, responses](kv::Request&& request,
                                                 Instant deadline,

@@ -8,6 +8,7 @@
 #include "net/grpc/call_stats.hpp"
 #include "net/http/server.hpp"
 #include "net/http/threads.hpp"
+#include "net/mailbox.hpp"
 #include "net/rest/probes.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/routes.hpp"
@@ -123,7 +124,7 @@ class HttpRouter {
   HttpRouter(const Options& options,
              HttpCallbacks callbacks,
              auth::AuthService& auth_service,
-             http::Mailbox& mailbox);
+             net::Mailbox& mailbox);
   HttpRouter(const HttpRouter&) = delete;
   HttpRouter& operator=(const HttpRouter&) = delete;
 
@@ -229,12 +230,12 @@ class ClientServer {
   make_grpc_handler(boost::asio::io_context& worker_loop, std::string_view size_setting);
   void listen_for_monitoring(boost::asio::io_context& loop, const Options& options);
   HttpRouter& router_of(const boost::asio::io_context& worker_loop);
-  HttpCallbacks make_worker_callbacks(http::Mailbox* responses);
+  HttpCallbacks make_worker_callbacks(net::Mailbox* responses);
 
   HttpCallbacks callbacks_;
   auth::AuthService auth_service_;
   const std::shared_ptr<net::ClientBudget> budget_;
-  http::Mailbox requests_;
+  net::Mailbox requests_;
   service::RequestScheduler scheduler_;
   // One for each thread that serves connections.
   std::vector<std::unique_ptr<WorkerContext>> workers_;

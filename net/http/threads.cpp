@@ -15,13 +15,6 @@ namespace graftd::http {
 
 namespace asio = boost::asio;
 
-namespace {
-
-// The largest capacity, in tasks, of a drained vector that a Mailbox keeps for reuse.
-constexpr std::size_t spare_capacity_max = 1024;
-
-}  // namespace
-
 // One server of the pool, with its event loop and thread.
 struct ServerPool::Shard {
   // Empty if the server runs on the caller's loop.
@@ -149,35 +142,6 @@ void ServerPool::stop(Duration grace, std::function<void()> done) {
         });
       });
     });
-  }
-}
-
-Mailbox::Mailbox(asio::io_context& owner) : owner_(owner) {}
-
-void Mailbox::post(Task task) {
-  bool is_first = false;
-  {
-    const std::lock_guard lock(mutex_);
-    is_first = pending_.empty();
-    pending_.push_back(std::move(task));
-  }
-  if (is_first) {
-    asio::post(owner_, [this] { run_pending(); });
-  }
-}
-
-void Mailbox::run_pending() {
-  std::vector<Task> tasks = std::exchange(spare_, {});
-  {
-    const std::lock_guard lock(mutex_);
-    tasks.swap(pending_);
-  }
-  for (Task& task : tasks) {
-    task();
-  }
-  if (tasks.capacity() <= spare_capacity_max) {
-    tasks.clear();
-    spare_ = std::move(tasks);
   }
 }
 

@@ -1,9 +1,12 @@
 #pragma once
 
+#include "net/mailbox.hpp"
 #include "net/peers/network.hpp"
 
 #include <boost/asio/io_context.hpp>
 
+#include <atomic>
+#include <cstddef>
 #include <functional>
 #include <future>
 #include <memory>
@@ -19,7 +22,7 @@ namespace graftd::peers {
 // The callbacks run on the owner's event loop, in the order in which the Network made them. If more
 // than Limits::queue_bytes_max wait for either thread, further messages are dropped.
 //
-// Use it only on the owner's thread.
+// Use it only on the owner's thread. That loop must not run again after this object is destroyed.
 class NetworkThread {
  public:
   // Starts a thread if `has_thread`, and otherwise runs the Network on `owner_loop`, which must
@@ -59,17 +62,22 @@ class NetworkThread {
   void close();
 
  private:
-  class Mailbox;
-
   Callbacks make_network_callbacks();
-  void run_on_network(std::function<void()> task);
+  void run_on_network(net::Mailbox::Task task);
+  // Queues `task`, which holds about `bytes` of memory, unless the owner is too far behind.
+  template <class Task>
+  void offer_to_owner(std::size_t bytes, Task task);
 
   const Callbacks callbacks_;
+  const std::size_t queue_bytes_max_;
+  const bool has_thread_;
+  bool is_closed_ = false;
   raft::PeerIncarnations peer_incarnations_;  // Belongs to the network's thread.
-  // Without a thread, these three are null, and calls are direct.
-  const std::unique_ptr<boost::asio::io_context> loop_;
-  const std::shared_ptr<Mailbox> to_owner_;
-  const std::shared_ptr<Mailbox> to_network_;
+  boost::asio::io_context loop_{1};           // Unused without a thread, as are the mailboxes.
+  net::Mailbox to_owner_;
+  net::Mailbox to_network_{loop_};
+  std::atomic<std::size_t> bytes_to_owner_ = 0;
+  std::atomic<std::size_t> bytes_to_network_ = 0;
   Network network_;
   std::thread thread_;
 };

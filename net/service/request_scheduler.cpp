@@ -57,7 +57,7 @@ bool is_scheduled(const kv::Request& request) {
   return replica::traits_of(request).queuing != replica::Queuing::unqueued;
 }
 
-void deliver_response(http::Mailbox* responses,
+void deliver_response(net::Mailbox* responses,
                       auth::ResponseCallback&& done,
                       const replica::ClientResponse& response) {
   if (responses == nullptr) {
@@ -81,7 +81,7 @@ void reject_abandoned(RequestScheduler::Call&& call) {
 }  // namespace
 
 RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
-                                   http::Mailbox& mailbox,
+                                   net::Mailbox& mailbox,
                                    const LaneLimits& limits,
                                    Callbacks callbacks)
     : mailbox_(mailbox), callbacks_(std::move(callbacks)), poll_timer_(loop, [this] { poll(); }) {

@@ -4,6 +4,7 @@
 #include "net/client_budget.hpp"
 #include "net/http/threads.hpp"
 #include "net/lazy_timer.hpp"
+#include "net/mailbox.hpp"
 #include "net/request_cost.hpp"
 #include "net/round_robin.hpp"
 #include "net/service/overload.hpp"
@@ -56,13 +57,13 @@ class RequestScheduler {
     auth::RequestOrigin origin;
     auth::ResponseCallback done;
     // Runs `done` on the client's thread. Null if that is the replica's thread.
-    http::Mailbox* responses = nullptr;
+    net::Mailbox* responses = nullptr;
   };
 
   // `loop` is the replica's event loop, and `mailbox` runs tasks on it. Both must outlive this
   // object.
   RequestScheduler(boost::asio::io_context& loop,
-                   http::Mailbox& mailbox,
+                   net::Mailbox& mailbox,
                    const LaneLimits& limits,
                    Callbacks callbacks);
   RequestScheduler(const RequestScheduler&) = delete;
@@ -133,7 +134,7 @@ class RequestScheduler {
   void poll();
   void schedule_poll();
 
-  http::Mailbox& mailbox_;
+  net::Mailbox& mailbox_;
   const Callbacks callbacks_;
   std::array<Lane, 8> lanes_;
   net::LazyTimer poll_timer_;

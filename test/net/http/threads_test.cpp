@@ -1,6 +1,7 @@
 #include "net/http/threads.hpp"
 
 #include "net/http/session.hpp"
+#include "net/mailbox.hpp"
 #include "test/net/http/fixture.hpp"
 #include "test/net/loop_thread.hpp"
 
@@ -21,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-// Tests the multi-threaded ServerPool, and its helpers Mailbox and OperationMemory.
+// Tests the multi-threaded ServerPool, and its helpers net::Mailbox and OperationMemory.
 
 using namespace graftd::http;
 using namespace graftd;
@@ -251,7 +252,7 @@ TEST_CASE("a mailbox runs tasks from several threads on its owner's thread, in o
   constexpr std::size_t writers = 4;
   constexpr std::size_t tasks_per_writer = 5000;
   LoopThread owner;
-  Mailbox mailbox(owner.loop());
+  net::Mailbox mailbox(owner.loop());
   std::thread::id owner_id;
   std::vector<std::size_t> done(writers);
   std::size_t out_of_order = 0;
@@ -284,7 +285,7 @@ TEST_CASE("a mailbox runs tasks from several threads on its owner's thread, in o
 
 TEST_CASE("a mailbox runs tasks that its own tasks post") {
   LoopThread owner;
-  Mailbox mailbox(owner.loop());
+  net::Mailbox mailbox(owner.loop());
   int steps = 0;
 
   owner.start();

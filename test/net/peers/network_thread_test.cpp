@@ -60,7 +60,7 @@ struct NetworkThreadFixture {
   boost::asio::io_context other_loop;
   TestPeer other{other_loop, peer_identity(1)};
   NetworkThread threaded{
-      loop, true, peer_identity(0), {}, {.queue_bytes_max = 500'000}, callbacks(), nullptr};
+      loop, true, peer_identity(0), {}, {.queue_bytes_max = 2'000'000}, callbacks(), nullptr};
 };
 
 }  // namespace

@@ -30,7 +30,7 @@ class SchedulerFixture {
   void read(const Account& account,
             const std::string& key,
             auth::RequestPurpose purpose = auth::RequestPurpose::ordinary,
-            http::Mailbox* responses = nullptr) {
+            net::Mailbox* responses = nullptr) {
     scheduler_.schedule(
         {key.starts_with("large scan")
              ? kv::Request(kv::RangeRequest{.range = kv::prefix_range(key)})
@@ -99,7 +99,7 @@ class SchedulerFixture {
   }
 
   std::shared_ptr<net::ClientBudget> budget_ = std::make_shared<net::ClientBudget>();
-  http::Mailbox mailbox_{loop};
+  net::Mailbox mailbox_{loop};
   RequestScheduler scheduler_{loop, mailbox_, lane_limits({}), callbacks()};
 };
 
@@ -202,7 +202,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a user's scans delay neither other requests
 
 TEST_CASE_FIXTURE(SchedulerFixture, "a large response keeps its place until its thread is done") {
   boost::asio::io_context worker_loop;
-  http::Mailbox responses(worker_loop);
+  net::Mailbox responses(worker_loop);
   const Account ann = connect("ann");
   for (int i = 0; i < 3; ++i) {
     read(ann, "large", auth::RequestPurpose::ordinary, &responses);
