@@ -157,7 +157,7 @@ Digest StateMachine::digest_of(const Revisions& revisions) {
 void StateMachine::put(Revision revision,
                        std::uint32_t order,
                        std::string_view key,
-                       std::string_view value,
+                       SharedBytes value,
                        LeaseId lease) {
   const auto [stored, inserted] = keys_.find_or_insert(key);
   preserve_for_views(key, inserted ? nullptr : &stored);
@@ -178,7 +178,7 @@ void StateMachine::put(Revision revision,
     change.old_value = std::move(stored);
   }
   leases_.attach(lease, key);
-  stored = {.value = value, .mod_revision = revision, .metadata = metadata};
+  stored = {.value = std::move(value), .mod_revision = revision, .metadata = metadata};
   digest_ += digest_of_key(key, stored).value;
   record_change(std::move(change), &stored);
 }

@@ -335,7 +335,7 @@ class StateMachine {
   void put(Revision revision,
            std::uint32_t order,
            std::string_view key,
-           std::string_view value,
+           SharedBytes value,
            LeaseId lease = {});
   bool delete_key(Revision revision, std::uint32_t order, std::string_view key);
   void preserve_for_views(std::string_view key, const VersionedValue* old);

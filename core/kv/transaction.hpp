@@ -18,8 +18,8 @@ namespace graftd::kv {
 // An operation that creates a key or overwrites its value.
 struct PutOp {
   std::string key;
-  std::string value;
-  LeaseId lease{};  // The lease to attach the key to; 0 detaches it from any lease.
+  SharedBytes value;  // Applying the operation stores this buffer itself.
+  LeaseId lease{};    // The lease to attach the key to; 0 detaches it from any lease.
   bool operator==(const PutOp&) const = default;
 };
 

@@ -315,7 +315,7 @@ bool TxnExecution::apply_to_key(StateMachine& store, const Step& step, WorkBudge
     const VersionedValue old = found != nullptr ? *found : VersionedValue{};
     put_key(store,
             step,
-            update->value ? std::string_view(*update->value) : old.value.view(),
+            update->value ? SharedBytes(*update->value) : old.value,
             update->lease.value_or(old.metadata.lease),
             budget);
   } else {
@@ -326,7 +326,7 @@ bool TxnExecution::apply_to_key(StateMachine& store, const Step& step, WorkBudge
 
 void TxnExecution::put_key(StateMachine& store,
                            const Step& step,
-                           std::string_view value,
+                           const SharedBytes& value,
                            LeaseId lease,
                            WorkBudget& budget) {
   const Revision revision = store.revision_.next();

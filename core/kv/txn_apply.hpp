@@ -72,7 +72,7 @@ class TxnExecution {
   bool apply_to_key(StateMachine& store, const Step& step, WorkBudget& budget);
   void put_key(StateMachine& store,
                const Step& step,
-               std::string_view value,
+               const SharedBytes& value,
                LeaseId lease,
                WorkBudget& budget);
   void delete_key(StateMachine& store, const Step& step, WorkBudget& budget);

@@ -17,12 +17,18 @@ constexpr std::size_t records_per_chunk_min = 32;
 constexpr Duration follower_silence_timeout = std::chrono::seconds(10);
 // Each extension is shorter than the one before, unless the follower is slower than the writes.
 constexpr int extensions_max = 8;
+// Limits the window if single keys make the chunks larger than usual.
+constexpr std::size_t in_flight_bytes_max = 8 << 20;
 
 }  // namespace
 
 bool SnapshotSender::Transfer::can_send() const {
   const bool has_sent_all = in_flight > 0 && unacknowledged[in_flight - 1].done;
-  return in_flight < window && !has_sent_all;
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < in_flight; ++i) {
+    bytes += unacknowledged[i].data.size();
+  }
+  return in_flight < window && bytes < in_flight_bytes_max && !has_sent_all;
 }
 
 void SnapshotSender::Transfer::go_back() {

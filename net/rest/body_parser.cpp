@@ -80,12 +80,16 @@ class PairsHandler {
     if (pairs.back().key.size() + size > limits_.request_bytes_max) {
       return reject(pair_too_large_error(limits_), ec);
     }
-    pairs.back().value.append(part);
+    value_.append(part);
     return true;
   }
 
   bool on_string(std::string_view part, std::size_t size, error_code& ec) {
-    return on_string_part(part, size, ec);
+    if (!on_string_part(part, size, ec)) {
+      return false;
+    }
+    pairs.back().value = std::exchange(value_, {});
+    return true;
   }
 
   bool on_number_part(std::string_view /*text*/, error_code& ec) {
@@ -130,6 +134,7 @@ class PairsHandler {
 
   const Limits& limits_;
   std::string key_;
+  std::string value_;
   bool in_object_ = false;
 };
 
@@ -152,7 +157,7 @@ std::optional<std::string> extract_field(std::vector<kv::PutOp>& pairs, std::str
   for (kv::PutOp& pair : pairs) {
     if (pair.key == name) {
       pair.key.clear();
-      return std::move(pair.value);
+      return pair.value.str();
     }
   }
   return std::nullopt;

@@ -101,9 +101,8 @@ struct LogStore::Impl {
   DataDirectory& directory;
   std::unique_ptr<VerifiedLog> log;
   Position base;
-  std::uint64_t segment_bytes = 0;  // The size of the entries in the current segment.
-  std::uint64_t wal_entry_bytes =
-      0;  // The part of that which has been added since the last checkpoint.
+  std::uint64_t segment_bytes = 0;           // The size of the entries in the current segment.
+  std::uint64_t wal_entry_bytes = 0;         // The part of that added since the last checkpoint.
   int checkpoint_threshold = wal_pages_max;  // In WAL pages.
   int maintenance_postponed_until = 0;       // In WAL pages.
   // True from a checkpoint until the next commit, which must call rewrite_metadata_rows().

@@ -36,7 +36,7 @@
 //   * The hard state row records the last position in the same transaction as the entries, so a
 //     log that has lost its tail is not mistaken for a shorter log.
 //   * The current segment belongs to the same directory as the `identity` file and is not older
-//   than it.
+//     than it.
 //
 // Snapshots are in store/state. The caller decides when to compact, and must make the snapshot
 // durable first. See docs/internals/storage.md.

@@ -160,6 +160,24 @@ class Salvage(ExportTestCase):
                 self.assertEqual(missing, ["logged004"] if offset > first_salt else [])
                 self.assertEqual(len(losses), len(missing), losses)
 
+    def test_the_entries_of_both_log_segments_are_read(self):
+        node = self.start(1)
+        self.pairs = write_keys(node, "older", 10)
+        while not os.path.exists(node.data_file("raft2.db")):
+            self.pairs["filler"] = "x" * 300_000
+            node.put("filler", self.pairs["filler"])
+        self.pairs |= write_keys(node, "newer", 10)
+        node.kill()
+        self.export(node)
+        self.assertEqual(self.exported_pairs(), self.pairs)
+        for name, key in (("raft.db-wal", "older004"), ("raft2.db-wal", "newer004")):
+            with self.subTest(name):
+                wal = pathlib.Path(node.data_file(name))
+                intact = wal.read_bytes()
+                wal.write_bytes(intact.replace(f"<{key}>".encode(), f"({key}>".encode()))
+                self.assertEqual(self.salvage(node, name)[1], [key])
+                wal.write_bytes(intact)
+
     def test_a_flipped_bit_in_the_log_loses_only_the_entry_that_is_named(self):
         node = self.stopped_node()
         flip_bit(node.data_file("raft.db"), b"<logged004>")

@@ -235,7 +235,7 @@ std::string describe_command(const kv::Noop&) { return "noop"; }
 std::string describe_command(const kv::Put& put) {
   std::string text = "put";
   for (const kv::PutOp& pair : put.pairs) {
-    text += fmt::format(" {}={}", pair.key, pair.value);
+    text += fmt::format(" {}={}", pair.key, pair.value.str());
   }
   return text;
 }
@@ -282,7 +282,7 @@ std::string describe_operation(const kv::Operation& operation) {
             return fmt::format(
                 "put {}={}{}",
                 op.key,
-                op.value,
+                op.value.view(),
                 op.lease == LeaseId{} ? "" : " with lease " + format_number(op.lease));
           },
           [](const kv::DeleteRangeOp& op) { return "delete " + describe_range(op.range); },

@@ -26,7 +26,7 @@ std::vector<KeyOperation> to_key_operations(const kv::Request& request) {
   std::vector<KeyOperation> operations;
   if (const auto* put = std::get_if<kv::PutRequest>(&request)) {
     for (const kv::PutOp& pair : put->pairs) {
-      operations.push_back({"put", pair.key, pair.value});
+      operations.push_back({"put", pair.key, pair.value.str()});
     }
   } else if (const auto* del = std::get_if<kv::DeleteRequest>(&request)) {
     operations.push_back({"del", del->key, std::nullopt});

@@ -21,7 +21,7 @@ void describe(const kv::Put& put, event::EntrySummary& summary) {
   summary.op = "put";
   if (!put.pairs.empty()) {
     summary.key = put.pairs.front().key;
-    summary.value = put.pairs.front().value.substr(0, value_preview_bytes);
+    summary.value = put.pairs.front().value.view().substr(0, value_preview_bytes);
     summary.value_bytes = put.pairs.front().value.size();
   }
 }

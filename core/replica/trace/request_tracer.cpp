@@ -90,7 +90,7 @@ void RequestTracer::trace_request(event::Context& ctx, const PendingRequest& req
   } else if (const auto* put = std::get_if<kv::PutRequest>(&request.request);
              put != nullptr && !put->pairs.empty()) {
     traced.key = put->pairs.front().key;
-    traced.value = put->pairs.front().value.substr(0, traced_value_bytes_max);
+    traced.value = put->pairs.front().value.view().substr(0, traced_value_bytes_max);
     traced.value_bytes = put->pairs.front().value.size();
   } else if (const auto* del = std::get_if<kv::DeleteRequest>(&request.request)) {
     traced.key = del->key;
