@@ -10,13 +10,13 @@
 #include <utility>
 
 // The store module holds the building blocks of a node's persistent storage. A node keeps all its
-// data in the directory DATA-DIR/member, as etcd does, in two SQLite databases:
+// data in the directory DATA-DIR/member, as etcd does, in SQLite databases:
 //
-//   raft.db    the Raft log, term and vote (store/log/log.hpp)
-//   state.db   the snapshot of the state machine (store/state/state.hpp)
+//   raft.db, raft2.db   the Raft log, term and vote (store/log/log.hpp)
+//   state.db            the snapshot of the state machine (store/state/state.hpp)
 //
 // Clients are served from memory, so the databases are read mainly at startup. The files of this
-// directory are what the two have in common:
+// directory are what they have in common:
 //
 //   data_directory.hpp     the locked directory, durable file operations and the exception types
 //   sqlite.hpp             RAII wrappers for SQLite, configured to fsync at every commit

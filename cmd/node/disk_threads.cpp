@@ -33,8 +33,11 @@ constexpr std::chrono::milliseconds snapshot_backoff_max = std::chrono::seconds(
 // Limits the rate of statvfs() calls. Writes use little of the reserve in this time.
 constexpr auto space_check_interval_min = std::chrono::milliseconds(20);
 
-bool has_log_file(const std::string& directory) {
-  return access((directory + "/raft.db").c_str(), F_OK) == 0;
+int count_log_files(const std::string& directory) {
+  const auto exists = [&](const char* name) {
+    return access((directory + name).c_str(), F_OK) == 0;
+  };
+  return (exists("/raft.db") ? 1 : 0) + (exists("/raft2.db") ? 1 : 0);
 }
 
 }  // namespace
@@ -157,7 +160,7 @@ void SnapshotWriterThread::run_maintenance() {
 }
 
 DiskSpaceMonitor::DiskSpaceMonitor(std::string path, std::uint64_t reserve_bytes)
-    : path_(std::move(path)), reserve_bytes_(reserve_bytes), has_log_(has_log_file(path_)) {}
+    : path_(std::move(path)), reserve_bytes_(reserve_bytes), log_files_(count_log_files(path_)) {}
 
 std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_space) {
   const auto now = std::chrono::steady_clock::now();
@@ -166,7 +169,7 @@ std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_spac
     return std::nullopt;
   }
   checked_at_ = now;
-  if (has_log_ && !has_log_file(path_)) {
+  if (const int count = count_log_files(path_); count < std::exchange(log_files_, count)) {
     store::abort_on_failed_write(
         path_,
         std::runtime_error("the log was deleted while this node was running, so "

@@ -116,8 +116,8 @@ class DiskSpaceMonitor {
 
   // Measures the free space and returns the new state, or nullopt if it is unchanged. Pass
   // `out_of_space` if a write has just failed on a full disk. Unless the disk is full, measures at
-  // most every 20 ms and returns nullopt in between. Aborts the process if the Raft log file
-  // (raft.db) has been deleted, because further writes would be lost at the next restart.
+  // most every 20 ms and returns nullopt in between. Aborts the process if a file of the Raft log
+  // has been deleted, because further writes would be lost at the next restart.
   std::optional<replica::DiskSpaceChange> check(bool out_of_space);
 
  private:
@@ -125,7 +125,7 @@ class DiskSpaceMonitor {
 
   std::string path_;
   std::uint64_t reserve_bytes_;
-  bool has_log_;
+  int log_files_;  // How many existed at the previous check.
   DiskSpace reported_ = DiskSpace::enough;
   std::chrono::steady_clock::time_point checked_at_;
 };

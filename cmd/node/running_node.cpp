@@ -198,14 +198,23 @@ http::Response RunningNode::chaos(const http::Request& request) {
 
 LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
   const auto on_space = [this](const replica::DiskSpaceChange& change) {
+    is_disk_short_ = change.space != DiskSpace::enough;
     asio::post(loop_, [this, change] {
       operator_log_.on_disk_space_change(change, instant_now());
       replica_loop_.step(change);
     });
   };
   return {.try_write = [this](const raft::LogWrite& write) { return log_store_.try_write(write); },
-          .check_space = make_space_checker(
-              options_.member_directory(), options_.replica.disk_reserve, on_space),
+          .check_space =
+              [this,
+               check = make_space_checker(options_.member_directory(),
+                                          options_.replica.disk_reserve,
+                                          on_space)](bool out_of_space) {
+                check(out_of_space);
+                if (is_disk_short_) {
+                  log_store_.release_space();
+                }
+              },
           .run_maintenance = [this] { log_store_.run_maintenance(); }};
 }
 

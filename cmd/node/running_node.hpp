@@ -126,6 +126,7 @@ class RunningNode {
   // Whether the messages of Policy::etcd_log_lines have been logged.
   bool has_logged_ready_ = false;
   bool has_logged_link_ = false;
+  bool is_disk_short_ = false;  // Belongs to the log writer's thread.
 
   // A member may use those above it, and is destroyed before them. The signal set comes first so
   // that a signal does not kill the process while the threads below are being joined.

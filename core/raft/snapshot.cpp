@@ -11,8 +11,8 @@ namespace graftd::raft {
 
 namespace {
 
-// The maximum number of entries that one write compacts, so that compaction delays neither the
-// event loop nor other log writes for long.
+// The maximum number of entries that one write compacts, so that freeing them does not delay the
+// event loop for long.
 constexpr std::uint64_t compaction_batch_max = 1024;
 
 }  // namespace

@@ -52,7 +52,7 @@ NetworkThread::~NetworkThread() {
 
 template <class Task>
 void NetworkThread::offer_to_owner(std::size_t bytes, Task task) {
-  if (bytes_to_owner_ < queue_bytes_max_) {
+  if (bytes_to_owner_ < 2 * queue_bytes_max_) {
     bytes_to_owner_ += task_bytes + bytes;
     to_owner_.post([this, bytes, task = std::move(task)]() mutable {
       bytes_to_owner_ -= task_bytes + bytes;
@@ -94,10 +94,13 @@ Callbacks NetworkThread::make_network_callbacks() {
     offer_to_owner(0, [this, remote, reason] { callbacks_.on_auth_failure(remote, reason); });
   };
   result.on_drop = [this](const raft::Message& message, const std::string& reason) {
-    offer_to_owner(approximate_message_bytes(message),
-                   [this, message, reason] { callbacks_.on_drop(message, reason); });
+    const raft::Message header{message.from, message.to, message.id, message.hlc, message.term, {}};
+    offer_to_owner(0, [this, header, reason] { callbacks_.on_drop(header, reason); });
   };
-  result.on_message = [this](raft::ReceivedMessage received) {
+  result.on_message = [this, drop = result.on_drop](raft::ReceivedMessage received) {
+    if (bytes_to_owner_ >= queue_bytes_max_) {
+      return drop(received.message, "queue-full");
+    }
     const std::size_t bytes = approximate_message_bytes(received.message);
     offer_to_owner(bytes, [this, received = std::move(received)]() mutable {
       callbacks_.on_message(std::move(received));

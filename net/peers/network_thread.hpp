@@ -20,7 +20,8 @@ namespace graftd::peers {
 // encoding, checksums, TLS and system calls.
 //
 // The callbacks run on the owner's event loop, in the order in which the Network made them. If more
-// than Limits::queue_bytes_max wait for either thread, further messages are dropped.
+// than Limits::queue_bytes_max wait for either thread, further messages are dropped. on_drop may
+// get a message without its body.
 //
 // Use it only on the owner's thread. That loop must not run again after this object is destroyed.
 class NetworkThread {
@@ -64,7 +65,7 @@ class NetworkThread {
  private:
   Callbacks make_network_callbacks();
   void run_on_network(net::Mailbox::Task task);
-  // Queues `task`, which holds about `bytes` of memory, unless the owner is too far behind.
+  // Queues `task`, which holds about `bytes` of memory, unless twice the limit is queued.
   template <class Task>
   void offer_to_owner(std::size_t bytes, Task task);
 

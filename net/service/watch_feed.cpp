@@ -33,7 +33,8 @@ constexpr std::size_t woken_per_lookup_max = 256;
 // A read can occupy the Raft thread for a millisecond or two.
 constexpr std::size_t reads_in_flight_max = 4;
 
-constexpr std::uint64_t window_bytes_max = 8 << 20;
+// A window shares its values with the store. The replica also limits its number of events.
+constexpr std::uint64_t window_bytes_max = 64 << 20;
 // A window is freed after this time. Until then, the sweep waits for the sets that are using it.
 constexpr Duration window_lifetime = std::chrono::milliseconds(250);
 // A watch that is fewer revisions than this before the recent events does not wait for the sweep.
@@ -179,17 +180,19 @@ void WatchFeed::sweep() {
   if (stalled_.empty() || is_sweeping_ || is_waking_ || (window_ && !runnable_.empty())) {
     return;
   }
-  const auto ahead = stalled_.lower_bound({swept_to_, 0});
-  const Revision oldest = stalled_.begin()->first.first;
-  const kv::WatchRequest request{
-      .range = stalled_range_,
-      .start_revision = ahead != stalled_.end() ? ahead->first.first : oldest,
-      .prev_kv = true,
-      .respond_immediately = true,
-      .is_continuation = true,
-      .bytes_max = window_bytes_max,
-      .keep_from = oldest,
-      .accepts_parts = true};
+  auto next = stalled_.lower_bound({swept_to_, 0});
+  if (next == stalled_.end() || next->first.first >= pass_end_) {
+    next = stalled_.begin();
+    pass_end_ = start_revision_;
+  }
+  const kv::WatchRequest request{.range = stalled_range_,
+                                 .start_revision = next->first.first,
+                                 .prev_kv = true,
+                                 .respond_immediately = true,
+                                 .is_continuation = true,
+                                 .bytes_max = window_bytes_max,
+                                 .keep_from = stalled_.begin()->first.first,
+                                 .accepts_parts = true};
   is_sweeping_ = true;
   authorizer_.read_changes(
       request,

@@ -161,6 +161,7 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   std::map<std::pair<Revision, std::uint64_t>, WatchCursor*> stalled_;  // By cursor and serial.
   kv::KeyRange stalled_range_;  // Contains the ranges of all stalled watches.
   bool is_sweeping_ = false;    // The next window is being read.
+  Revision pass_end_;           // Where the current pass ends, however fast the store moves on.
   Revision swept_to_;           // The first revision after the latest read of the sweep.
   // While is_waking_, the stalled watches from wake_cursor_ up to swept_to_ have yet to be woken.
   std::pair<Revision, std::uint64_t> wake_cursor_;

@@ -253,6 +253,10 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
   if (log.is_first_start) {
     write_identity_file(directory, log, false);
   }
+  const bool is_recorded = read_identity_file(directory)->segment == segment.row.segment;
+  if (!log.previous && is_recorded) {
+    discard_previous_segment(directory, log);  // The checkpoint may need the space.
+  }
   try {
     segment.database.checkpoint();
     if (segment.wal_is_torn) {
@@ -274,6 +278,17 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
                     error.what()));
   }
   write_identity_file(directory, log, false);
+}
+
+// An empty raft.db still marks the directory as a node's.
+void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log) {
+  const std::string name = segment_file(log.current->row.segment + 1);
+  if (directory.contains(name + "-wal")) {
+    directory.remove(name + "-wal");
+  }
+  if (!directory.read(name, 1).value_or("").empty()) {
+    directory.replace(name, "");
+  }
 }
 
 void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown) {

@@ -89,6 +89,10 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
 // started from one that has lost files.
 void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous);
 
+// Frees the disk space of the segment before the current one, which must be closed and have no
+// entries after the base. Leaves an empty file. Throws StoreError.
+void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log);
+
 // Atomically replaces the `identity` file with one that describes `log`. With `clean_shutdown`,
 // the current segment must have been checkpointed. Durable on return. Throws StoreError.
 void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown);

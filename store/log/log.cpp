@@ -90,6 +90,7 @@ struct LogStore::Impl {
 
   bool commit(const raft::LogWrite& write);
   void run_maintenance(int pages);
+  void release_space();
   void begin_segment();
   void record_segment();
   void checkpoint();
@@ -115,10 +116,7 @@ bool LogStore::Impl::commit(const raft::LogWrite& write) {
   const auto old = std::tuple(row(), base, log->first_in_current);
   if (!try_with_space([&] { execute(write); })) {
     std::tie(row(), base, log->first_in_current) = old;
-    if (!needs_previous() && !is_identity_file_stale) {
-      log->previous.reset();
-      directory.remove(segment_file(row().segment + 1) + "-wal");
-    }
+    release_space();
     // The failed write may have left frames past the end of the WAL, which would look like a
     // corrupt transaction after a crash. Force a checkpoint after the next successful write.
     checkpoint_threshold = 0;
@@ -129,6 +127,13 @@ bool LogStore::Impl::commit(const raft::LogWrite& write) {
     checkpoint();
   }
   return true;
+}
+
+void LogStore::Impl::release_space() {
+  if (log->previous && !needs_previous() && !is_identity_file_stale) {
+    log->previous.reset();
+    try_with_space([&] { discard_previous_segment(directory, *log); });
+  }
 }
 
 void LogStore::Impl::run_maintenance(int pages) {
@@ -379,6 +384,14 @@ void LogStore::write(const raft::LogWrite& write) {
 bool LogStore::try_write(const raft::LogWrite& write) {
   try {
     return write.empty() || impl_->commit(write);
+  } catch (const std::runtime_error& error) {
+    abort_on_failed_write(impl_->path(), error);
+  }
+}
+
+void LogStore::release_space() {
+  try {
+    impl_->release_space();
   } catch (const std::runtime_error& error) {
     abort_on_failed_write(impl_->path(), error);
   }

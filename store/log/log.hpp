@@ -119,6 +119,9 @@ class LogStore {
   // compacted, or performs a checkpoint if the WAL has that many pages and few entries. Call it
   // between writes. A full disk postpones the work; any other failure aborts the process.
   void run_maintenance(int pages = 512);
+  // Frees the disk space of a segment that is compacted, instead of keeping it for reuse. Call it
+  // between writes while the disk is nearly full. A failure aborts the process.
+  void release_space();
 
  private:
   struct Impl;

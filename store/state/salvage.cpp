@@ -181,7 +181,10 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
   }
   SalvagedSegment current = salvage_segment(directory, log::segment_file(0), first);
   SalvagedSegment previous = salvage_segment(directory, log::segment_file(1), first);
-  if (!current.row || (!previous.row && directory.contains(log::segment_file(1)))) {
+  // The other segment has no entries until the `identity` file names it.
+  const auto identity = log::decode_identity_file(directory.read("identity", 4096).value_or(""));
+  if (identity ? !(identity->segment % 2 == 0 ? current : previous).row
+               : !current.row || (!previous.row && directory.contains(log::segment_file(1)))) {
     on_loss("it is unknown where the log ended, so the latest writes may be lost");
   }
   const auto age = [&](const SalvagedSegment& segment) {
@@ -201,6 +204,14 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
     return current.entries.empty() ? entry.index > log.last_index
                                    : entry.index >= current.entries.front().index;
   });
+  // An entry that was truncated must not take the place of its damaged replacement.
+  if (!log.entries.empty() && !current.entries.empty()) {
+    const Entry& next = current.entries.front();
+    if (next.index == log.entries.back().index.next() &&
+        next.log_hash != next_log_hash(log.entries.back().log_hash, next.term, next.payload)) {
+      log.entries.pop_back();
+    }
+  }
   std::ranges::move(current.entries, std::back_inserter(log.entries));
   return log;
 }

@@ -215,8 +215,7 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
       {"http-threads",
        count(options.http_threads, 0, 64),
        "threads that serve clients in addition to the main thread, 0 to 64; unless it is 0, one "
-       "more "
-       "serves the peers (default: a quarter of the cores, at most 4)",
+       "more serves the peers (default: a quarter of the cores, at most 4)",
        by_variable,
        Setting::http_threads},
       {"client-memory",

@@ -141,9 +141,9 @@ void ClientHistory::check_applied_once(const std::vector<LoggedCommand>& log) co
     if (const auto* put = std::get_if<kv::Put>(&log[i].command);
         put != nullptr && log[i].is_first && !log[i].is_over_quota) {
       for (const kv::PutOp& pair : put->pairs) {
-        const auto [found, inserted] = written.try_emplace({pair.key, pair.value.str()}, i + 1);
+        const auto [found, inserted] = written.try_emplace({pair.key, pair.value.view()}, i + 1);
         require(inserted, "a write is applied at most once (K1, K2)", [&, first = found->second] {
-          return fmt::format("{}={} at {} and {}", pair.key, pair.value.str(), first, i + 1);
+          return fmt::format("{}={} at {} and {}", pair.key, pair.value.view(), first, i + 1);
         });
       }
     }
@@ -227,9 +227,9 @@ void ClientHistory::check_rejected_not_applied(const std::map<Write, std::size_t
     return;
   }
   for (const kv::PutOp& pair : put->pairs) {
-    require(!written.contains({pair.key, pair.value.str()}),
+    require(!written.contains({pair.key, pair.value.view()}),
             "a rejected write is not applied (K3)",
-            [&] { return fmt::format("{}={}", pair.key, pair.value.str()); });
+            [&] { return fmt::format("{}={}", pair.key, pair.value.view()); });
   }
 }
 

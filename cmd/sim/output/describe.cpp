@@ -235,7 +235,7 @@ std::string describe_command(const kv::Noop&) { return "noop"; }
 std::string describe_command(const kv::Put& put) {
   std::string text = "put";
   for (const kv::PutOp& pair : put.pairs) {
-    text += fmt::format(" {}={}", pair.key, pair.value.str());
+    text += fmt::format(" {}={}", pair.key, pair.value.view());
   }
   return text;
 }

@@ -37,7 +37,7 @@ struct NetworkThreadFixture {
                   received.push_back(incoming.message.id.number);
                 },
             .on_link = [](const NodeId&, LinkState, const std::string&) {},
-            .on_drop = [](const raft::Message&, const std::string&) {},
+            .on_drop = [this](const raft::Message&, const std::string&) { ++dropped; },
             .on_fault = [](const event::Body&) {},
             .on_handshake = [](const raft::PeerHandshake&) {}};
   }
@@ -56,6 +56,7 @@ struct NetworkThreadFixture {
 
   const std::thread::id owner = std::this_thread::get_id();
   std::vector<std::uint64_t> received;
+  std::size_t dropped = 0;
   boost::asio::io_context loop;
   boost::asio::io_context other_loop;
   TestPeer other{other_loop, peer_identity(1)};
@@ -82,10 +83,11 @@ TEST_CASE_FIXTURE(NetworkThreadFixture, "a network thread passes messages in ord
 }
 
 TEST_CASE_FIXTURE(NetworkThreadFixture, "the messages that wait for a busy owner are limited") {
-  send_from_other(4000);
+  send_from_other(3000);
   loop.poll();
   CHECK(received.size() > 1000);
   CHECK(received.size() < 2000);
+  CHECK(received.size() + dropped == 3000);
 }
 
 TEST_CASE_FIXTURE(NetworkThreadFixture, "no callback runs after a network thread is closed") {

@@ -271,6 +271,36 @@ TEST_CASE("large entries that are compacted in time never reach a database file"
   CHECK(reopen(scratch / "data").entries == std::vector(entries.end() - 4, entries.end()));
 }
 
+TEST_CASE("a compacted segment gives up its disk space when asked, and at a start") {
+  const ScratchDirectory scratch;
+  const std::string path = scratch / "data";
+  std::vector<Entry> entries;
+  std::map<std::string, std::string> crashed;
+  const auto first_segment_bytes = [&] {
+    std::map<std::string, std::string> files = read_files(path);
+    return files.at("raft.db").size() + files["raft.db-wal"].size();
+  };
+  {
+    store::DataDirectory directory(path);
+    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+    write_mebibyte(log, entries);
+    log.run_maintenance(1);
+    write_mebibyte(log, entries);
+    log.release_space();
+    CHECK(first_segment_bytes() > 1 << 20);
+    log.write({.compact_to = position_of(entries[0])});
+    crashed = read_files(path);
+    log.release_space();
+    CHECK(first_segment_bytes() == 0);
+    log.run_maintenance(1);
+    CHECK(first_segment_bytes() > 0);
+  }
+  CHECK(reopen(path).entries == std::vector{entries[1]});
+  replace_files(path, crashed);
+  CHECK(reopen(path).entries == std::vector{entries[1]});
+  CHECK(first_segment_bytes() == 0);
+}
+
 TEST_CASE("a missing, outdated or misplaced segment is detected, unless it is compacted") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
