@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <charconv>
 #include <exception>
+#include <filesystem>
 #include <limits>
 #include <string>
 #include <string_view>
@@ -196,6 +197,12 @@ void check_against_identity_file(const DataDirectory& directory,
         name,
         "is an old copy: its term, vote or log differ from those recorded at shutdown");
   }
+  if (log.current->row.writes < identity_file.writes) {
+    throw_corruption(directory,
+                     name + "-wal",
+                     fmt::format("is truncated or an old copy: at least {} writes are missing",
+                                 identity_file.writes - log.current->row.writes));
+  }
 }
 
 }  // namespace
@@ -246,7 +253,8 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
 // The WAL is checkpointed first, so that the next commit restarts it with new salts. Torn frames
 // that a crash left at its end then cannot be confused with new ones (store/log/wal_check.hpp).
 // SQLite does not restart a WAL that has no complete transaction, so such a WAL is truncated
-// instead, with the same steps as in a clean shutdown.
+// instead, with the same steps as in a clean shutdown. On a nearly full disk the checkpoint is
+// postponed, as it is after a failed write, so that the node can serve reads and deletes.
 void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous) {
   raft::Identity& identity = log.identity;
   Segment& segment = *log.current;
@@ -258,7 +266,10 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
     discard_previous_segment(directory, log);  // The checkpoint may need the space.
   }
   try {
-    segment.database.checkpoint();
+    log.needs_checkpoint = !can_checkpoint(directory, segment);
+    if (!log.needs_checkpoint) {
+      segment.database.checkpoint();
+    }
     if (segment.wal_is_torn) {
       write_identity_file(directory, log, true);
       segment.database.checkpoint_and_truncate_wal();
@@ -280,6 +291,18 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
   write_identity_file(directory, log, false);
 }
 
+bool can_checkpoint(const DataDirectory& directory, Segment& segment) {
+  constexpr std::uint64_t spare_bytes = 1 << 20;
+  const std::string name = segment_file(segment.row.segment);
+  const auto pages =
+      static_cast<std::uint64_t>(segment.database.query_integer("PRAGMA page_count"));
+  const std::uint64_t bytes = pages * page_bytes(Journal::wal);
+  const std::uint64_t growth = bytes - std::min<std::uint64_t>(bytes, directory.file_size(name));
+  std::error_code ignored;  // The space is then reported as unlimited.
+  return growth == 0 || std::filesystem::space(directory.real_path_of(name), ignored).available >=
+                            growth + spare_bytes;
+}
+
 // An empty raft.db still marks the directory as a node's.
 void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log) {
   const std::string name = segment_file(log.current->row.segment + 1);
@@ -292,7 +315,8 @@ void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log) 
 }
 
 void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown) {
-  IdentityFile file{log.identity, log.current->row.segment, clean_shutdown};
+  IdentityFile file{
+      log.identity, log.current->row.segment, log.current->row.writes, clean_shutdown};
   if (clean_shutdown) {
     file.rows_digest = compute_rows_digest(log.current->database);
   }
@@ -336,6 +360,7 @@ std::string encode_identity_file(const IdentityFile& identity_file) {
   text += fmt::format("directory {}\n", identity.storage_id.value);
   text += fmt::format("incarnation {}\n", identity.incarnation.value);
   text += fmt::format("segment {}\n", identity_file.segment);
+  text += fmt::format("writes {}\n", identity_file.writes);
   text += fmt::format("stopped {}\n", identity_file.clean_shutdown ? 1 : 0);
   if (identity_file.rows_digest) {
     text += fmt::format("rows {}\n", identity_file.rows_digest->value);
@@ -354,13 +379,14 @@ std::optional<IdentityFile> decode_identity_file(std::string_view bytes) {
   const auto storage_id = parse_uint64(consume_field(input, "directory"));
   const auto incarnation = parse_uint64(consume_field(input, "incarnation"));
   const auto segment = parse_uint64(consume_field(input, "segment"));
+  const auto writes = parse_uint64(consume_field(input, "writes"));
   const auto clean_shutdown = parse_uint64(consume_field(input, "stopped"));
   const bool has_rows_digest = input.starts_with("rows ");
   const auto rows_digest =
       has_rows_digest ? parse_uint64(consume_field(input, "rows")) : std::nullopt;
   const Digest checksum = digest_of(bytes.substr(0, bytes.size() - input.size()));
   const auto stored_checksum = parse_uint64(consume_field(input, "sum"));
-  if (!storage_id || !incarnation || !segment || !clean_shutdown ||
+  if (!storage_id || !incarnation || !segment || !writes || !clean_shutdown ||
       has_rows_digest != rows_digest.has_value() || stored_checksum != checksum.value ||
       !input.empty()) {
     return std::nullopt;
@@ -371,6 +397,7 @@ std::optional<IdentityFile> decode_identity_file(std::string_view bytes) {
                    .storage_id = {*storage_id},
                    .incarnation = {*incarnation}},
       .segment = *segment,
+      .writes = *writes,
       .clean_shutdown = *clean_shutdown == 1,
       .rows_digest = rows_digest ? std::optional(Digest{*rows_digest}) : std::nullopt};
 }

@@ -23,12 +23,14 @@ inline std::string segment_file(std::uint64_t segment) {
 }
 
 // The contents of the text file `identity` in the data directory. The file is written after the
-// log at every start, change of segment and clean shutdown. Comparing the two reveals a segment
-// that is missing, outdated or from another directory, and a missing WAL that was still needed.
+// log at every start, change of segment and clean shutdown, and as a WAL grows. Comparing the two
+// reveals a segment that is missing, outdated or from another directory, and a missing WAL that was
+// still needed.
 struct IdentityFile {
   // Only the cluster, node, storage ID and incarnation are stored.
   raft::Identity identity;
   std::uint64_t segment = 0;  // The number of the current segment.
+  std::uint64_t writes = 0;   // A lower bound of HardStateRow::writes.
   // True if the node shut down cleanly. Then no WAL is needed.
   bool clean_shutdown = false;
   // The result of compute_rows_digest() at the clean shutdown. Absent while the node runs.
@@ -64,7 +66,8 @@ struct VerifiedLog {
   Index first_in_current;  // The entries before this one are in `previous`, or are compacted.
   raft::Identity identity;
   raft::RecoveredLog recovered;
-  bool is_first_start = false;  // True if the `identity` file does not exist yet.
+  bool is_first_start = false;    // True if the `identity` file does not exist yet.
+  bool needs_checkpoint = false;  // The start had no room for it.
 };
 
 // Opens the file of the segment with that number, and verifies its format and its hard state.
@@ -88,6 +91,10 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
 // The incarnation is 0 until the first call, which distinguishes a directory that has never been
 // started from one that has lost files.
 void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation min_previous);
+
+// Returns true if the file system has room for a checkpoint of `segment`. One that fails halfway
+// would keep all the space that was left.
+bool can_checkpoint(const DataDirectory& directory, Segment& segment);
 
 // Frees the disk space of the segment before the current one, which must be closed and have no
 // entries after the base. Leaves an empty file. Throws StoreError.

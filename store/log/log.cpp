@@ -53,6 +53,7 @@ struct LogStore::Impl {
       : directory(directory_), log(std::move(log_)), base(log->recovered.base) {
     segment_bytes =
         wal_page_bytes * static_cast<std::uint64_t>(database().query_integer("PRAGMA page_count"));
+    checkpoint_threshold = log->needs_checkpoint ? 0 : wal_pages_max;
   }
 
   // Performs a clean shutdown. If a step fails, the next start recovers as after a crash. The
@@ -61,11 +62,13 @@ struct LogStore::Impl {
   ~Impl() {
     try {
       record_segment();
-      if (log->previous && !needs_previous()) {
-        log->previous->database.clear();
-      }
-      if (log->previous) {
+      release_space();
+      if (log->previous && can_checkpoint(directory, *log->previous)) {
         log->previous->database.checkpoint_and_truncate_wal();
+        log->previous.reset();
+      }
+      if (log->previous || !can_checkpoint(directory, *log->current)) {
+        return;
       }
       database().checkpoint();
       write_identity_file(directory, *log, true);
@@ -106,6 +109,7 @@ struct LogStore::Impl {
   std::uint64_t wal_entry_bytes = 0;         // The part of that added since the last checkpoint.
   int checkpoint_threshold = wal_pages_max;  // In WAL pages.
   int maintenance_postponed_until = 0;       // In WAL pages.
+  int recorded_wal_pages = 0;  // The part of the WAL that the `identity` file vouches for.
   // True from a checkpoint until the next commit, which must call rewrite_metadata_rows().
   bool wal_is_new = false;
   bool is_identity_file_stale = false;  // It names the previous segment.
@@ -147,13 +151,17 @@ void LogStore::Impl::run_maintenance(int pages) {
   } else if (wal_bytes >= bytes_min &&
              wal_entry_bytes <= std::min(checkpoint_bytes_max, wal_bytes / checkpoint_gain_min)) {
     checkpoint();
+  } else if (database().wal_pages() >= recorded_wal_pages + 2 * pages) {
+    // A WAL that is cut between two transactions looks valid. This limits what can go unnoticed.
+    recorded_wal_pages = database().wal_pages();
+    try_with_space([&] { write_identity_file(directory, *log, false); });
   }
 }
 
 // The other file is reused if it is open, because an fsync of a WAL that grows takes twice as long
 // as one of a WAL that is overwritten. It gets its number only when there is no way back.
 void LogStore::Impl::begin_segment() {
-  const HardStateRow next_row{row().hard_state, row().end, row().segment + 1};
+  const HardStateRow next_row{row().hard_state, row().end, row().segment + 1, row().writes};
   std::unique_ptr<Segment> next = std::move(log->previous);
   const auto initialize = [&](Database& empty) {
     create_tables(empty, log->identity, {next_row.hard_state, next_row.end}, base, {});
@@ -177,7 +185,7 @@ void LogStore::Impl::begin_segment() {
   log->first_in_current = next_row.end.index.next();
   segment_bytes = wal_entry_bytes = 0;
   checkpoint_threshold = wal_pages_max;
-  maintenance_postponed_until = 0;
+  maintenance_postponed_until = recorded_wal_pages = 0;
   is_identity_file_stale = true;
   try_with_space([&] { record_segment(); });
 }
@@ -196,9 +204,10 @@ void LogStore::Impl::record_segment() {
 // If the disk is full, the checkpoint is postponed. The data is durable in the WAL, which keeps
 // growing.
 void LogStore::Impl::checkpoint() {
-  if (try_with_space([&] { database().checkpoint(); })) {
+  if (can_checkpoint(directory, *log->current) &&
+      try_with_space([&] { database().checkpoint(); })) {
     checkpoint_threshold = wal_pages_max;
-    maintenance_postponed_until = 0;
+    maintenance_postponed_until = recorded_wal_pages = 0;
     wal_entry_bytes = 0;
     wal_is_new = true;
   } else {
@@ -232,6 +241,7 @@ void LogStore::Impl::execute(const raft::LogWrite& write) {
   if (write.hard_state) {
     row().hard_state = *write.hard_state;
   }
+  ++row().writes;
   if (wal_is_new) {
     rewrite_metadata_rows(statements(), log->identity, row(), base);
   } else {

@@ -72,11 +72,12 @@ HardStateRow read_hard_state(Statement& row) {
   expect_row(row, "the hard state row (term and vote)");
   HardStateRow state{.hard_state = {.term = {row.integer(0)}, .vote = std::nullopt},
                      .end = {{row.integer(2)}, {row.integer(3)}, {row.integer(4)}},
-                     .segment = row.integer(5)};
+                     .segment = row.integer(5),
+                     .writes = row.integer(6)};
   if (!row.is_null(1)) {
     state.hard_state.vote = NodeId{std::string(row.text(1))};
   }
-  verify_checksum(row_checksum(state), row.integer(6), "the hard state row (term and vote)");
+  verify_checksum(row_checksum(state), row.integer(7), "the hard state row (term and vote)");
   expect_no_more_rows(row, "the hard state row (term and vote)");
   return state;
 }

@@ -14,8 +14,8 @@ constexpr std::array schema_statements = {
     "CREATE TABLE entry(idx INTEGER PRIMARY KEY, term INTEGER NOT NULL, log_hash INTEGER NOT NULL, "
     "payload BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT",
     "CREATE TABLE state(term INTEGER NOT NULL, vote TEXT, end_idx INTEGER NOT NULL, end_term "
-    "INTEGER NOT NULL, end_log_hash INTEGER NOT NULL, segment INTEGER NOT NULL, checksum INTEGER "
-    "NOT NULL) STRICT",
+    "INTEGER NOT NULL, end_log_hash INTEGER NOT NULL, segment INTEGER NOT NULL, writes INTEGER "
+    "NOT NULL, checksum INTEGER NOT NULL) STRICT",
     "CREATE TABLE identity(cluster TEXT NOT NULL, node TEXT NOT NULL, directory INTEGER NOT NULL, "
     "incarnation INTEGER NOT NULL, checksum INTEGER NOT NULL) STRICT",
     "CREATE TABLE base(idx INTEGER NOT NULL, term INTEGER NOT NULL, log_hash INTEGER NOT NULL, "
@@ -45,6 +45,7 @@ Digest row_checksum(const HardStateRow& row) {
   writer.varint(row.end.term.value);
   writer.varint(row.end.log_hash.value);
   writer.varint(row.segment);
+  writer.varint(row.writes);
   return digest_of(bytes);
 }
 
@@ -144,6 +145,7 @@ void write_hard_state_row(PreparedStatements& statements, const HardStateRow& ro
             row.end.term.value,
             row.end.log_hash.value,
             row.segment,
+            row.writes,
             row_checksum(row).value)
       .run();
 }
@@ -158,7 +160,7 @@ void rewrite_metadata_rows(PreparedStatements& statements,
                           "DELETE FROM state",
                           "DELETE FROM base",
                           "INSERT INTO identity VALUES ('', '', 0, 0, 0)",
-                          "INSERT INTO state VALUES (0, NULL, 0, 0, 0, 0, 0)",
+                          "INSERT INTO state VALUES (0, NULL, 0, 0, 0, 0, 0, 0)",
                           "INSERT INTO base VALUES (0, 0, 0, 0)"}) {
     statements.database.execute(sql);
   }

@@ -25,6 +25,7 @@ struct HardStateRow {
   raft::HardState hard_state;
   Position end;  // The position of the last entry, or the base if there are no entries.
   std::uint64_t segment = 0;  // The number of this segment; also 0 while it is being prepared.
+  std::uint64_t writes = 0;   // How many raft::LogWrites the log has committed, in all segments.
 };
 
 // Creates the tables of a segment, with the given rows, in one transaction. `base` is the position
@@ -61,7 +62,7 @@ constexpr std::size_t insert_batch_rows = 8;
 std::string make_insert_sql(std::size_t row_count);
 
 constexpr const char* read_hard_state_sql =
-    "SELECT term, vote, end_idx, end_term, end_log_hash, segment, checksum FROM state";
+    "SELECT term, vote, end_idx, end_term, end_log_hash, segment, writes, checksum FROM state";
 
 // The prepared SQL statements that read and write a segment. Construct it as
 // `PreparedStatements{database}` once the tables exist. The database must outlive it.
@@ -84,7 +85,7 @@ struct PreparedStatements {
   Statement append_batch{database, make_insert_sql(insert_batch_rows)};
   Statement write_hard_state{database,
                              "UPDATE state SET term = ?, vote = ?, end_idx = ?, end_term = ?, "
-                             "end_log_hash = ?, segment = ?, checksum = ?"};
+                             "end_log_hash = ?, segment = ?, writes = ?, checksum = ?"};
   Statement write_identity{
       database,
       "UPDATE identity SET cluster = ?, node = ?, directory = ?, incarnation = ?, checksum = ?"};

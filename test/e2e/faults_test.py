@@ -116,6 +116,20 @@ class FullDisk(unittest.TestCase):
             self.assertEqual(cluster.client("compact").returncode, 0)
             wait_until("a successful write", lambda: node.put("b", "2").status == 200)
 
+    def test_a_node_restarts_although_the_disk_has_no_room_for_a_copy_of_its_wal(self):
+        with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory) as disk:
+            node = cluster.nodes[0].start("-disk-reserve", "4000000")
+            cluster.wait_leader()
+            for number in range(30):
+                self.assertEqual(node.put(f"k{number}", "x" * 300_000).status, 200)
+            wait_until("the last snapshot", lambda: node.status()["snapshot_index"] >= 28)
+            disk.fill(1_000_000)
+            for stop in (node.kill, node.terminate):
+                stop()
+                node.start("-disk-reserve", "4000000")
+                cluster.wait_leader()
+                self.assertEqual(node.get("k29").status, 200)
+
     def test_D6_a_single_node_with_a_full_disk_rejects_writes_and_serves_reads(self):
         with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory) as disk:
             node = cluster.nodes[0].start("-disk-reserve", "4000000")

@@ -271,6 +271,27 @@ TEST_CASE("large entries that are compacted in time never reach a database file"
   CHECK(reopen(scratch / "data").entries == std::vector(entries.end() - 4, entries.end()));
 }
 
+TEST_CASE("a long WAL that was cut between transactions is detected") {
+  const ScratchDirectory scratch;
+  const std::string path = scratch / "data";
+  std::vector<Entry> entries;
+  std::map<std::string, std::string> crashed;
+  {
+    store::DataDirectory directory(path);
+    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+    for (int i = 0; i < 16; ++i) {
+      write_mebibyte(log, entries);
+      log.run_maintenance();
+    }
+    crashed = read_files(path);
+  }
+  std::string& wal = crashed.at("raft2.db-wal");
+  wal.resize(wal.size() - (6 << 20));
+  replace_files(path, crashed);
+  CHECK(store_error_of([&] { reopen(path); }).find("raft2.db-wal is truncated") !=
+        std::string::npos);
+}
+
 TEST_CASE("a compacted segment gives up its disk space when asked, and at a start") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
