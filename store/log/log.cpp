@@ -24,7 +24,7 @@ namespace {
 constexpr std::size_t wal_page_bytes = page_bytes(Journal::wal);
 // A checkpoint copies the new entries. It is worthwhile if the WAL is this many times larger, as it
 // is after many small commits, and if it is small enough to delay the next write only briefly.
-constexpr std::uint64_t checkpoint_gain_min = 4;
+constexpr std::uint64_t checkpoint_gain_min = 2;
 constexpr std::uint64_t checkpoint_bytes_max = 4 << 20;
 // The WAL size (128 MiB) at which a write performs a checkpoint whatever it costs.
 constexpr int wal_pages_max = 32768;
