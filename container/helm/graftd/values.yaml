@@ -16,7 +16,7 @@ replicas: 3
 extraArgs: []
 
 # A member keeps all values in memory, so a limit that fits etcd may be too low: with 1 GiB of data,
-# the heap is about five times etcd's. The default storage quota follows from the limit; see
+# the heap is five to six times etcd's. The default storage quota follows from the limit; see
 # docs/operations/sizing.md.
 resources:
   requests: {cpu: 250m, memory: 2Gi}
