@@ -67,7 +67,7 @@ http::Response StatsCollector::metrics() const {
       .options = sources_.options,
       .status = sources_.replica.status(now),
       .members = sources_.replica.members(now),
-      .peers = sources_.peers.stats(),
+      .peers = sources_.peers.call(&peers::Network::stats),
       .dropped_messages = dropped_messages_,
       .http = sources_.client_server.stats(),
       .budget = sources_.client_server.budget(),
@@ -75,7 +75,8 @@ http::Response StatsCollector::metrics() const {
       .requests = sources_.requests.stats(),
       .log_write_latencies = write_latencies_,
       .events = sources_.events.stats(),
-      .log_file_bytes = database_bytes(directory + "/raft.db"),
+      .log_file_bytes =
+          database_bytes(directory + "/raft.db") + database_bytes(directory + "/raft2.db"),
       .state_file_bytes = database_bytes(directory + "/state.db"),
       .free_bytes = free_disk_bytes(directory),
       .pending_writes = sources_.requests.pending_writes(),

@@ -152,7 +152,9 @@ std::string format_position(Index index, Term term) {
 }
 
 std::string describe_body(const raft::AppendRequest& request) {
-  std::string text = request.entries.empty() ? "heartbeat" : "append";
+  std::string text = request.commit_only       ? "notice"
+                     : request.entries.empty() ? "heartbeat"
+                                               : "append";
   text += " after " + format_position(request.prev_index, request.prev_term);
   for (const Entry& entry : request.entries) {
     text += fmt::format(" [{}]", describe(entry));
@@ -233,7 +235,7 @@ std::string describe_command(const kv::Noop&) { return "noop"; }
 std::string describe_command(const kv::Put& put) {
   std::string text = "put";
   for (const kv::PutOp& pair : put.pairs) {
-    text += fmt::format(" {}={}", pair.key, pair.value);
+    text += fmt::format(" {}={}", pair.key, pair.value.view());
   }
   return text;
 }
@@ -280,7 +282,7 @@ std::string describe_operation(const kv::Operation& operation) {
             return fmt::format(
                 "put {}={}{}",
                 op.key,
-                op.value,
+                op.value.view(),
                 op.lease == LeaseId{} ? "" : " with lease " + format_number(op.lease));
           },
           [](const kv::DeleteRangeOp& op) { return "delete " + describe_range(op.range); },
