@@ -194,9 +194,16 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
         ctx,
         message.from,
         {.transfer_id = request.transfer_id, .next_chunk = incoming_->durable_chunks});
-  } else if (request.chunk == incoming_->loaded_chunks &&
+  } else if (request.chunk >= incoming_->loaded_chunks &&
              request.chunk < incoming_->durable_chunks + options_.snapshot_window_chunks) {
-    accept_chunk(ctx, std::move(chunk));
+    incoming_->early.try_emplace(request.chunk, std::move(chunk));
+    accept_chunks_in_order(ctx);
+  }
+}
+
+void SnapshotManager::accept_chunks_in_order(StepContext& ctx) {
+  while (incoming_ && !incoming_->metadata && incoming_->early.contains(incoming_->loaded_chunks)) {
+    accept_chunk(ctx, std::move(incoming_->early.extract(incoming_->loaded_chunks).mapped()));
   }
 }
 

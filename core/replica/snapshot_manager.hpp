@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -55,9 +56,8 @@ class SnapshotManager {
   Instant next_deadline() const { return next_check_; }
 
   // Handles a chunk of the leader's snapshot; `chunk` is the decoded payload of `request`. A chunk
-  // that is out of order is dropped, because the leader repeats it. If earlier chunks are lost or
-  // this one is corrupt, the reply restarts the transfer. See failure case S13
-  // (docs/internals/reliability.md).
+  // that has overtaken others waits for them. If earlier chunks are lost or this one is corrupt,
+  // the reply restarts the transfer. See failure case S13 (docs/internals/reliability.md).
   void on_snapshot_request(StepContext& ctx,
                            const raft::Message& message,
                            const raft::InstallSnapshotRequest& request,
@@ -88,7 +88,8 @@ class SnapshotManager {
     std::uint64_t durable_chunks = 0;
     kv::StateMachine store{};
     kv::Sessions sessions{};
-    kv::Leases leases{};  // Moved into `store` with the last chunk.
+    kv::Leases leases{};                            // Moved into `store` with the last chunk.
+    std::map<std::uint64_t, ChunkPayload> early{};  // Chunks that wait for an earlier one.
     // The loaded chunks that wait for another write to complete, merged into one.
     std::optional<kv::SnapshotChunk> queued{};
     // Only the last chunk carries the metadata, so a value also means "last chunk received".
@@ -116,6 +117,7 @@ class SnapshotManager {
 
   // Adds a chunk to incoming_. Returns false if the chunk or the completed snapshot is corrupt.
   bool load_chunk(const ChunkPayload& chunk);
+  void accept_chunks_in_order(StepContext& ctx);
   void accept_chunk(StepContext& ctx, ChunkPayload&& chunk);
   void write_queued_chunks(StepContext& ctx);
   void on_chunk_written(StepContext& ctx,

@@ -85,7 +85,7 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
 TEST_CASE_FIXTURE(SnapshotManagerFixture,
                   "the chunks that arrive during a write share the next one, up to the window") {
   options.snapshot_window_chunks = 4;
-  for (const std::uint64_t chunk : {0U, 1U, 3U, 1U, 2U, 3U, 4U}) {
+  for (const std::uint64_t chunk : {0U, 1U, 3U, 1U, 4U, 2U}) {
     receive_chunk(chunk);
   }
   finish_write();
