@@ -1,4 +1,4 @@
-"""Tests `graftd etcd check`, which tells an operator beforehand whether a conversion would be refused."""
+"""Tests `graftd etcd check`, which reports beforehand whether a conversion would be refused."""
 
 import re
 import shutil

@@ -32,7 +32,7 @@ class Membership(unittest.TestCase):
         self.cluster.assert_one_cluster(keys, *members)
         wait_until(f"the members {member_list}", lambda: members[0].member_list() == member_list)
 
-    def test_a_database_that_lists_a_removed_member_and_a_promoted_learner_is_overruled_by_the_log(self):
+    def test_a_database_that_lists_a_removed_member_and_a_promoted_learner_is_corrected_by_the_log(self):
         self.start(2)
         removed = self.cluster.members[1]
         promoted, promoted_id = self.cluster.add_member(is_learner=True)

@@ -253,7 +253,7 @@ TEST_CASE("once etcd has written a key, the origin is dropped but the tokens sta
   CHECK((summary.users.state == native_users()));
 }
 
-TEST_CASE("the digest tells the contents of snapshots apart, and ignores their origin") {
+TEST_CASE("the digest distinguishes the contents of snapshots, and ignores their origin") {
   kv::StateMachine store;
   Manifest elsewhere = manifest_of(store);
   elsewhere.cluster = {"c2"};

@@ -38,7 +38,7 @@ void History::on_etcd_commit(const EtcdFiles& leader) {
   EtcdSource& source = etcd_sources[leader.source_id];
   const auto size = [&] { return std::to_string(leader.log.size()); };
   require(starts_with(leader.log, source.committed), "the model of etcd is correct", size);
-  require(!source.has_served_as_graftd || source.is_overruled,
+  require(!source.has_served_as_graftd || source.is_forced,
           "etcd does not go on beside its conversion",
           size);
   source.committed = leader.log;
@@ -48,9 +48,9 @@ void History::check_conversion(const Machine& machine, const formation::Decision
   const auto host = [&] { return machine.host; };
   const EtcdFiles& files = *machine.etcd;
   EtcdSource& source = etcd_sources[files.source_id];
-  source.is_overruled = source.is_overruled || machine.settings.force;
+  source.is_forced = source.is_forced || machine.settings.force;
   const auto cluster = clusters.find(decision.evidence.cluster);
-  if (decision.rule == Rule::fence && !files.is_restored && !source.is_overruled) {
+  if (decision.rule == Rule::fence && !files.is_restored && !source.is_forced) {
     const auto is_unswapped = [&](const Machine* other) {
       return other->etcd && !source.swapped.contains(other->etcd->member_id);
     };
@@ -69,11 +69,11 @@ void History::check_conversion(const Machine& machine, const formation::Decision
     }
   } else if (decision.rule == Rule::convert) {
     require(files.is_convertible && files.is_fenced, "only a fenced, exact log is converted", host);
-    require(source.is_overruled || starts_with(files.log, source.committed),
+    require(source.is_forced || starts_with(files.log, source.committed),
             "a conversion has every write that etcd has acknowledged",
             host);
     for (const auto& other : world_.machines) {
-      if (other->etcd && !files.is_restored && !source.is_overruled) {
+      if (other->etcd && !files.is_restored && !source.is_forced) {
         const auto member = files.log.back().members.find(other->etcd->member_id);
         require(member == files.log.back().members.end() || member->second.is_learner ||
                     member->second.name.empty() || other->etcd->is_fenced,
@@ -92,7 +92,7 @@ void History::check_conversion(const Machine& machine, const formation::Decision
     const auto has_started = [&](const auto& member) {
       return member.first == files.member_id && !member.second.name.empty();
     };
-    require(source.is_overruled || cluster->second.backup_id != files.source_id ||
+    require(source.is_forced || cluster->second.backup_id != files.source_id ||
                 std::ranges::none_of(cluster->second.etcd_log.back().members, has_started) ||
                 has_wiped_,
             "a member of etcd keeps its place",

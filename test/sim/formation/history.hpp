@@ -33,7 +33,7 @@ class History {
     std::vector<EtcdEntry> committed{};
     std::set<std::uint64_t> swapped{};  // The members on whose files graftd has started.
     bool has_served_as_graftd = false;
-    bool is_overruled = false;  // The operator has forced a cluster or taken fences down.
+    bool is_forced = false;  // The operator has forced a cluster or taken fences down.
   };
 
   explicit History(const World& world) : world_(world) {}

@@ -214,13 +214,13 @@ class Episodes {
         names_members ? operator_.make_settings("m0", operator_.hosts).members
                       : std::vector<UnstartedMember>();
     const std::uint64_t backup_id = ++last_backup_id_;
-    const Machine* forgotten = rng_.chance(150'000) ? members_.back() : nullptr;
+    const Machine* skipped = rng_.chance(150'000) ? members_.back() : nullptr;
     for (Machine* machine : members_) {
       machine->settings = operator_.make_settings(machine->host, operator_.hosts);
-      if (operator_.style == Style::join && machine != members_[0] && machine != forgotten &&
+      if (operator_.style == Style::join && machine != members_[0] && machine != skipped &&
           rng_.chance(500'000)) {
         operator_.wipe(*machine);
-      } else if (machine != forgotten) {
+      } else if (machine != skipped) {
         world_.install(*machine,
                        world_.make_restored_directory(*machine, backup_id, backup_members));
       }
@@ -229,7 +229,7 @@ class Episodes {
       make_lists_stale();
     }
     operator_.run_with_faults(members_);
-    if (names_members && forgotten == nullptr) {
+    if (names_members && skipped == nullptr) {
       operator_.settle();
       const std::string host = fmt::format("stranger{}", backup_id);
       Machine& stranger = world_.add_machine(host, operator_.make_settings(host, {"m0", host}));
@@ -464,7 +464,7 @@ class Episodes {
     for (Machine* machine : members_) {
       const bool has_run = !machine->cluster.text.empty() && !machine->record.has_obsolete_store();
       machine->etcd->is_fenced = has_run;
-      source.is_overruled = source.is_overruled || has_run;
+      source.is_forced = source.is_forced || has_run;
     }
     run_etcd(4);
     swap_with_faults();
@@ -476,33 +476,33 @@ class Episodes {
     }
     const std::uint64_t other_id = ++last_backup_id_;
     const std::uint64_t source_id = ++last_backup_id_;
-    Machine* const forgotten = rng_.chance(500'000) ? rng_.pick(members_) : nullptr;
+    Machine* const skipped = rng_.chance(500'000) ? rng_.pick(members_) : nullptr;
     for (Machine* machine : members_) {
-      if (machine != forgotten) {
+      if (machine != skipped) {
         install_etcd_files(*machine, source_id, true);
       } else if (rng_.chance(700'000)) {
         install_etcd_files(*machine, other_id, rng_.chance(500'000));
       }
     }
-    if (forgotten != nullptr && forgotten->cluster.text.empty() && rng_.chance(400'000)) {
+    if (skipped != nullptr && skipped->cluster.text.empty() && rng_.chance(400'000)) {
       std::vector<Machine*> others = members_;
-      std::erase(others, forgotten);
+      std::erase(others, skipped);
       operator_.run_with_faults(others);
       operator_.run_until("a restored majority serves", [&] { return operator_.leader(); });
-      world_.start(*forgotten);
-      return await_exit(*forgotten, "a member that was not restored exits");
+      world_.start(*skipped);
+      return await_exit(*skipped, "a member that was not restored exits");
     }
-    if (forgotten != nullptr) {
+    if (skipped != nullptr) {
       for (Machine* machine : shuffled()) {
         world_.start(*machine);
         operator_.run_for(rng_.duration({}, std::chrono::milliseconds(250)));
       }
       operator_.run_until("a mixture of sources is refused", [&] {
         return std::ranges::all_of(members_, [&](const Machine* machine) {
-          require(machine == forgotten || !machine->etcd->is_fenced,
+          require(machine == skipped || !machine->etcd->is_fenced,
                   "a mixture of sources changes nothing",
                   [&] { return machine->host; });
-          return machine == forgotten || machine->has_exited;
+          return machine == skipped || machine->has_exited;
         });
       });
       for (Machine* machine : members_) {

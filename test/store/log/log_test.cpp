@@ -292,7 +292,7 @@ TEST_CASE("a long WAL that was cut between transactions is detected") {
         std::string::npos);
 }
 
-TEST_CASE("a compacted segment gives up its disk space when asked, and at a start") {
+TEST_CASE("a compacted segment frees its disk space in release_space() and at a start") {
   const ScratchDirectory scratch;
   const std::string path = scratch / "data";
   std::vector<Entry> entries;
