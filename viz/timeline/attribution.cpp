@@ -63,8 +63,11 @@ bool can_explain(const Finding& finding,
   const std::int64_t to_us = incident.to ? incident.to->to_us : std::max(now_us, finding.last_us);
   const std::int64_t onset_end_us =
       std::min(incident.from.to_us + onset_tolerance_us, to_us + 2 * second);
-  const bool at_onset =
-      occurred_between(finding, from_us - onset_tolerance_us, onset_end_us + finding.worst_us);
+  // A partition leaves evidence for as long as it lasts, and has no effect once it has ended.
+  const std::int64_t onset_begin_us = finding.cause == CauseCode::network_partition
+                                          ? from_us + second
+                                          : from_us - onset_tolerance_us;
+  const bool at_onset = occurred_between(finding, onset_begin_us, onset_end_us + finding.worst_us);
   const bool kept_out = effects.prevents_rejoining &&
                         (!incident.to || to_us - from_us > prompt_return_us) &&
                         occurred_between(finding, from_us, to_us);

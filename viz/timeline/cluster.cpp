@@ -503,6 +503,9 @@ MissingVoters Cluster::missing_voters() const {
       missing.all_shut_down = missing.all_shut_down && member.down && member.shut_down;
       missing.all_partitioned = missing.all_partitioned && !member.partition_faults.empty();
       missing.all_paused = missing.all_paused && !member.down && is_paused(member);
+      const bool is_proven =
+          member.down || member.silent || is_paused(member) || !member.partition_faults.empty();
+      missing.presumed += is_proven ? 0 : 1;
     }
   }
   return missing;

@@ -79,6 +79,9 @@ struct MissingVoters {
   bool all_shut_down = true;    // All of them exited on request.
   bool all_partitioned = true;  // All of them are under an injected partition.
   bool all_paused = true;       // All of them are paused.
+  // How many of them are running, and count as missing only because they have not reported a leader
+  // or been reached since an earlier failure.
+  std::size_t presumed = 0;
 };
 
 // A model of one Raft cluster, reconstructed from observations: the membership, the leader, and the

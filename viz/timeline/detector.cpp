@@ -41,6 +41,18 @@ void add_unique(std::vector<std::string>& names, const std::string& name) {
   }
 }
 
+// Returns true if the prompt election of a successor shows that the voters which were presumed to
+// be missing had already returned when the leader failed.
+bool is_quorum_loss_refuted(const RawIncident& raw) {
+  constexpr std::int64_t prompt_election_us = 5 * second;
+  return raw.category == RawIncident::Category::leader && raw.quorum_restored_at &&
+         raw.leader_after && raw.missing.presumed > 0 &&
+         contains_name(raw.missing.names, raw.leader_before->leader) &&
+         2 * (raw.missing.names.size() - raw.missing.presumed) < raw.voters.size() &&
+         raw.leader_after->leader != raw.leader_before->leader &&
+         raw.leader_after->since.to_us - raw.from.from_us < prompt_election_us;
+}
+
 bool mentions(const Observation& obs, const std::set<std::string>& members) {
   if (members.contains(obs.member)) {
     return true;
@@ -183,7 +195,7 @@ void IncidentDetector::detect_changes(const PriorState& before, const Observatio
     on_leader_lost(before, *known_leader);
   }
   for (const std::string& name : unavailable_members()) {
-    if (!contains_name(before.unavailable, name)) {
+    if (!contains_name(before.unavailable, name) || end_partition_at_exit(before, obs, name)) {
       on_member_unavailable(before, obs, name);
     }
   }
@@ -504,6 +516,24 @@ void IncidentDetector::on_member_unavailable(const PriorState& before,
   add_unique(raw->members, name);
 }
 
+// If `obs` shows the exit of a follower that has been partitioned for a while, removes the follower
+// from that incident and returns true. Text logs cannot tell this from a host that reboots.
+bool IncidentDetector::end_partition_at_exit(const PriorState& before,
+                                             const Observation& obs,
+                                             const std::string& name) {
+  const MemberInfo* member = cluster_.find(name);
+  const auto slot = static_cast<std::size_t>(member - cluster_.members().data());
+  const auto* fault = std::get_if<Fault>(&obs.body);
+  const bool is_killed = fault != nullptr && is_kill(*fault) && contains_name(fault->members, name);
+  if (obs.inferred || !(member->down || is_killed) || !before.states[slot].partitioned) {
+    return false;
+  }
+  return std::ranges::any_of(incidents_, [&](RawIncident& raw) {
+    return raw.category == RawIncident::Category::followers && !raw.to &&
+           obs.when.from_us - raw.from.to_us > merge_window_us && raw.awaited.erase(name) > 0;
+  });
+}
+
 // ---- Updating and closing incidents ----
 
 void IncidentDetector::update_quorum(const TimeRange& when) {
@@ -532,6 +562,11 @@ void IncidentDetector::update_quorum(const TimeRange& when) {
           (missing.names.size() == previous_count && (missing.all_down || missing.all_paused))) {
         raw.missing = std::move(missing);
       }
+    }
+    if (is_quorum_loss_refuted(raw)) {
+      raw.quorum_lost_at = raw.quorum_restored_at = std::nullopt;
+      raw.missing = {};
+      raw.members = {raw.leader_before->leader};
     }
   }
 }

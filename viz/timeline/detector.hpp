@@ -113,6 +113,9 @@ class IncidentDetector {
   void on_member_unavailable(const PriorState& before,
                              const Observation& obs,
                              const std::string& name);
+  bool end_partition_at_exit(const PriorState& before,
+                             const Observation& obs,
+                             const std::string& name);
   void update_quorum(const TimeRange& when);
   void close_recovered(const TimeRange& when);
   void reclassify(RawIncident& raw) const;

@@ -364,4 +364,53 @@ TEST_CASE("The end of another fault does not clear a disk-full condition") {
         "The disk of node0 is full. It transferred leadership to node1.");
 }
 
+TEST_CASE("A member that has just been reconnected and votes does not make a crash a quorum loss") {
+  for (const std::int64_t elected_ms : {20'500, 40'500}) {
+    ObservationBuilder cluster;
+    cluster.start_three_nodes().advance_to(9'000);
+    for (std::int64_t ms = 10'000; ms <= 20'000; ms += 1000) {
+      cluster.advance_to(ms).observe(ms, "node2", 2, Following{});
+    }
+    cluster.lose_connection(20'100, "node1", "node0");
+    for (std::int64_t ms = 21'000; ms < elected_ms; ms += 1000) {
+      cluster.advance_to(ms, {"node1", "node2"}).observe(ms, "node2", 2, Following{});
+    }
+    cluster.campaign(elected_ms - 2, "node1", 3).elect(elected_ms, "node1", 3, {"node2"});
+    const Incident incident = cluster.builder.build_final().incidents.front();
+    CHECK(incident.kind == (elected_ms == 20'500 ? "leader-stopped" : "quorum-lost"));
+    CHECK(incident.members.size() == (elected_ms == 20'500 ? 1 : 2));
+  }
+}
+
+TEST_CASE("A partition that has ended does not explain a later outage") {
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(20'000).advance_to(30'000, {"node0", "node1"});
+  const auto cause = [&](std::int64_t partition_end_s) {
+    const diagnosis::Finding partition{
+        .cause = diagnosis::CauseCode::network_partition,
+        .members = {"node2"},
+        .first_us = ObservationBuilder::midnight_us + 10'000'000,
+        .last_us = ObservationBuilder::midnight_us + partition_end_s * 1'000'000};
+    return cluster.builder.build_live(ObservationBuilder::midnight_us + 30'000'000, {partition})
+        .incidents.front()
+        .cause;
+  };
+  CHECK(cause(18) != diagnosis::CauseCode::network_partition);
+  CHECK(cause(28) == diagnosis::CauseCode::network_partition);
+}
+
+TEST_CASE("A member that is killed during a partition is down only from then on") {
+  const auto fault = [](const std::string& kind) {
+    return Fault{.active = true, .id = kind, .kind = kind, .detail = {}, .members = {"node2"}};
+  };
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(10'000).observe(10'000, "node2", 2, fault("isolate"));
+  cluster.advance_to(60'000).observe(60'000, "node2", 2, fault("kill"));
+  cluster.advance_to(70'000, {"node0", "node1"});
+  const std::vector<Incident> incidents = cluster.builder.build_final().incidents;
+  REQUIRE(incidents.size() == 3);
+  CHECK(to_text(incidents[0]).starts_with("00:01:00 node2 was down."));
+  CHECK(to_text(incidents[1]).starts_with("00:00:10 node2 was partitioned for 50 s."));
+}
+
 }  // namespace graftd::viz::timeline
