@@ -123,7 +123,7 @@ void set_explanation(Incident& incident, const Text& explanation) {
   incident.explanation = explanation;
 }
 
-// Removes a presumed pause or partition from the kind, the title and the steps.
+// Removes a presumed exit, pause or partition from the kind, the title and the steps.
 void retract_guess(Incident& incident) {
   const Symptom& symptom = incident.symptom;
   incident.kind = symptom.neutral_kind;
@@ -131,11 +131,15 @@ void retract_guess(Incident& incident) {
   incident.steps = symptom.neutral_steps;
 }
 
-void adopt_findings(Incident& incident, const std::vector<const Finding*>& findings) {
+void adopt_findings(Incident& incident,
+                    const CauseEffects& effects,
+                    const std::vector<const Finding*>& findings) {
   constexpr std::size_t quoted_max = 3;
   const Symptom::Kind kind = incident.symptom.kind;
-  const bool has_exited = kind == Symptom::Kind::shutdown || kind == Symptom::Kind::exit;
-  if (incident.cause != findings.front()->cause && !incident.symptom.neutral_title.empty()) {
+  const bool is_guess = !incident.symptom.neutral_title.empty();
+  const bool has_exited = kind == Symptom::Kind::shutdown ||
+                          (kind == Symptom::Kind::exit && (!is_guess || effects.ends_process));
+  if (is_guess && !has_exited && incident.cause != effects.cause) {
     retract_guess(incident);
   }
   // An exit remains a fact, whatever caused it or kept the member from returning.
@@ -173,7 +177,7 @@ void attribute_cause(Incident& incident,
       }
     }
     if (const auto selected = select_by_member(candidates, incident.symptom); !selected.empty()) {
-      return adopt_findings(incident, selected);
+      return adopt_findings(incident, effects, selected);
     }
   }
   Text explanation = incident.explanation;

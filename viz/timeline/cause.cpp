@@ -162,6 +162,13 @@ std::optional<Cause> detect_quorum_loss(const CauseInput& input) {
 
 // ---- The process is gone ----
 
+// Returns true if the member's own log continues after the incident and shows no start in it.
+bool returned_without_restart(const CauseInput& input) {
+  return input.cluster.is_inferred() && input.raw.to && input.raw.omitted == 0 &&
+         input.activity.last_active_us(input.member) >= input.raw.to->from_us &&
+         find_restart(input) == nullptr;
+}
+
 std::optional<Cause> detect_unlogged_restart(const CauseInput& input) {
   const Observation* exited = find_unlogged_exit(input.raw, input.member);
   return exited == nullptr ? std::nullopt
@@ -184,7 +191,8 @@ std::optional<Cause> detect_stop(const CauseInput& input) {
                (connection.loss == Connection::Loss::refused ||
                 (connection.loss == Connection::Loss::reset && !is_stale));
       });
-  if (refused == nullptr || kept_running_after(input, *refused)) {
+  if (refused == nullptr || kept_running_after(input, *refused) ||
+      returned_without_restart(input)) {
     return std::nullopt;
   }
   // A firewall can refuse connections too. Only the member's own log shows the difference.
@@ -207,7 +215,7 @@ std::optional<Cause> detect_likely_stop(const CauseInput& input) {
       started == nullptr && input.cluster.is_inferred() &&
       input.activity.last_active_us(input.member) > input.raw.from.to_us + second;
   if ((started == nullptr && lost_connections.empty()) || stopped_later || kept_running ||
-      find_step_down(input) != nullptr ||
+      returned_without_restart(input) || find_step_down(input) != nullptr ||
       (lost_connections.empty() && exited_after_failover(input))) {
     return std::nullopt;
   }

@@ -120,7 +120,15 @@ Symptom describe_symptom(const IncidentAnalysis& analysis) {
     symptom.advice = render_log_advice(
         analysis.ctx.cluster, cause.kind == Kind::stepped_down ? symptom.peers : symptom.members);
   }
-  if (cause.likely && (symptom.kind == Symptom::Kind::stall || cause.kind == Kind::partitioned)) {
+  // In text logs, only a restart proves that a member which refused connections had exited.
+  const bool is_presumed_exit =
+      cause.kind == Kind::stopped && analysis.ctx.cluster.is_inferred() &&
+      std::ranges::none_of(analysis.raw.records, [&](const ObservationRecord& record) {
+        return record.obs.member == analysis.subject &&
+               std::holds_alternative<Started>(record.obs.body);
+      });
+  if (is_presumed_exit ||
+      (cause.likely && (symptom.kind == Symptom::Kind::stall || cause.kind == Kind::partitioned))) {
     IncidentAnalysis neutral = analysis;
     neutral.cause.kind = Kind::unknown;
     symptom.neutral_kind = incident_kind(neutral);

@@ -391,4 +391,20 @@ TEST_CASE("an election that a rival wins has not failed") {
   CHECK(text.find("failed") == std::string::npos);
 }
 
+TEST_CASE("a running member that refuses connections has not exited") {
+  const std::string refused =
+      "E | rafthttp: failed to dial b2 on stream Message (dial tcp: connection refused)";
+  const LogFile reporter = started_member("a1", logged(2, 40, refused));
+  const std::string follows =
+      "2026-05-06 07:00:02.200000 I | raft: b2 became follower at term 3\n"
+      "2026-05-06 07:00:02.200000 I | raft: raft.node: b2 elected leader a1 "
+      "at term 3\n";
+  for (const std::string& later_lines : {std::string(), follows}) {
+    const std::string text = incidents_in({reporter, started_member("b2", later_lines)});
+    CAPTURE(text);
+    CHECK(text.find("exited") == std::string::npos);
+    CHECK(text.find("down") == std::string::npos);
+  }
+}
+
 }  // namespace graftd::test
