@@ -309,6 +309,11 @@ FieldParser parser_for(Message message) {
       return [](logformat::Fields&, MemberNames&, ParsedLine& parsed) {
         parsed.add(RecordKind::quorum_lost);
       };
+    case Message::step_down_requested:
+      return [](logformat::Fields&, MemberNames&, ParsedLine& parsed) {
+        parsed.add(RecordKind::transfer).subtype =
+            to_subtype(timeline::LeadershipTransfer::Phase::done);
+      };
     case Message::heartbeat_failed:
     case Message::append_entries_failed:
     case Message::request_vote_failed:

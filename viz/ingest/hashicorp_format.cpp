@@ -49,6 +49,7 @@ constexpr auto message_spellings = std::to_array<MessageSpelling>({
     {HashicorpMessage::new_leader_elected, "New leader elected"},
     {HashicorpMessage::peer_has_newer_term, "peer has newer term, stopping replication"},
     {HashicorpMessage::quorum_lost, "failed to contact quorum of nodes, stepping down"},
+    {HashicorpMessage::step_down_requested, "stepping down from active operation to standby"},
     {HashicorpMessage::replication_started, "added peer, starting replication"},
     {HashicorpMessage::pipelining, "pipelining replication"},
     {HashicorpMessage::contact_failed, "failed to contact"},

@@ -51,6 +51,7 @@ enum class HashicorpMessage : std::uint8_t {
   new_leader_elected,
   peer_has_newer_term,
   quorum_lost,
+  step_down_requested,
 
   // Replication.
   replication_started,

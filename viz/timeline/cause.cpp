@@ -105,6 +105,15 @@ std::optional<Cause> detect_transfer(const CauseInput& input) {
   if (still_leading && has_no_space) {
     return make_cause(input, Kind::full_disk, *transfer);  // The transfer target was not elected.
   }
+  // Vault logs a request to step down, but not the successor.
+  if (transfer != nullptr && transfer->inferred &&
+      std::get<LeadershipTransfer>(transfer->body).to.empty() &&
+      input.raw.category == RawIncident::Category::leader) {
+    Cause cause = make_cause(input, Kind::transferred, *transfer);
+    cause.successor =
+        input.raw.leader_after && !still_leading ? input.raw.leader_after->leader : "";
+    return cause;
+  }
   if (!input.raw.leader_after || still_leading || (transfer == nullptr && campaign == nullptr)) {
     return std::nullopt;
   }

@@ -153,7 +153,7 @@ struct Connection {
 // transfer to the member `to` (thesis §3.10).
 struct LeadershipTransfer {
   enum class Phase : std::uint8_t { started, done, failed };
-  std::string to;
+  std::string to;  // Empty if the log does not name the successor.
   Phase phase = Phase::started;
 };
 

@@ -44,8 +44,8 @@ struct IncidentAnalysis {
   // Returns true if the leader transferred leadership in an orderly way, on request or because its
   // disk was full. A transfer does not count as a write outage.
   bool is_transfer() const {
-    return cause.kind == Cause::Kind::transferred ||
-           (cause.kind == Cause::Kind::full_disk && !cause.successor.empty());
+    return (cause.kind == Cause::Kind::transferred || cause.kind == Cause::Kind::full_disk) &&
+           !cause.successor.empty();
   }
 
   // Returns true if Vault restarted Raft as the last step of its initialization. It served no

@@ -104,7 +104,7 @@ bool has_all_events(const RawIncident& raw) {
 
 // Returns true if the input shows whether and when the cluster had a leader again.
 bool is_outage_end_known(const IncidentAnalysis& analysis) {
-  return analysis.cause.kind == Kind::transferred ||
+  return analysis.is_transfer() ||
          (!is_election_time_unknown(analysis) &&
           (analysis.raw.leader_after || analysis.ongoing || has_all_voter_logs(analysis)));
 }

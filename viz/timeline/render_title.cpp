@@ -65,9 +65,10 @@ Text render_leader_loss(const IncidentAnalysis& analysis) {
     case Kind::shutdown:
       return format_text("{} {}.", {subject, plain(describe_shutdown(analysis.cause))});
     case Kind::transferred:
-      return format_text(analysis.cause.likely ? "{} transferred leadership to {}."
-                                               : "{} transferred leadership to {} on request.",
-                         {subject, member_span(analysis, analysis.raw.leader_after->leader)});
+      return format_text(!analysis.is_transfer() ? "{} stepped down on request."
+                         : analysis.cause.likely ? "{} transferred leadership to {}."
+                                                 : "{} transferred leadership to {} on request.",
+                         {subject, member_span(analysis, analysis.cause.successor)});
     case Kind::full_disk:
       return analysis.cause.successor.empty()
                  ? format_text("The disk of {} is full.", {subject})

@@ -407,4 +407,25 @@ TEST_CASE("a running member that refuses connections has not exited") {
   }
 }
 
+TEST_CASE("a stated step-down is planned, whether or not the logs show the successor") {
+  const auto elected = [](int at_s, const std::string& node, int term) {
+    return logged(at_s,
+                  fmt::format("[INFO] raft: entering candidate state: node=\"Node at {}:1 "
+                              "[Candidate]\" term={}",
+                              node,
+                              term)) +
+           logged(at_s,
+                  "[INFO] raft: entering leader state: leader=\"Node at " + node + ":1 [Leader]\"");
+  };
+  const LogFile leader{
+      "a",
+      elected(0, "a", 2) +
+          logged(60, "[WARN] core: stepping down from active operation to standby") +
+          logged(61, "[INFO] raft: entering follower state: follower=\"Node at a:1 [Follower]\"")};
+  const std::string alone = incidents_in({leader});
+  CHECK_MESSAGE(alone.find("a stepped down on request.") != std::string::npos, alone);
+  const std::string both = incidents_in({leader, {"b", elected(61, "b", 3)}});
+  CHECK_MESSAGE(both.find("a transferred leadership to b on request.") != std::string::npos, both);
+}
+
 }  // namespace graftd::test
