@@ -214,6 +214,15 @@ bool had_data_before(const Burst& start, const BurstIndex& index) {
          !index.has({Signal::peer_removed, Signal::self_removed}, {served->from_us, start.from_us});
 }
 
+// Returns true if the writer or the peer of `burst` logged an fsync in `period` that was long
+// enough to interrupt their communication, or one of unknown length.
+bool has_disk_stall(const Burst& burst, Episode period, const BurstIndex& index) {
+  return index.any_of(Signal::slow_fsync, [&](const Burst* fsync) {
+    return overlaps(*fsync, period) && (fsync->worst_us == 0 || fsync->worst_us >= secs(1)) &&
+           (fsync->writer == burst.writer || fsync->writer == burst.peer);
+  });
+}
+
 // A slow probe looks like a clock difference of up to the probe's timeout.
 bool is_delayed_probe(const Burst& drift, const BurstIndex& index) {
   const Episode nearby = around(drift, secs(35));
@@ -244,7 +253,7 @@ bool is_mutual_silence(const Burst& silence, const BurstIndex& index) {
   const Episode nearby = around(silence, secs(5));
   return index.has({Signal::no_leader}, nearby, silence.peer) &&
          !index.has(start_signals, nearby, silence.peer) &&
-         !index.has({Signal::slow_fsync}, around(silence, aftermath_us));
+         !has_disk_stall(silence, around(silence, aftermath_us), index);
 }
 
 // Loopback addresses are right only if the whole cluster uses them.

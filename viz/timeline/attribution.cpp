@@ -38,8 +38,8 @@ constexpr std::array<CauseEffects, 13> cause_effects = {{
     {.cause = CauseCode::wrong_address, .prevents_rejoining = true},
     {.cause = CauseCode::dns},  // A pod's name also stops resolving because the pod has stopped.
     {.cause = CauseCode::process_paused, .stalls = true},
-    {.cause = CauseCode::slow_disk, .stalls = true},
     {.cause = CauseCode::network_partition},
+    {.cause = CauseCode::slow_disk, .stalls = true},
 }};
 
 // Evidence this close to the onset of an incident counts as simultaneous: probes and samples are

@@ -428,4 +428,17 @@ TEST_CASE("a stated step-down is planned, whether or not the logs show the succe
   CHECK_MESSAGE(both.find("a transferred leadership to b on request.") != std::string::npos, both);
 }
 
+TEST_CASE("a slow disk hides a partition only if it can explain the silence") {
+  const auto causes = [](const std::string& member, const std::string& slowest) {
+    return causes_in(
+        {{"x",
+          logged(21, member + " warning: slow disk writes slowest=" + slowest) +
+              logged(23, "a warning: peer is connected but not responding peer=b") +
+              logged(24, "b warning: no leader; writes are unavailable on this node")}});
+  };
+  CHECK(causes("c", "5s") == "network-partition b;slow-disk c;");
+  CHECK(causes("a", "400ms") == "network-partition b;slow-disk a;");
+  CHECK(causes("b", "5s").find("partition") == std::string::npos);
+}
+
 }  // namespace graftd::test
