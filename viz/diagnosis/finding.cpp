@@ -40,6 +40,8 @@ std::string_view name_of(CauseCode cause) {
       return "process-paused";
     case CauseCode::network_partition:
       return "network-partition";
+    case CauseCode::lossy_link:
+      return "lossy-link";
     case CauseCode::slow_requests:
       return "slow-requests";
     case CauseCode::clock_skew:

@@ -38,6 +38,7 @@ enum class CauseCode : std::uint8_t {
   slow_disk,
   process_paused,
   network_partition,  // Requires evidence that both sides were running.
+  lossy_link,
   slow_requests,
   clock_skew,
   replication_lag,  // This code and the next two come only from a running cluster's metrics.

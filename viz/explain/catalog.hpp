@@ -56,6 +56,7 @@ enum class Signal : std::uint8_t {
   slow_fsync,
   paused,
   partitioned,
+  lossy_link,
   expensive_request,
   slow_request,
   late_heartbeat,

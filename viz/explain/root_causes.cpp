@@ -256,6 +256,24 @@ bool is_mutual_silence(const Burst& silence, const BurstIndex& index) {
          !has_disk_stall(silence, around(silence, aftermath_us), index);
 }
 
+// Returns true if the peer regained its leader, lost it again and regained it, while requests to
+// the peer kept failing and neither member stalled or restarted.
+bool is_lossy_link(const Burst& failure, const BurstIndex& index) {
+  const Episode nearby = around(failure, aftermath_us);
+  const auto regained = index.find({Signal::ready}, nearby, failure.peer).value_or(Episode{});
+  const auto campaigns = index.find({Signal::campaigning}, regained, failure.peer);
+  return campaigns && campaigns->to_us - campaigns->from_us >= secs(2) &&
+         index.has(unreachable_signals,
+                   {nearby.from_us, regained.from_us},
+                   failure.writer,
+                   failure.peer) &&
+         !index.has({Signal::campaigning, Signal::ready}, nearby, failure.writer) &&
+         !index.has(start_signals, nearby) &&
+         !index.has(
+             {Signal::peer_silent, Signal::peer_no_route}, nearby, failure.writer, failure.peer) &&
+         !has_disk_stall(failure, nearby, index);
+}
+
 // Loopback addresses are right only if the whole cluster uses them.
 bool is_stray_loopback_peer(const Burst& refusal, const BurstIndex& index) {
   const std::string_view request =
@@ -272,6 +290,8 @@ Signal signal_in_context(const Burst& burst, const BurstIndex& index) {
       return is_own_pause(burst, index) ? Signal::paused : burst.signal;
     case Signal::peer_no_route:
       return has_peer && is_partition(burst, index) ? Signal::partitioned : burst.signal;
+    case Signal::peer_failed:
+      return has_peer && is_lossy_link(burst, index) ? Signal::lossy_link : burst.signal;
     case Signal::foreign_cluster:
       return has_peer && has_agreeing_peer(burst, index) ? Signal::foreign_peer : burst.signal;
     case Signal::over_quota:

@@ -26,7 +26,7 @@ struct CauseEffects {
 
 // The causes that can explain an incident, most specific first. Slow requests, lag and clock drift
 // warnings are absent because they are as often the result of an outage as its cause.
-constexpr std::array<CauseEffects, 13> cause_effects = {{
+constexpr auto cause_effects = std::to_array<CauseEffects>({
     {.cause = CauseCode::out_of_memory, .ends_process = true},
     {.cause = CauseCode::disk_full, .ends_process = true, .prevents_rejoining = true},
     {.cause = CauseCode::data_corrupt, .ends_process = true, .prevents_rejoining = true},
@@ -39,8 +39,9 @@ constexpr std::array<CauseEffects, 13> cause_effects = {{
     {.cause = CauseCode::dns},  // A pod's name also stops resolving because the pod has stopped.
     {.cause = CauseCode::process_paused, .stalls = true},
     {.cause = CauseCode::network_partition},
+    {.cause = CauseCode::lossy_link},
     {.cause = CauseCode::slow_disk, .stalls = true},
-}};
+});
 
 // Evidence this close to the onset of an incident counts as simultaneous: probes and samples are
 // periodic, and a stall is logged when it ends.

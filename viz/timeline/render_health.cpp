@@ -241,6 +241,8 @@ const char* describe_problem(diagnosis::CauseCode cause) {
       return "been paused";
     case Code::network_partition:
       return "a network problem";
+    case Code::lossy_link:
+      return "a lossy network link";
     case Code::slow_requests:
       return "slow requests";
     case Code::clock_skew:

@@ -441,4 +441,16 @@ TEST_CASE("a slow disk hides a partition only if it can explain the silence") {
   CHECK(causes("b", "5s").find("partition") == std::string::npos);
 }
 
+TEST_CASE("a running follower that keeps losing a stable leader has a lossy link") {
+  const auto outage = [](int at_s) {
+    return logged(at_s, "I | raft: b2 is starting a new election at term 2") +
+           logged(at_s + 3, "I | raft: b2 is starting a new election at term 2") +
+           logged(at_s + 4, "I | raft: raft.node: b2 elected leader a1 at term 2");
+  };
+  const LogFile leader = started_member(
+      "a1", logged(100, 115, "E | rafthttp: failed to write b2 on stream Message (i/o timeout)"));
+  CHECK(causes_in({leader, started_member("b2", outage(101) + outage(111))}) == "lossy-link b2;");
+  CHECK(causes_in({leader, started_member("b2", outage(111))}) == "peer-unreachable b2;");
+}
+
 }  // namespace graftd::test
