@@ -27,12 +27,9 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
     {"expiration: failed to revoke|:pq: |] "
      "secrets.|client.alloc_runner|client.driver_mgr|pod_workers.go",
      Signal::uncataloged},
-    {"input/output error|read-only file system|too many open files & rpc error making call",
-     Signal::uncataloged},
 
     // Disk space, quota and memory.
-    {"no space left on device & rpc error making call|error performing rpc|failed to "
-     "appendentries|failed to send snapshot to",
+    {"no space left on device & error performing rpc|failed to appendentries",
      Signal::remote_disk_full},
     {"no space left on device|disk quota exceeded|not enough space on the disk",
      Signal::no_disk_space},

@@ -21,6 +21,11 @@ constexpr std::string_view member_services =
     "task:nomad,|task:vault,|task:bao,|task:graftd,|etcd.service|etcd-member.service|etcd@|"
     "k3s.service|rke2-server.service|consul.service|nomad.service|vault.service|bao.service|"
     "graftd.service";
+// What precedes an error that another process returned.
+constexpr std::string_view relay_markers =
+    "rpc error: |rpc error making call|forwarded rpc|forward request|failed to forward|"
+    "error making api request|unexpected response code|unexpected http status|error from server|"
+    "failed to send snapshot to|failed to install snapshot|failed to join |join attempt failed";
 
 // Removes and returns the text before the first `delimiter`, or all of it.
 std::string_view consume_part(std::string_view& text, std::string_view delimiter) {
@@ -229,6 +234,24 @@ std::int64_t find_reported_duration_us(logformat::Line& line) {
   return 0;
 }
 
+// Returns the meaning of `signal` in a line that relays the error of another process. Such a line
+// says nothing about the writer's own disk, memory or state.
+Signal as_relayed(Signal signal) {
+  switch (signal) {
+    case Signal::no_disk_space:
+      return Signal::remote_disk_full;
+    case Signal::damaged_file:
+    case Signal::allocation_failed:
+    case Signal::sealed:
+    case Signal::crashed:
+    case Signal::io_error:
+    case Signal::out_of_descriptors:
+      return Signal::uncataloged;
+    default:
+      return signal;
+  }
+}
+
 // Adjusts the signals whose meaning depends on the values in the line.
 Signal refine_by_values(const Classification& match, logformat::Line& line) {
   constexpr std::uint64_t many_keys = 1000;
@@ -254,11 +277,15 @@ std::optional<Classification> classify_line(logformat::Line& line) {
   if (match.level == LineLevel::debug) {
     return std::nullopt;
   }
-  match.row = find_catalog_row(normalize_line(line.text), match.level);
+  const std::string text = normalize_line(line.text);
+  match.row = find_catalog_row(text, match.level);
   if (match.row == nullptr && match.level < LineLevel::warning) {
     return std::nullopt;
   }
   match.signal = match.row == nullptr ? Signal::uncataloged : match.row->signal;
+  if (as_relayed(match.signal) != match.signal && matches_pattern(text, relay_markers)) {
+    match.signal = as_relayed(match.signal);
+  }
   if (match.level == LineLevel::fatal && match.signal > Signal::out_of_descriptors) {
     match.signal = Signal::crashed;
   }
@@ -268,6 +295,12 @@ std::optional<Classification> classify_line(logformat::Line& line) {
   }
   if (match.signal == Signal::uncataloged) {
     match.error = line.fields[line.fields.has("error") ? "error" : "err"];
+  }
+  // An HTTP server names its client, and a forwarded request may have failed on any server.
+  if (match.signal == Signal::remote_disk_full &&
+      (line.fields.has("from") ||
+       matches_pattern(text, "making call: rpc error|rpc error: rpc error"))) {
+    return match;
   }
   const Problem* problem = problem_of(match.signal);
   if (problem != nullptr

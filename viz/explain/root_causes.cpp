@@ -551,6 +551,8 @@ bool explains(const RootCause& root, const Burst& symptom) {
       return same_writer && code < CauseCode::sealed &&
              (root.stops_member || code == CauseCode::disk_full) &&
              (symptom.signal != Signal::sealed_start || cause.to_us >= symptom.from_us);
+    case Signal::remote_disk_full:
+      return cause.signal == Signal::no_disk_space;
     case Signal::inbound_peer_tls:
       return code == CauseCode::peer_certificate;
     case Signal::own_certificate_rejected:

@@ -453,4 +453,27 @@ TEST_CASE("a running follower that keeps losing a stable leader has a lossy link
   CHECK(causes_in({leader, started_member("b2", outage(111))}) == "peer-unreachable b2;");
 }
 
+TEST_CASE("an error that a member only relays is not its own") {
+  const auto relayed = [](const std::string& prefix, const std::string& error) {
+    return LogFile{"b",
+                   logged(1, "[ERROR] http: failed: from=c:1 error=\"" + prefix + error + '"')};
+  };
+  const std::string full = "write raft.db: no space left on device";
+  for (const char* prefix : {"rpc error: ",
+                             "rpc error making call: ",
+                             "rpc error: code = Unknown desc = ",
+                             "Unexpected response code: 500 (",
+                             "Error making API request. Code: 500. "}) {
+    CAPTURE(prefix);
+    CHECK(causes_in({relayed(prefix, full)}) == "disk-full;");
+    CHECK(causes_in({relayed(prefix, full), {"a", logged(1, "[ERROR] raft: " + full)}}) ==
+          "disk-full a;");
+    for (const char* error : {"input/output error", "too many open files", "wal is corrupt"}) {
+      CHECK(causes_in({relayed(prefix, error)}).empty());
+    }
+  }
+  CHECK(causes_in({relayed("rpc error getting client: ", "socket: too many open files")}) ==
+        "unknown b;");
+}
+
 }  // namespace graftd::test
