@@ -78,6 +78,7 @@ struct Finding {
   bool ongoing = false;              // The cluster is running and still has the problem.
   std::uint64_t count = 0;           // The number of log lines or samples that show the problem.
   std::int64_t worst_us = 0;         // The longest fsync, request or pause; 0 if there is none.
+  bool is_exit_reason = false;       // A member logged this problem as its reason to exit.
   std::string explanation;           // "node1 has a slow disk: fsync took up to 1.2 s."
   std::string consequence;           // The likely effect on the cluster and its clients.
   std::string advice;                // The operator's next step.

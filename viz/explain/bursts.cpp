@@ -80,6 +80,7 @@ void merge_burst(Burst& burst, const Burst& other) {
     burst.worst_us = other.worst_us;
     burst.sample = other.sample;
     burst.evidence = other.evidence;
+    burst.details = other.details;
   }
 }
 
@@ -109,7 +110,7 @@ std::vector<Burst>* BurstCollector::find_series(Signal signal,
 }
 
 void BurstCollector::record(const Classification& match,
-                            const logformat::Line& line,
+                            logformat::Line& line,
                             const LineOrigin& origin) {
   std::vector<Burst>* series =
       match.signal == Signal::uncataloged
@@ -140,6 +141,7 @@ void BurstCollector::record(const Classification& match,
     burst.worst_us = match.duration_us;
     burst.message = summarize_message(match, line);
     burst.sample = quote_line(line.text);
+    burst.details = quote_line(describe_details(match.signal, line));
     burst.evidence = fmt::format("{}{}", origin.location_prefix, origin.number);
   }
   burst.from_us = std::min(burst.from_us, origin.at_us);

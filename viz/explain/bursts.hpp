@@ -30,6 +30,7 @@ struct Burst {
   std::string message;        // The message, with '*' for the words that vary.
   std::string sample;         // The line with `worst_us`, or else the first line.
   std::string evidence;       // The location of `sample`.
+  std::string details{};      // The result of describe_details() for `sample`.
 };
 
 // Adds the times and counts of `other` to `burst`, and takes its sample if that is worse.
@@ -68,7 +69,7 @@ class BurstCollector {
   using SeriesKey = std::tuple<Signal, MemberKey, std::string, std::string>;
 
   std::vector<Burst>* find_series(Signal signal, const LineOrigin& origin, std::string_view detail);
-  void record(const Classification& match, const logformat::Line& line, const LineOrigin& origin);
+  void record(const Classification& match, logformat::Line& line, const LineOrigin& origin);
 
   std::map<SeriesKey, std::vector<Burst>> series_;
   std::size_t burst_count_ = 0;

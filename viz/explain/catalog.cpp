@@ -249,14 +249,21 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
      Scope::service_line},
     {"exited with code 0|exited with code 143 & etcd|consul|nomad|vault|bao|graftd",
      Signal::shutdown},
-    {"exited with code  & etcd|consul|nomad|vault|bao|graftd", Signal::killed},
+    {"exited with code 137 & etcd|consul|nomad|vault|bao|graftd", Signal::killed},
+    {"exited with code  & etcd|consul|nomad|vault|bao|graftd", Signal::error_exit},
+    {"code:exited, status:137", Signal::killed, Scope::service_line},
+    {"code:exited|result 'exit-code'", Signal::error_exit, Scope::service_line},
     {"main process exited|failed with result", Signal::killed, Scope::service_line},
     {"observed a panic|panic serving|recovered from panic", Signal::uncataloged, Scope::any_level},
     {"invoked oom-killer|out of memory: kill", Signal::uncataloged},
     {"main process exited & /failure|/kill|code:dumped", Signal::uncataloged},
+    {"panic:  & permission denied|not permitted|no such file|x509: |tls: ", Signal::fatal_error},
     {"panic: |fatal error: |[signal sig", Signal::crashed},
-    {"error starting agent|error initializing storage|error initializing core|cannot run node",
-     Signal::crashed},
+    {"error starting agent|error initializing storage|error initializing core|cannot run node|"
+     "error initializing listener|error loading configuration|==> error loading|==> failed to load|"
+     "==> failed to parse|flag provided but not defined|error verifying flags|"
+     "failed to verify flags|failed to open store",
+     Signal::fatal_error},
 
     // Starts, elections and membership.
     {"msg:starting local member|etcdserver: starting member ",
@@ -307,6 +314,9 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
     {"bootstrap_expect|bootstrap : true|`api_addr` value specified|"
      "failed to re-join any previously",
      Signal::routine},
+
+    // Errors that programs print without a level.
+    {"permission denied|graftd node: ", Signal::uncataloged},
 });
 
 // Indexed by Signal.
@@ -528,7 +538,12 @@ constexpr auto known_problems = std::to_array<Problem>({
      CauseCode::process_stopped,
      Severity::critical,
      Culprit::writer,
-     "The process of {0} exited with a fatal error."},
+     "The process of {0} crashed."},
+    {Signal::error_exit,
+     CauseCode::process_stopped,
+     Severity::critical,
+     Culprit::writer,
+     "The process of {0} exited with an error code."},
     {Signal::killed,
      CauseCode::process_stopped,
      Severity::critical,
@@ -579,6 +594,11 @@ constexpr auto known_problems = std::to_array<Problem>({
      Severity::critical,
      Culprit::writer,
      "A join failed because two nodes have the same name or ID, according to {0}."},
+    {Signal::fatal_error,
+     CauseCode::unknown,
+     Severity::critical,
+     Culprit::writer,
+     "The process of {0} exited with a fatal error."},
     {Signal::out_of_descriptors,
      CauseCode::unknown,
      Severity::warning,
@@ -703,8 +723,7 @@ constexpr auto known_guidance = std::to_array<CauseGuidance>({
       "Check time synchronization on all members (`chronyc tracking`, `timedatectl`)."}},
     {CauseCode::process_stopped,
      {"The member is down until it restarts.",
-      "Read the member's last lines before the exit, and the kernel's log (`journalctl -k`) for an "
-      "OOM kill."}},
+      "Read the member's last lines, including any stack trace on standard error."}},
     {CauseCode::peer_unreachable,
      {"The cluster tolerates fewer failures. Writes fail if no quorum remains.",
       "The unreachable member's own log and its host's journal for this period show whether it was "
@@ -732,6 +751,13 @@ constexpr auto specific_guidance = std::to_array<SignalGuidance>({
      {"A member that cannot store entries exits or falls behind.",
       "Check the kernel's log (`journalctl -k`), the mount options and the device (`smartctl "
       "-a`)."}},
+    {Signal::killed,
+     {"The member is down until it restarts.",
+      "Read the member's last lines before the exit, and the kernel's log (`journalctl -k`) for an "
+      "OOM kill."}},
+    {Signal::fatal_error,
+     {"The member is down, and a restart is likely to fail in the same way.",
+      "Correct what the error names, and start the member again."}},
     {Signal::gossip_key_mismatch,
      {"Agents with different keys cannot join each other.",
       "Compare the `encrypt` setting and the keyring files of both agents."}},

@@ -63,6 +63,7 @@ enum class Signal : std::uint8_t {
   overloaded,
   clock_drift,
   crashed,
+  error_exit,  // The line has only the exit code.
   killed,
   peer_unresponsive,
   peer_refused,
@@ -73,6 +74,7 @@ enum class Signal : std::uint8_t {
   io_error,
   gossip_key_mismatch,
   duplicate_name,
+  fatal_error,  // The line states why the process exits.
   out_of_descriptors,
   quorum_lost,
   no_leader,

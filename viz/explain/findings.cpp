@@ -139,6 +139,9 @@ std::string format_explanation(const Candidate& candidate, const Burst& total) {
   if (total.signal >= Signal::peer_certificate_invalid && total.signal <= Signal::inbound_tls) {
     text += describe_certificate_error(total.sample);
   }
+  if (!total.details.empty() && total.signal != Signal::uncataloged) {
+    text += " " + total.details;
+  }
   return text.starts_with("a member ") ? timeline::capitalize(text) : text;
 }
 
@@ -157,6 +160,7 @@ Finding to_finding(const Candidate& candidate) {
           .episodes = join_into_episodes(candidate.bursts),
           .count = total.count,
           .worst_us = total.worst_us,
+          .is_exit_reason = total.signal == Signal::fatal_error || total.level == LineLevel::fatal,
           .explanation = format_explanation(candidate, total),
           .consequence = std::string(guidance.consequence),
           .advice = std::string(guidance.advice),

@@ -3,6 +3,8 @@
 #include "viz/explain/member_names.hpp"
 #include "viz/scanner.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -287,7 +289,7 @@ std::optional<Classification> classify_line(logformat::Line& line) {
     match.signal = as_relayed(match.signal);
   }
   if (match.level == LineLevel::fatal && match.signal > Signal::out_of_descriptors) {
-    match.signal = Signal::crashed;
+    match.signal = Signal::fatal_error;
   }
   if (match.signal >= Signal::slow_fsync && match.signal <= Signal::clock_drift) {
     match.duration_us = find_reported_duration_us(line);
@@ -310,6 +312,17 @@ std::optional<Classification> classify_line(logformat::Line& line) {
     match.peer = find_named_peer(line).substr(0, MemberNames::name_bytes_max);
   }
   return match;
+}
+
+std::string describe_details(Signal signal, logformat::Line& line) {
+  // An uncataloged error can turn out to be the reason for an exit.
+  if (signal != Signal::fatal_error && signal != Signal::crashed && signal != Signal::uncataloged) {
+    return {};
+  }
+  const std::string_view error = line.fields[line.fields.has("error") ? "error" : "detail"];
+  const std::string_view message =
+      line.format == logformat::Format::bare ? line.text : line.message;
+  return fmt::format("It logged: {}{}{}.", message, error.empty() ? "" : ": ", error);
 }
 
 }  // namespace graftd::viz::explain

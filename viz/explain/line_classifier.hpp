@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace graftd::viz::explain {
@@ -26,5 +27,9 @@ struct Classification {
 // Looks `line` up in the catalog. Returns nullopt if the line is neither in the catalog nor a
 // warning or error. The views in the result point into `line`. Thread-safe.
 std::optional<Classification> classify_line(logformat::Line& line);
+
+// Returns sentences on what `line`, which has `signal`, adds to the explanation of that signal,
+// such as the reason for an exit. Returns an empty string if it adds nothing. Thread-safe.
+std::string describe_details(Signal signal, logformat::Line& line);
 
 }  // namespace graftd::viz::explain

@@ -26,8 +26,13 @@ constexpr std::int64_t end_of_time = std::numeric_limits<std::int64_t>::max() / 
 constexpr std::int64_t aftermath_us = secs(15);
 
 constexpr Signals start_signals = {Signal::started, Signal::empty_start};
-constexpr Signals exit_signals = {
-    Signal::shutdown, Signal::sealed, Signal::crashed, Signal::killed, Signal::oom_kill};
+constexpr Signals exit_signals = {Signal::shutdown,
+                                  Signal::sealed,
+                                  Signal::crashed,
+                                  Signal::error_exit,
+                                  Signal::killed,
+                                  Signal::oom_kill,
+                                  Signal::fatal_error};
 constexpr Signals unreachable_signals = {Signal::peer_unresponsive,
                                          Signal::peer_refused,
                                          Signal::peer_no_route,
@@ -282,6 +287,16 @@ bool is_stray_loopback_peer(const Burst& refusal, const BurstIndex& index) {
          index.has({Signal::campaigning_on_network}, around(refusal, secs(60)), refusal.writer);
 }
 
+// Returns true for a single error that the process logged just before it exited with an error code.
+bool is_last_error(const Burst& error, const BurstIndex& index) {
+  const Episode after{error.to_us, error.to_us + secs(1)};
+  return error.level != LineLevel::warning && error.count == 1 &&
+         index.has({Signal::error_exit}, after, error.writer) &&
+         !index.has({Signal::shutdown, Signal::crashed, Signal::fatal_error},
+                    around(error, secs(5)),
+                    error.writer);
+}
+
 Signal signal_in_context(const Burst& burst, const BurstIndex& index) {
   const bool has_peer = !burst.peer.empty() && burst.peer != burst.writer;
   switch (burst.signal) {
@@ -310,6 +325,8 @@ Signal signal_in_context(const Burst& burst, const BurstIndex& index) {
       return name_vanished_with_peer(burst, index) ? Signal::peer_failed : burst.signal;
     case Signal::empty_start:
       return had_data_before(burst, index) ? burst.signal : Signal::started;
+    case Signal::uncataloged:
+      return is_last_error(burst, index) ? Signal::fatal_error : burst.signal;
     case Signal::clock_drift:
       return is_delayed_probe(burst, index) ? Signal::uncataloged : burst.signal;
     case Signal::inbound_tls: {
@@ -456,7 +473,7 @@ void dismiss_if_planned(Burst& burst, const BurstIndex& index) {
                            {burst.to_us - aftermath_us, burst.from_us + secs(1)});
   } else if (burst.signal == Signal::unresolved_name) {
     is_planned = is_startup_noise(burst, index);
-  } else if (burst.signal == Signal::killed) {
+  } else if (is_one_of(burst.signal, {Signal::error_exit, Signal::killed})) {
     // Consul and Nomad exit with code 1 after a signal unless they leave the cluster.
     is_planned = index.has(
         {Signal::shutdown}, {burst.to_us - secs(5), burst.from_us + secs(1)}, burst.writer);
@@ -488,7 +505,9 @@ RootCause to_root_cause(const Burst& burst, const BurstIndex& index) {
                                                                     Signal::sealed_start,
                                                                     Signal::sealed,
                                                                     Signal::crashed,
-                                                                    Signal::killed});
+                                                                    Signal::error_exit,
+                                                                    Signal::killed,
+                                                                    Signal::fatal_error});
   if (root.stops_member) {
     root.effect.to_us =
         index.next({Signal::started, Signal::empty_start, Signal::ready, Signal::unsealed},
@@ -506,7 +525,9 @@ bool explains_delay(const Burst& cause, const Burst& delay) {
   }
   if (cause.signal < Signal::peer_unresponsive) {
     return cause.writer != delay.writer &&
-           is_one_of(cause.signal, {Signal::expensive_request, Signal::crashed, Signal::killed});
+           is_one_of(
+               cause.signal,
+               {Signal::expensive_request, Signal::crashed, Signal::error_exit, Signal::killed});
   }
   // The time of a linearizable read includes waiting for a leader.
   return cause.signal < Signal::request_timeout && delay.signal == Signal::slow_request &&
@@ -518,7 +539,10 @@ bool explains(const RootCause& root, const Burst& symptom) {
   if (!overlaps(symptom, root.effect) || cause.signal == symptom.signal) {
     return false;
   }
-  const CauseCode code = problem_of(cause.signal)->cause;
+  // Whatever stops a member has at least the effects of a stopped process.
+  const CauseCode code =
+      std::min(problem_of(cause.signal)->cause,
+               root.stops_member ? CauseCode::process_stopped : CauseCode::planned);
   if (code == CauseCode::client_certificate || code == CauseCode::clock_skew ||
       code == CauseCode::quota_exceeded) {
     return false;
@@ -546,9 +570,11 @@ bool explains(const RootCause& root, const Burst& symptom) {
       return covers && code < CauseCode::peer_unreachable &&
              (code != CauseCode::slow_requests || symptom.signal == Signal::request_timeout);
     case Signal::crashed:
+    case Signal::error_exit:
     case Signal::killed:
+    case Signal::fatal_error:
     case Signal::sealed_start:
-      return same_writer && code < CauseCode::sealed &&
+      return same_writer && (code < CauseCode::sealed || cause.signal == Signal::fatal_error) &&
              (root.stops_member || code == CauseCode::disk_full) &&
              (symptom.signal != Signal::sealed_start || cause.to_us >= symptom.from_us);
     case Signal::remote_disk_full:

@@ -36,6 +36,7 @@ constexpr auto cause_effects = std::to_array<CauseEffects>({
     {.cause = CauseCode::sealed, .prevents_rejoining = true},
     {.cause = CauseCode::peer_certificate, .prevents_rejoining = true},
     {.cause = CauseCode::wrong_address, .prevents_rejoining = true},
+    {.cause = CauseCode::unknown, .ends_process = true, .prevents_rejoining = true},
     {.cause = CauseCode::dns},  // A pod's name also stops resolving because the pod has stopped.
     {.cause = CauseCode::process_paused, .stalls = true},
     {.cause = CauseCode::network_partition},
@@ -57,6 +58,7 @@ bool can_explain(const Finding& finding,
                  const Incident& incident,
                  std::int64_t now_us) {
   if (finding.cause != effects.cause || finding.severity == diagnosis::Severity::info ||
+      (finding.cause == CauseCode::unknown && !finding.is_exit_reason) ||
       (effects.stalls && finding.worst_us != 0 && finding.worst_us < disruptive_stall_us)) {
     return false;
   }

@@ -476,4 +476,39 @@ TEST_CASE("an error that a member only relays is not its own") {
         "unknown b;");
 }
 
+TEST_CASE("a stated reason for an exit is used, and only a kill suggests an OOM kill") {
+  const std::string failed =
+      logged(9, "consul.service: Main process exited, code=exited, status=1");
+  for (const std::string& log :
+       {logged(9, "C | etcdmain: open ca.pem: permission denied") + failed,
+        logged(9, R"({"level":"fatal","msg":"failed","error":"open ca.pem: permission denied"})"),
+        logged(9, "[ERROR] agent: startup: error=\"open ca.pem: permission denied\"") + failed,
+        logged(9, "n1 error: cannot run node detail=\"open ca.pem: permission denied\""),
+        logged(9, "graftd node: open ca.pem: permission denied") + failed,
+        std::string("==> Error loading configuration: open ca.pem: permission denied"),
+        std::string("panic: open ca.pem: permission denied")}) {
+    CAPTURE(log);
+    const Analysis analysis = analyze_logs({{"x", log}});
+    CHECK(analysis.found.findings.size() == 1);
+    for (const viz::diagnosis::Finding& finding : analysis.found.findings) {
+      CHECK(finding.explanation.ends_with("open ca.pem: permission denied."));
+      CHECK(finding.advice.find("OOM") == std::string::npos);
+    }
+    for (const viz::timeline::Incident& incident : analysis.timeline.incidents) {
+      CHECK(incident.cause != viz::diagnosis::CauseCode::process_stopped);
+    }
+  }
+  CHECK(first_finding_in(failed).advice.find("OOM") == std::string::npos);
+  CHECK(first_finding_in("panic: runtime error: nil map").advice.find("OOM") == std::string::npos);
+  CHECK(first_finding_in(logged(9, "[ERROR] agent: unrelated") +
+                         logged(9, "consul.service: Main process exited, code=killed, status=9"))
+            .advice.find("OOM") != std::string::npos);
+}
+
+TEST_CASE("an exit with a stated reason explains the connections that its peers lose") {
+  CHECK(causes_in({started_member("a1", logged(100, 140, probe_error("b2", "connection refused"))),
+                   started_member("b2", logged(99, "C | wal: permission denied"))}) ==
+        "unknown b2;");
+}
+
 }  // namespace graftd::test
