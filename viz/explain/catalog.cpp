@@ -290,8 +290,12 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
     {"became active|pipelining replication|connected to peer|peer is reachable again",
      Signal::peer_connected,
      Scope::any_level},
-    {"added member|added peer|member added", Signal::peer_added, Scope::any_level},
-    {"removed member|removed peer|member removed", Signal::peer_removed, Scope::any_level},
+    {"added member|added peer|member added|command:addvoter|command:addnonvoter",
+     Signal::peer_added,
+     Scope::any_level},
+    {"removed member|removed peer|member removed|command:removeserver",
+     Signal::peer_removed,
+     Scope::any_level},
 
     // Warnings of normal starts, shutdowns, elections and client disconnects.
     {"tcp streaming connection|failed to find remote peer|failed to find member|"
@@ -437,6 +441,11 @@ constexpr auto known_problems = std::to_array<Problem>({
      Severity::warning,
      Culprit::peer,
      "{1} rejected messages from {0}, which is not a member of the cluster."},
+    {Signal::added_back,
+     CauseCode::member_removed,
+     Severity::warning,
+     Culprit::peer,
+     "{0} was not a member of the cluster for a time, and was added later."},
     {Signal::cannot_listen,
      CauseCode::wrong_address,
      Severity::critical,
@@ -758,6 +767,10 @@ constexpr auto specific_guidance = std::to_array<SignalGuidance>({
     {Signal::fatal_error,
      {"The member is down, and a restart is likely to fail in the same way.",
       "Correct what the error names, and start the member again."}},
+    {Signal::added_back,
+     {"The cluster tolerated fewer failures until the member had caught up.",
+      "Keep its data. If nobody removed it, check why it was unreachable: autopilot removes failed "
+      "servers."}},
     {Signal::gossip_key_mismatch,
      {"Agents with different keys cannot join each other.",
       "Compare the `encrypt` setting and the keyring files of both agents."}},

@@ -43,6 +43,7 @@ enum class Signal : std::uint8_t {
   inbound_tls,  // The line does not say whether a peer or a client connected.
   self_removed,
   removed_peer,
+  added_back,
   cannot_listen,
   address_mismatch,
   no_advertise_address,

@@ -188,6 +188,8 @@ bool has_enough_evidence(const Finding& finding, const Burst& lead, bool is_exce
       return is_excerpt || finding.count >= 3;
     case Signal::uncataloged:
       return lead.level >= LineLevel::error && finding.count >= 5 && lasts(60);
+    case Signal::added_back:  // A joining server may ask for a vote just before it is added.
+      return is_excerpt || lead.peer == lead.writer || finding.count >= 3;
     case Signal::removed_peer:
     case Signal::misdirected:
     case Signal::peer_refused:

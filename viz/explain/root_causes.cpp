@@ -605,6 +605,21 @@ bool is_own_disconnect(const Burst& burst, const BurstIndex& index) {
                    burst.writer);
 }
 
+// Marks a removal as over if the member's latest membership change since then is an addition.
+void resolve_removal(Burst& burst, const BurstIndex& index) {
+  if (!is_one_of(burst.signal, {Signal::self_removed, Signal::removed_peer})) {
+    return;
+  }
+  const std::string member = burst.signal == Signal::self_removed ? burst.writer : burst.peer;
+  const auto added =
+      index.find({Signal::peer_added}, {burst.to_us - secs(1), end_of_time}, {}, member);
+  if (added && !member.empty() &&
+      !index.has({Signal::peer_removed}, {added->to_us, end_of_time}, {}, member)) {
+    burst.signal = Signal::added_back;
+    burst.peer = member;
+  }
+}
+
 // Applies `rule` to each problem. Every call sees the bursts as they were before the pass.
 void run_pass(std::vector<Burst>& bursts, void (*rule)(Burst&, const BurstIndex&)) {
   const std::vector<Burst> before = bursts;
@@ -633,7 +648,7 @@ std::vector<Burst> isolate_root_causes(std::vector<Burst> bursts) {
   for (const Burst& burst : bursts) {
     if (problem_of(burst.signal) != nullptr && !is_own_disconnect(burst, index) &&
         std::ranges::none_of(roots, [&](const RootCause& root) { return explains(root, burst); })) {
-      problems.push_back(burst);
+      resolve_removal(problems.emplace_back(burst), index);
     }
   }
   return problems;

@@ -511,4 +511,19 @@ TEST_CASE("an exit with a stated reason explains the connections that its peers 
         "unknown b2;");
 }
 
+TEST_CASE("a removed server that was added back keeps its data") {
+  const std::string rejected = logged(
+      0, 10, "[WARN] raft: rejecting vote request since node is not in configuration: from=h:1");
+  const auto change = [](int at_s, const std::string& command) {
+    return logged(at_s,
+                  "[INFO] raft: updating configuration: command=" + command +
+                      " server-id=s1 server-addr=h:1");
+  };
+  const std::string added = rejected + change(11, "AddNonvoter");
+  CHECK(first_finding_in(added).explanation.ends_with("was added later."));
+  CHECK(first_finding_in(added).advice.find("aside") == std::string::npos);
+  CHECK(first_finding_in(added + change(20, "RemoveServer")).advice.find("aside") !=
+        std::string::npos);
+}
+
 }  // namespace graftd::test
