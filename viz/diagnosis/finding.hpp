@@ -41,7 +41,7 @@ enum class CauseCode : std::uint8_t {
   lossy_link,
   slow_requests,
   clock_skew,
-  replication_lag,  // This code and the next two come only from a running cluster's metrics.
+  replication_lag,  // The next two codes come only from a running cluster's metrics.
   leader_churn,
   version_skew,
   process_stopped,   // A process ended without a clean shutdown, for an unknown reason.

@@ -18,7 +18,8 @@ namespace {
 std::int64_t burst_gap_us(Signal signal) {
   const bool is_event = problem_of(signal) == nullptr || signal == Signal::empty_start ||
                         signal == Signal::sealed_start || signal == Signal::sealed;
-  return (is_event ? 1 : 8) * logformat::us_per_s;
+  // hashicorp/raft logs the progress of a restore every 10 s.
+  return (is_event ? 1 : signal == Signal::slow_restore ? 15 : 8) * logformat::us_per_s;
 }
 
 // Replaces the words that contain a digit or a path, so that similar messages compare equal.

@@ -237,6 +237,14 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
      "serving /health false",
      Signal::request_timeout},
     {"election timeout reached", Signal::no_leader},
+    {"snapshot restore progress|snapshot network transfer progress|restored from snapshot|"
+     "msg:applied snapshot|finished applying incoming snapshot|kvstore restored|node restored in ",
+     Signal::slow_restore,
+     Scope::any_level},
+    {"starting restore from snapshot|msg:applying snapshot|applying snapshot at index|"
+     "recovered v2 store from snapshot|initiating node restore",
+     Signal::restore_started,
+     Scope::any_level},
 
     // Exits.
     {"received signal; shutting down| signal, shutting down|shutdown triggered|"
@@ -543,6 +551,11 @@ constexpr auto known_problems = std::to_array<Problem>({
      Severity::warning,
      Culprit::outlier,
      "The clock of {0} differed from that of another member."},
+    {Signal::slow_restore,
+     CauseCode::replication_lag,
+     Severity::warning,
+     Culprit::writer,
+     "{0} took long to restore a snapshot."},
     {Signal::crashed,
      CauseCode::process_stopped,
      Severity::critical,
@@ -771,6 +784,10 @@ constexpr auto specific_guidance = std::to_array<SignalGuidance>({
      {"The cluster tolerated fewer failures until the member had caught up.",
       "Keep its data. If nobody removed it, check why it was unreachable: autopilot removes failed "
       "servers."}},
+    {Signal::slow_restore,
+     {"The member serves no current data until the restore ends, and a restart begins it again.",
+      "Allow that much time in startup probes and rolling restarts. Find out what makes the state "
+      "large, and check the member's disk and memory."}},
     {Signal::gossip_key_mismatch,
      {"Agents with different keys cannot join each other.",
       "Compare the `encrypt` setting and the keyring files of both agents."}},

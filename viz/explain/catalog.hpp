@@ -63,6 +63,7 @@ enum class Signal : std::uint8_t {
   late_heartbeat,
   overloaded,
   clock_drift,
+  slow_restore,  // The progress or the end of a snapshot restore, which may turn out to be short.
   crashed,
   error_exit,  // The line has only the exit code.
   killed,
@@ -92,6 +93,7 @@ enum class Signal : std::uint8_t {
   campaigning,
   campaigning_on_network,  // The line shows that the own address is not a loopback address.
   alarm_cleared,
+  restore_started,
   stream_replaced,  // A peer reopened a stream that the writer still considered open.
   peer_connected,
   peer_added,

@@ -90,8 +90,9 @@ std::vector<diagnosis::Episode> join_into_episodes(const std::vector<Burst>& bur
   std::set<std::pair<std::int64_t, std::int64_t>> periods;
   for (const Burst& burst : bursts) {
     if (burst.from_us != 0) {
-      periods.emplace(burst.from_us - (burst.signal == Signal::clock_drift ? 0 : burst.worst_us),
-                      burst.to_us);
+      const bool is_delay =
+          burst.signal != Signal::clock_drift && burst.signal != Signal::slow_restore;
+      periods.emplace(burst.from_us - (is_delay ? burst.worst_us : 0), burst.to_us);
     }
   }
   std::vector<diagnosis::Episode> episodes;

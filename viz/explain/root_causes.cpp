@@ -45,7 +45,8 @@ bool is_one_of(Signal signal, Signals signals) {
 }
 
 Episode around(const Burst& burst, std::int64_t margin_us) {
-  return {burst.from_us - burst.worst_us - margin_us, burst.to_us + margin_us};
+  const std::int64_t delay_us = burst.signal == Signal::slow_restore ? 0 : burst.worst_us;
+  return {burst.from_us - delay_us - margin_us, burst.to_us + margin_us};
 }
 
 bool overlaps(const Burst& burst, Episode period) {
@@ -188,7 +189,10 @@ bool listens_elsewhere(const Burst& refusal, const BurstIndex& index) {
   return (follows_quietly ||
           index.has({Signal::running}, {start->to_us + secs(10), refusal.to_us}, refusal.peer)) &&
          !index.has(exit_signals, {start->to_us, refusal.to_us}, refusal.peer) &&
-         !index.has({Signal::sealed_start}, {start->to_us, refusal.to_us}, refusal.peer);
+         !index.has({Signal::sealed_start}, {start->to_us, refusal.to_us}, refusal.peer) &&
+         !index.has({Signal::slow_restore},
+                    {refusal.to_us - aftermath_us, refusal.to_us + aftermath_us},
+                    refusal.peer);
 }
 
 // Docker and Kubernetes remove the name of a stopped container. Returns true if the peer exited or
@@ -345,6 +349,20 @@ Signal signal_in_context(const Burst& burst, const BurstIndex& index) {
   }
 }
 
+// Returns the length of the last restore that `restore` reports, or of its part in the log.
+std::int64_t restore_duration_us(const Burst& restore, const BurstIndex& index) {
+  const auto previous =
+      index.find({Signal::slow_restore}, {0, restore.from_us - 1}, restore.writer);
+  const Episode period{previous ? previous->to_us + 1 : 1, restore.to_us};
+  if (const auto start = index.find({Signal::restore_started}, period, restore.writer)) {
+    return restore.to_us - start->to_us;
+  }
+  return restore.sample.find(" progress") == std::string::npos
+             ? 0
+             : std::min(restore.to_us - restore.from_us,
+                        secs(10) * static_cast<std::int64_t>(restore.count));
+}
+
 void resolve_ambiguity(Burst& burst, const BurstIndex& index) {
   const auto pause =
       burst.signal == Signal::peer_silent ? find_peer_pause(burst, index) : std::nullopt;
@@ -353,6 +371,10 @@ void resolve_ambiguity(Burst& burst, const BurstIndex& index) {
     burst.writer = std::exchange(burst.peer, {});
     burst.from_us = burst.to_us = pause->to_us;
     burst.worst_us = pause->to_us - pause->from_us;
+  } else if (burst.signal == Signal::slow_restore) {
+    burst.worst_us = restore_duration_us(burst, index);
+    burst.from_us = burst.to_us - burst.worst_us;
+    burst.signal = burst.worst_us < secs(30) ? Signal::routine : burst.signal;
   } else {
     burst.signal = signal_in_context(burst, index);
   }

@@ -526,4 +526,26 @@ TEST_CASE("a removed server that was added back keeps its data") {
         std::string::npos);
 }
 
+TEST_CASE("a long snapshot restore is reported, and many short ones are not") {
+  const auto restore = [](int from_s, int to_s) {
+    return logged(from_s, "[INFO] raft: starting restore from snapshot: id=1") +
+           logged(to_s, "[INFO] raft: snapshot restore progress: id=1") +
+           logged(to_s, "[INFO] raft: restored from snapshot: id=1");
+  };
+  CHECK(first_finding_in(restore(0, 50)).explanation ==
+        "x took long to restore a snapshot (up to 50 s).");
+  CHECK(causes_in({{"x", logged(0, 60, "[INFO] raft: snapshot restore progress: id=1")}}) ==
+        "replication-lag x;");
+  CHECK(causes_in({{"x",
+                    logged(0, R"({"level":"info","msg":"applying snapshot"})") +
+                        logged(45, R"({"level":"info","msg":"applied snapshot"})")}}) ==
+        "replication-lag x;");
+  std::string restarts;
+  for (int at_s = 0; at_s < 100; at_s += 5) {
+    restarts += restore(at_s, at_s + 1);
+  }
+  CHECK(causes_in({{"x", restarts + logged(900, "[INFO] raft: snapshot restore progress: id=2")}})
+            .empty());
+}
+
 }  // namespace graftd::test
