@@ -44,6 +44,8 @@ std::string_view name_of(CauseCode cause) {
       return "lossy-link";
     case CauseCode::slow_requests:
       return "slow-requests";
+    case CauseCode::expensive_client:
+      return "expensive-client";
     case CauseCode::clock_skew:
       return "clock-skew";
     case CauseCode::replication_lag:

@@ -40,6 +40,7 @@ enum class CauseCode : std::uint8_t {
   network_partition,  // Requires evidence that both sides were running.
   lossy_link,
   slow_requests,
+  expensive_client,
   clock_skew,
   replication_lag,  // The next two codes come only from a running cluster's metrics.
   leader_churn,

@@ -62,6 +62,7 @@ enum class Signal : std::uint8_t {
   slow_request,
   late_heartbeat,
   overloaded,
+  client_limit,
   clock_drift,
   slow_restore,  // The progress or the end of a snapshot restore, which may turn out to be short.
   crashed,

@@ -222,7 +222,7 @@ std::string_view find_named_peer(logformat::Line& line) {
 
 std::int64_t find_reported_duration_us(logformat::Line& line) {
   for (const std::string_view name :
-       {"took", "exceeded-duration", "clock-drift", "slowest", "duration", "ahead"}) {
+       {"took", "time spent", "exceeded-duration", "clock-drift", "slowest", "duration", "ahead"}) {
     if (const auto us = logformat::parse_duration_us(line.fields[name])) {
       return std::max<std::int64_t>(*us, 0);
     }
@@ -260,8 +260,14 @@ Signal refine_by_values(const Classification& match, logformat::Line& line) {
   constexpr std::uint64_t many_bytes = 1'000'000;
   if (match.signal == Signal::slow_request &&
       (number_after(line.text, "range_response_count:") >= many_keys ||
-       number_after(line.text, " size:") >= many_bytes)) {
+       number_after(line.text, " size:") >= many_bytes ||
+       number_after(line.fields["response size"], "") >= many_bytes ||
+       number_after(line.fields["response_bytes"], "") >= many_bytes)) {
     return Signal::expensive_request;
+  }
+  // etcd logs this line in addition to the others about a slow or failed request.
+  if (match.signal == Signal::slow_request && line.message == "request stats") {
+    return Signal::routine;
   }
   // etcd counts the delay of a probe as clock drift. The logged round-trip time is a moving average
   // in which the latest probe has a weight of one eighth.
@@ -270,6 +276,30 @@ Signal refine_by_values(const Classification& match, logformat::Line& line) {
     return Signal::uncataloged;
   }
   return match.signal;
+}
+
+// Describes the client, the key and the longest stage of a slow request, as far as `line` has them.
+std::string describe_request(logformat::Line& line) {
+  logformat::Fields& fields = line.fields;
+  const std::string_view key =
+      fields.has("key") ? fields["key"] : word_after(line.text, "key:\\\"");
+  const std::string_view user = fields["user"];
+  const std::string_view client = fields[fields.has("remote") ? "remote" : "client"];
+  std::string text;
+  if (!client.empty()) {
+    text = fmt::format(" came from {}{}{}", user, user.empty() ? "" : " at ", client);
+  }
+  if (!key.empty()) {
+    text += fmt::format("{} was for {}", text.empty() ? "" : " and", key);
+  }
+  text = text.empty() ? text : "The slowest" + text + ".";
+  const char* stage =
+      std::ranges::max({"queue", "disk", "quorum", "apply", "send"}, {}, [&](const char* name) {
+        return logformat::parse_duration_us(fields[name]);
+      });
+  return fields.has(stage)
+             ? fmt::format("{}{}Its longest stage was {}.", text, text.empty() ? "" : " ", stage)
+             : text;
 }
 
 }  // namespace
@@ -315,8 +345,12 @@ std::optional<Classification> classify_line(logformat::Line& line) {
 }
 
 std::string describe_details(Signal signal, logformat::Line& line) {
+  if (signal == Signal::slow_request || signal == Signal::expensive_request) {
+    return describe_request(line);
+  }
   // An uncataloged error can turn out to be the reason for an exit.
-  if (signal != Signal::fatal_error && signal != Signal::crashed && signal != Signal::uncataloged) {
+  if (signal != Signal::fatal_error && signal != Signal::crashed && signal != Signal::uncataloged &&
+      signal != Signal::client_limit) {
     return {};
   }
   const std::string_view error = line.fields[line.fields.has("error") ? "error" : "detail"];

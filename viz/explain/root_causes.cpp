@@ -566,7 +566,7 @@ bool explains(const RootCause& root, const Burst& symptom) {
       std::min(problem_of(cause.signal)->cause,
                root.stops_member ? CauseCode::process_stopped : CauseCode::planned);
   if (code == CauseCode::client_certificate || code == CauseCode::clock_skew ||
-      code == CauseCode::quota_exceeded) {
+      code == CauseCode::quota_exceeded || code == CauseCode::expensive_client) {
     return false;
   }
   const bool same_writer = cause.writer == symptom.writer;

@@ -245,6 +245,8 @@ const char* describe_problem(diagnosis::CauseCode cause) {
       return "a lossy network link";
     case Code::slow_requests:
       return "slow requests";
+    case Code::expensive_client:
+      return "an expensive client";
     case Code::clock_skew:
       return "clock skew";
     case Code::replication_lag:

@@ -548,4 +548,26 @@ TEST_CASE("a long snapshot restore is reported, and many short ones are not") {
             .empty());
 }
 
+TEST_CASE("a slow request is reported with its client and its key") {
+  const auto stats = [](const std::string& size) {
+    return R"({"level":"warn","msg":"request stats","time spent":"2s","remote":"10.0.0.7:5",)"
+           R"("request content":"key:\"/big/\" range_end:\"/big0\" ","response size":)" +
+           size + "}";
+  };
+  CHECK(causes_in({{"x", stats("20")}}).empty());
+  CHECK(first_finding_in(stats("30000000")).explanation ==
+        "Requests with large results were slow on x (up to 2.0 s). The slowest came from "
+        "10.0.0.7:5 and was for /big/.");
+  CHECK(first_finding_in(logged(0,
+                                "n1 warning: slow request method=Put key=/a user=alice "
+                                "client=10.0.0.7 took=2.3s queue=10ms disk=1.9s apply=389ms"))
+            .explanation ==
+        "Requests were slow on n1 (up to 2.3 s). The slowest came from alice at 10.0.0.7 and was "
+        "for /a. Its longest stage was disk.");
+  const std::string limit =
+      logged(0, "n1 warning: client limit reached detail=\"the largest consumer, h, was refused\"");
+  CHECK(causes_in({{"x", limit}}) == "expensive-client n1;");
+  CHECK(first_finding_in(limit).explanation.ends_with("largest consumer, h, was refused."));
+}
+
 }  // namespace graftd::test
