@@ -38,6 +38,7 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
     {"disk is full", Signal::no_disk_space},
     {"disk space is low; rejecting", Signal::low_disk_space},
     {"alarm disarmed|alarm cleared & nospace", Signal::alarm_cleared, Scope::any_level},
+    {"nospace alarm raised; & until it is disarmed", Signal::over_quota},
     {"nospace alarm raised;", Signal::over_graftd_quota},
     {"alarm disarmed|/health excluded alarm", Signal::routine},
     {"database space exceeded|exceeded backend quota|etcdserver: no space", Signal::over_quota},
@@ -699,8 +700,8 @@ constexpr auto known_guidance = std::to_array<CauseGuidance>({
       "Free space or enlarge the volume (`df -h`, `df -i`). Do not delete Raft log files."}},
     {CauseCode::quota_exceeded,
      {"The cluster rejects writes that add data until the NOSPACE alarm is cleared.",
-      "Compact the history and run `etcdctl defrag`, or raise the quota. Then run `etcdctl alarm "
-      "disarm`."}},
+      "Compact if history fills the database, delete keys if live data does, or raise the quota. "
+      "etcd also needs `etcdctl defrag`. Then run `etcdctl alarm disarm`."}},
     {CauseCode::out_of_memory,
      {"The member is down until it restarts, and the same load can stop it again.",
       "Raise the memory limit, and look for large range requests, many watches or a grown "

@@ -570,4 +570,9 @@ TEST_CASE("a slow request is reported with its client and its key") {
   CHECK(first_finding_in(limit).explanation.ends_with("largest consumer, h, was refused."));
 }
 
+TEST_CASE("an alarm that must be disarmed is not said to clear by itself") {
+  CHECK(first_finding_in("[ERROR] NOSPACE alarm raised; puts are rejected until it is disarmed")
+            .advice.ends_with("`etcdctl alarm disarm`."));
+}
+
 }  // namespace graftd::test
