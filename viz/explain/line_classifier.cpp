@@ -23,6 +23,8 @@ constexpr std::string_view member_services =
     "task:nomad,|task:vault,|task:bao,|task:graftd,|etcd.service|etcd-member.service|etcd@|"
     "k3s.service|rke2-server.service|consul.service|nomad.service|vault.service|bao.service|"
     "graftd.service";
+// The level of a warning or error in a line whose prefix could not be removed.
+constexpr std::string_view level_markers = "level:warn|level:error|level:fatal|[warn|[err";
 // What precedes an error that another process returned.
 constexpr std::string_view relay_markers =
     "rpc error: |rpc error making call|forwarded rpc|forward request|failed to forward|"
@@ -311,6 +313,9 @@ std::optional<Classification> classify_line(logformat::Line& line) {
   }
   const std::string text = normalize_line(line.text);
   match.row = find_catalog_row(text, match.level);
+  if (match.level == LineLevel::none && matches_pattern(text, level_markers)) {
+    match.level = LineLevel::warning;
+  }
   if (match.row == nullptr && match.level < LineLevel::warning) {
     return std::nullopt;
   }

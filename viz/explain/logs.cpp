@@ -91,6 +91,11 @@ void LogAnalyzer::close_file() {
     stats_.corrupt_files.push_back(file_.name);
   }
   splitter_.reset();
+  // If only one source is named in a file, the lines without a source belong to it too.
+  if (file_.sources.size() == 2 && file_.sources.contains("")) {
+    const MemberKey named = member_log_for(*file_.sources.rbegin()).segment();
+    context_.names.merge(named, member_log_for("").segment());
+  }
   for (auto& [source, member_log] : file_.member_logs) {
     member_log.flush();
   }
@@ -199,12 +204,17 @@ bool LogAnalyzer::collect_signals(MemberKey self) {
     self = log->second.segment();
   }
   file_.last_us = line_.time ? line_.time->us : file_.last_us;
-  return collector_.add(line_,
-                        {.writer = source.empty() ? std::string_view(file_.title) : source,
-                         .writer_key = self,
-                         .at_us = file_.last_us,
-                         .location_prefix = file_.location_prefix,
-                         .number = file_.lines});
+  const bool is_known =
+      collector_.add(line_,
+                     {.writer = source.empty() ? std::string_view(file_.title) : source,
+                      .writer_key = self,
+                      .at_us = file_.last_us,
+                      .location_prefix = file_.location_prefix,
+                      .number = file_.lines});
+  if (is_known && file_.sources.size() <= 2) {
+    file_.sources.emplace(source);
+  }
+  return is_known;
 }
 
 // Runs the parser for the format of line_, updates the statistics, and passes the records to the

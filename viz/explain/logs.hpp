@@ -190,6 +190,7 @@ class LogAnalyzer {
     std::string location_prefix;
     std::int64_t last_us = 0;  // The time of the latest line, for lines without a timestamp.
     std::map<std::string, MemberLog, std::less<>> member_logs;  // By Line::source.
+    std::set<std::string> sources{};  // Up to three sources of known messages.
   };
 
   void close_file();

@@ -23,6 +23,15 @@ std::string_view trim_line(std::string_view text) {
   return text.substr(0, text.find_last_not_of("\r\n") + 1);
 }
 
+// Removes the Markdown around a line that was copied from an issue or a chat.
+std::string_view strip_markdown(std::string_view text) {
+  text = trim_line(text);
+  text.remove_prefix(text.starts_with("- ") ? 2 : 0);
+  const std::string_view marks = text.substr(0, text.find_first_not_of("`*> "));
+  text.remove_prefix(marks.size());
+  return marks.empty() ? text : text.substr(0, text.find_last_not_of("`*") + 1);
+}
+
 // Removes ANSI escape sequences (ESC [ ... m), which can occur anywhere in a line.
 std::string strip_ansi_colors(std::string_view text) {
   std::string out;
@@ -75,18 +84,20 @@ bool is_syslog_tag(std::string_view word) {
 }
 
 // Parses "HOST PROGRAM[PID]: TEXT", which follows the timestamp in journalctl's output and in
-// syslog files. Returns false, and leaves `host` and `remainder` unchanged, if the text does not
-// match.
+// syslog files. If there is a PID, the host may be missing or redacted, and `host` then stays as it
+// is. Returns false, and leaves `host` and `remainder` unchanged, if the text does not match.
 bool parse_syslog_header(std::string_view text,
                          std::string_view& host,
                          std::string_view& remainder) {
+  text = trim_line(text);
   const std::string_view first = consume_word(text);
-  const std::string_view second = consume_word(text);
+  const std::string_view tag = first.ends_with("]:") ? first : consume_word(text);
   // Go's "fatal error: " has the same shape.
-  if (!is_name(first) || !is_syslog_tag(second) || first == "fatal") {
+  const bool has_host = is_name(first) && first != "fatal";
+  if (!is_syslog_tag(tag) || (!has_host && !tag.ends_with("]:"))) {
     return false;
   }
-  host = first;
+  host = has_host ? first : host;
   remainder = text;
   return true;
 }
@@ -110,7 +121,7 @@ std::string_view parse_source_name(std::string_view prefix) {
     }
     word = word.substr(word.rfind('/') + 1);
     word = word.ends_with(".log") ? word.substr(0, word.size() - 4) : word;
-    if (word.find_first_not_of("0123456789") != npos) {
+    if (is_name(word) && word.find_first_not_of("0123456789") != npos) {
       return word;
     }
   }
@@ -246,10 +257,15 @@ bool LineParser::unwrap_prefix(Envelope& envelope) const {
   if (pos == npos || prefix.find_first_of("\"={}") != npos || prefix.find("x509: ") != npos) {
     return false;
   }
-  if (const std::string_view source = parse_source_name(prefix); !source.empty()) {
+  envelope.text = envelope.text.substr(pos);
+  // Go's standard logger, which rqlite uses, puts a component in brackets before its timestamp. Old
+  // versions of Consul have the same timestamp, but a level after it.
+  const bool is_component = prefix.starts_with('[') && prefix.ends_with("] ") &&
+                            envelope.text.find('/') == 4 &&
+                            envelope.text.find(" [") > std::size("2026/01/02 03:04:05.000000");
+  if (const std::string_view source = parse_source_name(prefix); !source.empty() && !is_component) {
     envelope.source = source;
   }
-  envelope.text = envelope.text.substr(pos);
   return true;
 }
 
@@ -288,7 +304,7 @@ LineParser::Outcome LineParser::parse(std::string_view text, Line& line, std::st
   line.source = line.level = line.module = line.caller = line.message = {};
   line.format = Format::bare;
   Envelope envelope;
-  envelope.text = text.find('\x1b') == npos ? text : store(strip_ansi_colors(text));
+  envelope.text = strip_markdown(text.find('\x1b') == npos ? text : store(strip_ansi_colors(text)));
   for (int layer = 0; layer < layers_max; ++layer) {
     envelope.text = trim_line(envelope.text);
     line.text = envelope.text;

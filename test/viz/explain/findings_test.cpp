@@ -575,4 +575,33 @@ TEST_CASE("an alarm that must be disarmed is not said to clear by itself") {
             .advice.ends_with("`etcdctl alarm disarm`."));
 }
 
+TEST_CASE("Markdown, logger names and redacted host names do not become members") {
+  const std::string slow = R"({"level":"warn","ts":"2026-05-06T07:00:00Z","msg":"slow fdatasync"})";
+  for (const char* quote : {"`", "```", "> ", "> `", "- ", "* ", "**"}) {
+    CAPTURE(quote);
+    CHECK(causes_in({{"x", quote + ("May 06 07:00:00 h k3s[8]: " + slow) + "`"}}) ==
+          "slow-disk h;");
+  }
+  for (const char* host : {"", " ", "<redacted> ", "*** "}) {
+    CAPTURE(host);
+    CHECK(causes_in({{"x", fmt::format("May 06 07:00:00 {}k3s[8]: {}", host, slow)}}) ==
+          "slow-disk x;");
+  }
+  CHECK(causes_in({{"x", "[store] 2026/05/06 07:00:00 no space left on device"}}) ==
+        "disk-full x;");
+}
+
+TEST_CASE("the lines of one host are one member, although only some name the host") {
+  const std::string error = "[ERROR] raft: failed to commit logs: no space left on device";
+  CHECK(causes_in({{"x", logged(0, error) + "h | " + logged(1, error)}}) == "disk-full h;");
+  CHECK(causes_in({{"x", "Build Date: '2026-01-02 03:04:05 +0000 UTC'\n" + logged(0, error)}}) ==
+        "disk-full x;");
+}
+
+TEST_CASE("a warning is listed even if its prefix is unknown") {
+  for (const char* line : {"<4>odd=1 level=warning msg=odd", "10:00 odd=1 [ERROR] odd"}) {
+    CHECK(analyze_logs({{"x", logged(0, "[INFO] up") + line}}).found.other_warnings.size() == 1);
+  }
+}
+
 }  // namespace graftd::test
