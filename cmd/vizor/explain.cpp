@@ -7,6 +7,7 @@
 #include "viz/explain/findings.hpp"
 #include "viz/explain/logs.hpp"
 #include "viz/explain/summary.hpp"
+#include "viz/timeline/format.hpp"
 #include "viz/timeline/timeline.hpp"
 
 #include <fmt/core.h>
@@ -16,6 +17,8 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <map>
+#include <set>
 #include <stdexcept>
 #include <system_error>
 
@@ -223,6 +226,55 @@ void print_other_warnings(const viz::explain::LogFindings& found, std::ostream& 
   }
 }
 
+// Returns the incidents to list, oldest first. If there are many, prints their numbers by kind and
+// cause, and returns only the first and the last of each.
+std::vector<const viz::timeline::Incident*> summarize_incidents(
+    const viz::timeline::Timeline& timeline, std::ostream& out) {
+  constexpr std::size_t listed_max = 30;
+  using Incidents = std::vector<const viz::timeline::Incident*>;
+  Incidents listed;
+  std::map<std::string, std::map<std::string_view, Incidents>> kinds;
+  for (auto incident = timeline.incidents.rbegin(); incident != timeline.incidents.rend();
+       ++incident) {
+    listed.push_back(&*incident);
+    kinds[incident->kind][incident->cause ? name_of(*incident->cause) : "no diagnosis"].push_back(
+        &*incident);
+  }
+  if (listed.size() <= listed_max) {
+    return listed;
+  }
+  out << listed.size() + timeline.omitted << " incidents, by kind and cause:\n";
+  std::map<std::string, std::uint64_t> omitted = timeline.omitted_by_kind;
+  for (const auto& [kind, count] : omitted) {
+    kinds.try_emplace(kind);
+  }
+  std::set<const viz::timeline::Incident*> examples;
+  for (const auto& [kind, causes] : kinds) {
+    std::uint64_t total = omitted[kind];
+    std::string counts;
+    std::set<std::string> members;
+    for (const auto& [cause, incidents] : causes) {
+      total += incidents.size();
+      counts += fmt::format(", {} ({})", cause, incidents.size());
+      examples.insert({incidents.front(), incidents.back()});
+      for (const viz::timeline::Incident* incident : incidents) {
+        members.insert(incident->members.begin(), incident->members.end());
+      }
+    }
+    counts += omitted[kind] == 0 ? "" : fmt::format(", not examined ({})", omitted[kind]);
+    const std::string names = viz::timeline::format_list({members.begin(), members.end()});
+    out << fmt::format("{:>6} x {}{}{}:{}\n",
+                       total,
+                       kind,
+                       names.empty() ? "" : " of ",
+                       escape_controls(names),
+                       counts.substr(1));
+  }
+  out << "\nThe first and the last of each follow. Use -o json or a shorter time range for more.\n";
+  std::erase_if(listed, [&](const auto* incident) { return !examples.contains(incident); });
+  return listed;
+}
+
 // Prints the report as text: the findings, the incidents from oldest to newest, and other warnings.
 void print_text(const viz::timeline::Timeline& timeline,
                 const viz::explain::LogAnalyzer& analyzer,
@@ -236,8 +288,7 @@ void print_text(const viz::timeline::Timeline& timeline,
   }
   std::string date;
   bool has_incidents = false;
-  for (auto incident = timeline.incidents.rbegin(); incident != timeline.incidents.rend();
-       ++incident) {
+  for (const viz::timeline::Incident* incident : summarize_incidents(timeline, out)) {
     has_incidents = has_incidents || !is_bootstrap(*incident);
     if (spans_days && date != format_date(incident->from.from_us)) {
       out << (date.empty() ? "" : "\n");
@@ -270,7 +321,7 @@ int explain_logs(const std::vector<std::string>& files, bool json, std::ostream&
   analyzer.finish();
   const viz::timeline::Timeline timeline = viz::explain::build_timeline(analyzer);
   if (timeline.omitted > 0) {
-    std::cerr << "graftd vizor explain: showing the newest " << timeline.incidents.size()
+    std::cerr << "graftd vizor explain: examined the newest " << timeline.incidents.size()
               << " incidents; the logs have " << timeline.omitted
               << " older ones; pass a shorter time range to see them\n";
   }

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -196,6 +197,7 @@ struct Timeline {
   std::vector<Incident> incidents;             // Newest first.
   std::vector<HealthyPeriod> healthy_periods;  // Newest first.
   std::uint64_t omitted = 0;                   // The number of older incidents dropped.
+  std::map<std::string, std::uint64_t> omitted_by_kind;  // The same for each Incident::kind.
 };
 
 // Serializes `timeline` as the JSON of `GET /api/story`. Times are microseconds since the Unix

@@ -109,7 +109,7 @@ struct Builder::Impl {
   std::map<std::string, std::int64_t> suspected;
   std::int64_t latest_us = 0;
   std::uint64_t version = 0;
-  std::uint64_t omitted = 0;
+  std::map<std::string, std::uint64_t> omitted_by_kind;
 };
 
 // ---- Adding observations ----
@@ -222,8 +222,8 @@ void Builder::Impl::flush_ordered(bool all) {
     }
   }
   while (finalized.size() > limits.incidents) {
+    ++omitted_by_kind[finalized.front().kind];
     finalized.pop_front();
-    ++omitted;
   }
 }
 
@@ -323,10 +323,12 @@ Timeline Builder::Impl::build(bool live,
   std::stable_sort(timeline.incidents.begin(), timeline.incidents.end(), [](auto& a, auto& b) {
     return a.from.from_us > b.from.from_us;
   });
-  timeline.omitted = omitted;
-  if (timeline.incidents.size() > limits.incidents) {
-    timeline.omitted += timeline.incidents.size() - limits.incidents;
-    timeline.incidents.resize(limits.incidents);
+  timeline.omitted_by_kind = omitted_by_kind;
+  for (; timeline.incidents.size() > limits.incidents; timeline.incidents.pop_back()) {
+    ++timeline.omitted_by_kind[timeline.incidents.back().kind];
+  }
+  for (const auto& [kind, count] : timeline.omitted_by_kind) {
+    timeline.omitted += count;
   }
   for (const MemberInfo& member : provisional.cluster().members()) {
     timeline.members.push_back(member.name);

@@ -6,6 +6,7 @@
 #include "test/store/scratch.hpp"
 
 #include <doctest/doctest.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <fstream>
@@ -123,6 +124,21 @@ TEST_CASE("explain analyzes the other files when one file is missing") {
                          {scratch / "missing", write_log(scratch, true)},
                          out) == 1);
   CHECK(contains_text(out.str(), "node0 took over"));
+}
+
+TEST_CASE("explain counts thousands of similar incidents and shows a few of them") {
+  const ScratchDirectory scratch;
+  std::ofstream file(scratch / "node0.log");
+  for (int i = 0; i <= 2500; ++i) {
+    const std::string clock = fmt::format("{:02}:{:02}:{:02}", i / 180, i / 3 % 60, i % 3 * 20);
+    file << etcd_log_line(clock, fmt::format("aa became candidate at term {}", i + 2))
+         << etcd_log_line(clock, fmt::format("aa became leader at term {}", i + 2));
+  }
+  file.close();
+  const std::string text = explain_output({scratch / "node0.log"});
+  CHECK(contains_text(text, "2500 x leader-lost of node0: unknown (2000), not examined (500)\n"));
+  CHECK(contains_text(text, "13:53:20 node0"));
+  CHECK(std::count(text.begin(), text.end(), '\n') < 50);
 }
 
 }  // namespace graftd::test
