@@ -39,4 +39,10 @@ std::string format_rfc3339_ms(std::int64_t unix_ms) {
          zero_padded((time - seconds).count(), 3) + "Z";
 }
 
+std::string format_rfc3339_us(WallInstant time) {
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(time.time_since_epoch());
+  return format_date(seconds.count()) + "T" + format_time_of_day(seconds.count()) + "." +
+         zero_padded((time.time_since_epoch() - seconds).count(), 6) + "Z";
+}
+
 }  // namespace graftd

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/types.hpp"
+
 #include <cstdint>
 #include <string>
 
@@ -18,5 +20,9 @@ std::string format_rfc3339(std::int64_t unix_seconds);
 
 // Returns an RFC 3339 timestamp in UTC with milliseconds, for example "2026-12-18T21:18:06.912Z".
 std::string format_rfc3339_ms(std::int64_t unix_ms);
+
+// Returns an RFC 3339 timestamp in UTC with microseconds, for example
+// "2026-12-18T21:18:06.912004Z".
+std::string format_rfc3339_us(WallInstant time);
 
 }  // namespace graftd

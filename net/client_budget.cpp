@@ -1,6 +1,7 @@
 #include "net/client_budget.hpp"
 
 #include "core/ensure.hpp"
+#include "core/json_writer.hpp"
 
 #include <fmt/core.h>
 
@@ -165,14 +166,31 @@ void Charge::reset() {
 
 // ---- ClientAccount ----
 
-ClientAccount::ClientAccount(std::shared_ptr<ClientBudget> budget, std::string address, Trust trust)
-    : budget_(std::move(budget)), address_(std::move(address)), trust_(trust) {
+ClientAccount::ClientAccount(std::shared_ptr<ClientBudget> budget,
+                             std::string_view remote,
+                             Trust trust)
+    : budget_(std::move(budget)), address_(address_of(remote)), trust_(trust) {
+  // The name has the whole IPv6 address instead of its network.
+  name_ = std::make_shared<ClientName>(
+      "", address_.ends_with("/64") ? remote.substr(1, remote.rfind(']') - 1) : address_, "");
   for (std::atomic<std::int64_t>& counter : held_) {
     counter = ClientBudget::sum_of(*this);
   }
   const std::lock_guard lock(budget_->mutex_);
   budget_->link(*this);
   add(counter_of(Resource::connections), 1);
+}
+
+void ClientAccount::name_user(std::string_view user) {
+  if (truncate_utf8(user, Author::field_bytes_max) != name_->user) {
+    name_ = std::make_shared<ClientName>(user, name_->address, name_->user_agent);
+  }
+}
+
+void ClientAccount::name_user_agent(std::string_view user_agent) {
+  if (name_->user_agent.empty() && !user_agent.empty()) {
+    name_ = std::make_shared<ClientName>(name_->user, name_->address, user_agent);
+  }
 }
 
 ClientAccount::~ClientAccount() {
@@ -358,7 +376,7 @@ std::shared_ptr<ClientAccount> ClientBudget::open_account(std::string_view remot
                                                           ClientAccount::EvictCallback on_evicted) {
   const bool is_anonymous = options_.requires_credentials && options_.requires_credentials();
   auto account = std::make_shared<ClientAccount>(
-      shared_from_this(), address_of(remote), is_anonymous ? Trust::anonymous : Trust::user);
+      shared_from_this(), remote, is_anonymous ? Trust::anonymous : Trust::user);
   const std::lock_guard lock(mutex_);
   account->on_evicted_ = std::move(on_evicted);
   if (account->is_evicted_ || !admit_connection(*account)) {
@@ -371,8 +389,7 @@ std::shared_ptr<ClientAccount> ClientBudget::open_account(std::string_view remot
 
 std::shared_ptr<ClientAccount> ClientBudget::open_anonymous_account(
     std::string_view remote, ClientAccount::EvictCallback on_evicted) {
-  auto account =
-      std::make_shared<ClientAccount>(shared_from_this(), address_of(remote), Trust::anonymous);
+  auto account = std::make_shared<ClientAccount>(shared_from_this(), remote, Trust::anonymous);
   account->on_evicted(std::move(on_evicted));
   const std::lock_guard lock(mutex_);
   admit_connection(*account);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "net/activity.hpp"
+
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -124,6 +126,7 @@ struct ClientBudgetOptions {
   std::chrono::milliseconds idle_eviction_after{1000};
   // The flag that raises the limits, for error messages. Empty if there is none.
   std::string flag{};
+  ActivityOptions activity{};
 };
 
 // A snapshot of the metrics of a ClientBudget.
@@ -210,7 +213,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   using EvictCallback = std::function<void(Resource scarce)>;
 
   // Use ClientBudget::open_account() instead.
-  ClientAccount(std::shared_ptr<ClientBudget> budget, std::string address, Trust trust);
+  ClientAccount(std::shared_ptr<ClientBudget> budget, std::string_view remote, Trust trust);
   ~ClientAccount();
   ClientAccount(const ClientAccount&) = delete;
   ClientAccount& operator=(const ClientAccount&) = delete;
@@ -223,6 +226,14 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   const std::string& address() const { return address_; }
 
   Trust trust() const { return trust_; }
+
+  // Returns the client of the connection's latest request, for the Activity and the key history.
+  const SharedClientName& name() const { return name_; }
+
+  // Changes the user in name(). Cheap if it stays the same.
+  void name_user(std::string_view user);
+  // Sets the user agent in name(), unless it has one.
+  void name_user_agent(std::string_view user_agent);
 
   // Replaces the callback that closes the connection, for example after a switch to HTTP/2.
   void on_evicted(EvictCallback callback);
@@ -315,6 +326,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   const std::shared_ptr<ClientBudget> budget_;
   const std::string address_;
+  SharedClientName name_;
   std::atomic<Trust> trust_;
   std::atomic<bool> is_evicted_ = false;
   std::atomic<int> socket_fd_ = -1;
@@ -363,6 +375,9 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
 
   ClientBudgetStats stats() const;
 
+  // Returns the record of what the clients have done recently.
+  Activity& activity() { return activity_; }
+
  private:
   friend class ClientAccount;
 
@@ -406,6 +421,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   void log_shortage(const ClientAccount& account, Resource scarce, std::string_view consequence);
 
   const ClientBudgetOptions options_;
+  Activity activity_{options_.activity};
   // Signed, because a sum can be negative for a moment while an account moves.
   std::array<std::array<std::atomic<std::int64_t>, ClientAccount::counter_count>, sum_count>
       sums_{};

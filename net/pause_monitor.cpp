@@ -1,6 +1,8 @@
 #include "net/pause_monitor.hpp"
 
 #include <algorithm>
+#include <ctime>
+#include <utility>
 
 namespace graftd::net {
 
@@ -21,6 +23,15 @@ void PauseMonitor::schedule_probe() {
 }
 
 void PauseMonitor::record(Clock::duration pause, Clock::time_point now) {
+  constexpr std::chrono::milliseconds starvation_min{10};
+  timespec cpu{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
+  const Clock::duration cpu_time =
+      std::chrono::seconds(cpu.tv_sec) + std::chrono::nanoseconds(cpu.tv_nsec);
+  if (const Clock::duration starved = pause - (cpu_time - std::exchange(cpu_time_, cpu_time));
+      starved >= starvation_min) {
+    starved_time_ += starved;
+  }
   if (now >= period_end_) {
     std::shift_right(longest_.begin(), longest_.end(), 1);
     longest_.front() = {};

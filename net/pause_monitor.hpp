@@ -24,6 +24,10 @@ class PauseMonitor {
   // Returns the longest pause of the last 60 to 70 seconds.
   Clock::duration longest_recent_pause() const;
 
+  // Returns the sum of the pauses in which the loop's thread did not run at all, because it was
+  // stopped, throttled or waiting for a CPU. Pauses of a few milliseconds do not count.
+  Clock::duration starved_time() const { return starved_time_; }
+
  private:
   void schedule_probe();
   void record(Clock::duration pause, Clock::time_point now);
@@ -32,6 +36,8 @@ class PauseMonitor {
   // The longest pause in each period of ten seconds, the current period first.
   std::array<Clock::duration, 7> longest_{};
   Clock::time_point period_end_{};
+  Clock::duration starved_time_{};
+  Clock::duration cpu_time_{};  // Of the thread, at the previous probe.
 };
 
 }  // namespace graftd::net

@@ -177,4 +177,12 @@ std::string format_duration(Duration duration) {
   return text;
 }
 
+std::string format_bytes(std::uint64_t bytes) {
+  const auto mib = static_cast<double>(bytes) / (1 << 20);
+  return mib >= 1024     ? fmt::format("{:.4g}GiB", mib / 1024)
+         : mib >= 1      ? fmt::format("{:.4g}MiB", mib)
+         : bytes >= 1024 ? fmt::format("{:.4g}KiB", mib * 1024)
+                         : fmt::format("{}B", bytes);
+}
+
 }  // namespace graftd::cli

@@ -69,4 +69,7 @@ Duration parse_duration_flag(std::string_view flag, std::string_view text);
 // Formats `duration` exactly, omitting units whose count is zero: "1m30s", "150ms", "0s".
 std::string format_duration(Duration duration);
 
+// Formats a size for messages, such as "88MiB" or "1.5GiB".
+std::string format_bytes(std::uint64_t bytes);
+
 }  // namespace graftd::cli

@@ -61,7 +61,8 @@ void run_and_redraw(const Subcommand& subcommand, const Context& context) {
 [[noreturn]] void run_repeatedly(const Subcommand& subcommand, Context& context) {
   const bool is_read_form = context.operands.empty() || subcommand.spec.commands.empty();
   if (!subcommand.is_read_only || !is_read_form) {
-    throw cli::UsageError("-w applies only to read-only commands: get, status, members or leader");
+    throw cli::UsageError(
+        "-w applies only to read-only commands: get, status, top, members or leader");
   }
   for (;;) {
     const auto next = std::chrono::steady_clock::now() + *context.options.repeat_interval;

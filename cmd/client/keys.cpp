@@ -129,12 +129,13 @@ http::Headers condition_headers(const Options& options) {
              : http::Headers{{"If-Match", fmt::format("\"{}\"", options.if_revision)}};
 }
 
-// Returns the query parameters for -revision and -local, or an empty string.
+// Returns the query parameters for -revision, -at and -local, or an empty string.
 std::string read_query(const Options& options) {
-  const std::string level = options.local ? "level=local" : "";
-  return options.revision.empty()
-             ? level
-             : fmt::format("revision={}{}{}", options.revision, level.empty() ? "" : "&", level);
+  return read_parameters({.prefix = "",
+                          .revision = options.revision,
+                          .local = options.local,
+                          .at_time = options.at_time})
+      .erase(0, 1);
 }
 
 // Returns the query parameter that attaches the key to a lease (-ttl or -lease), or an empty
@@ -152,11 +153,10 @@ cli::CallResult call_and_report(Context& context,
                                 const std::string& key,
                                 const std::string& value = "") {
   const bool is_read = kind == "get";
-  // Reads with -local or -revision may return old values, so they must not be checked for
-  // linearizability.
-  const bool is_reported = !is_read || (!context.options.local && context.options.revision.empty());
   const std::string path = key_path(key);
   const std::string query = is_read ? read_query(context.options) : lease_query(context.options);
+  // A read with parameters may return an old value, so it must not be checked for linearizability.
+  const bool is_reported = !is_read || query.empty();
   const std::uint64_t operation_id =
       is_reported
           ? context.reporter.emit_invoke(

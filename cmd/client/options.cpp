@@ -4,6 +4,8 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/client/login.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/duration.hpp"
+#include "core/timestamp.hpp"
 #include "net/url_userinfo.hpp"
 
 #include <fmt/core.h>
@@ -22,6 +24,7 @@ constexpr Duration timeout_max = std::chrono::hours(1);
 struct Flags {
   Options options;
   std::string endpoints = "127.0.0.1:11000";
+  std::string target;  // revert -to: a revision or a time.
 };
 
 Duration parse_interval(const std::string& flag, const std::string& text) {
@@ -73,6 +76,23 @@ std::string parse_revision(const std::string& flag, const std::string& text) {
   return text;
 }
 
+// Parses an RFC 3339 time, or a duration that says how long ago it was.
+WallInstant parse_time(const std::string& flag, const std::string& text) {
+  using std::chrono::duration_cast, std::chrono::nanoseconds;
+  if (const auto ago = parse_duration(text); std::holds_alternative<nanoseconds>(ago)) {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    return WallInstant(duration_cast<Duration>(now - std::get<nanoseconds>(ago)));
+  }
+  if (const std::optional<std::int64_t> time_ns = parse_timestamp(text)) {
+    return WallInstant(duration_cast<Duration>(nanoseconds(*time_ns)));
+  }
+  throw cli::UsageError(
+      fmt::format("{}: \"{}\" is not a time; use one with a zone, such as 2026-12-29T14:05:00Z, or "
+                  "10m for ten minutes ago",
+                  flag,
+                  text));
+}
+
 std::string parse_vizor_url(const std::string& flag, const std::string& url) {
   if (!url.empty() && !std::holds_alternative<HostPort>(parse_endpoint(net::strip_userinfo(url)))) {
     throw cli::UsageError(fmt::format("{}: \"{}\" is not a vizor URL such as http://127.0.0.1:8090",
@@ -110,13 +130,13 @@ bool is_one_of(const cli::Command& command, std::initializer_list<std::string_vi
 
 // Declares the flags that select what `command` reads or writes.
 void declare_key_flags(cli::Command& command, Options& options) {
-  if (is_one_of(command, {"get", "bench", "members", "ls", "check"})) {
+  if (is_one_of(command, {"get", "bench", "members", "ls", "check", "history", "du"})) {
     command.flag("local", options.local, "read the node's local state, which may be stale");
   }
   if (is_one_of(command, {"status"})) {
     command.flag("cluster", options.all_members, "query all members, not only the endpoints");
   }
-  if (is_one_of(command, {"get", "del", "watch"})) {
+  if (is_one_of(command, {"get", "del", "watch", "history"})) {
     command.flag("prefix", options.prefix, "treat KEY as a prefix");
   }
   if (is_one_of(command, {"get"})) {
@@ -157,6 +177,43 @@ void declare_key_flags(cli::Command& command, Options& options) {
   }
 }
 
+// Declares the flags of the commands that look into the past or at the load.
+void declare_inspection_flags(cli::Command& command, Flags& flags) {
+  Options& options = flags.options;
+  if (is_one_of(command, {"get", "ls"})) {
+    command
+        .option("at",
+                options.at_time,
+                "read the store as of this time: 2026-12-29T14:05:00Z, or 10m for ten minutes ago",
+                parse_time)
+        ->type_name("TIME");
+  }
+  if (is_one_of(command, {"history", "du", "top"})) {
+    command
+        .option("limit",
+                options.limit,
+                "print at most this many rows (default: all changes, 30 segments, 10 clients)",
+                1,
+                10'000)
+        ->type_name("N");
+  }
+  if (is_one_of(command, {"history", "revert"})) {
+    command
+        .option(
+            "from", options.backup_file, "read the past from this backup instead of the cluster")
+        ->type_name("FILE");
+  }
+  if (is_one_of(command, {"revert"})) {
+    command
+        .option("to",
+                flags.target,
+                "the state to return to: a revision, a time such as 2026-12-29T14:05:00Z, or 10m "
+                "for ten minutes ago")
+        ->type_name("REVISION|TIME");
+    command.flag("yes", options.is_confirmed, "make the changes without asking");
+  }
+}
+
 void declare_other_flags(cli::Command& command, Flags& flags) {
   Options& options = flags.options;
   // Every command accepts -w, so that one that writes can explain why it cannot be repeated.
@@ -165,7 +222,7 @@ void declare_other_flags(cli::Command& command, Flags& flags) {
                                        "repeat the command at this interval (default 2s)",
                                        parse_repeat_interval);
   cli::make_value_optional(repeat)->type_name("TIME");
-  if (!is_one_of(command, {"get", "status", "members", "leader"})) {
+  if (!is_one_of(command, {"get", "status", "members", "leader", "top"})) {
     repeat->group("");
   }
   if (is_one_of(command, {"token"})) {
@@ -204,6 +261,9 @@ void reject_conflicts(const Flags& flags) {
   if (options.ttl && !options.lease.empty()) {
     throw cli::UsageError("-ttl and -lease cannot be combined: -ttl creates a new lease");
   }
+  if (options.at_time && !options.revision.empty()) {
+    throw cli::UsageError("-at and -revision cannot be combined");
+  }
   if (options.if_absent && !options.if_revision.empty()) {
     throw cli::UsageError("-if-absent and -if-revision cannot be combined");
   }
@@ -225,10 +285,18 @@ Options validate(const Flags& flags, const cli::Invocation& invocation) {
   options.has_explicit_endpoints = client.count("--endpoints") > 0;
   options.has_explicit_timeout = client.count("--timeout") > 0;
   reject_conflicts(flags);
+  if (flags.target.find_first_not_of("0123456789") != std::string::npos) {
+    options.at_time = parse_time("-to", flags.target);
+  } else if (!flags.target.empty()) {
+    options.revision = parse_revision("-to", flags.target);
+  }
   const std::vector<std::string> path = invocation.command.path();
   options.arguments.assign(path.begin() + std::ssize(client.path()), path.end());
   options.arguments.insert(
       options.arguments.end(), invocation.operands.begin(), invocation.operands.end());
+  if (invocation.command.get_name() == "du" && !options.has_explicit_timeout) {
+    options.timeout = std::chrono::minutes(1);  // It visits every key and change.
+  }
   return options;
 }
 
@@ -260,6 +328,7 @@ void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler)
     spec.unlisted_in_subcommands = true;
     cli::Command& command = client.add_command(std::move(spec));
     declare_key_flags(command, flags.options);
+    declare_inspection_flags(command, flags);
     declare_other_flags(command, flags);
   }
 }

@@ -25,11 +25,16 @@ struct Options {
   Duration timeout = std::chrono::seconds(5);  // Limit for one request, including retries.
   bool has_explicit_timeout = false;           // False if `timeout` is the default.
   OutputFormat output = OutputFormat::text;
-  bool local = false;           // -local: read the node's own state, which may be stale.
-  bool all_members = false;     // status -cluster: query all members, not only the endpoints.
-  bool prefix = false;          // get, del, watch: the operand is a key prefix.
-  bool keys_only = false;       // get -prefix: omit the values.
-  std::string revision;         // get, ls: the revision to read; empty for the latest.
+  bool local = false;        // -local: read the node's own state, which may be stale.
+  bool all_members = false;  // status -cluster: query all members, not only the endpoints.
+  bool prefix = false;       // get, del, watch, history: the operand is a key prefix.
+  bool keys_only = false;    // get -prefix: omit the values.
+  // get, ls, revert: the revision or the time to read at. Neither is set for the latest state.
+  std::string revision;
+  std::optional<WallInstant> at_time;
+  std::string backup_file;      // history, revert: read this backup instead of the cluster.
+  std::uint64_t limit = 0;      // history, du, top: the most rows; 0 for the command's default.
+  bool is_confirmed = false;    // revert -yes: do not ask.
   std::string start_revision;   // watch: the first revision to report; empty for the next one.
   std::optional<Duration> ttl;  // -ttl of a key, lock or token; nullopt if not given.
   std::string lease;            // put: the ID of the lease to attach the key to, or empty.

@@ -2,6 +2,7 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
+#include "core/time_format.hpp"
 #include "net/base64.hpp"
 #include "net/http/message.hpp"
 
@@ -43,29 +44,39 @@ int list_range(Context& context,
   bool is_empty = true;
   const KeyListing listing =
       for_each_key(context.cluster,
-                   {prefix, options.revision, options.keys_only, options.local},
+                   {prefix, options.revision, options.keys_only, options.local, options.at_time},
                    [&](const json::object& entry) {
                      is_empty = false;
                      on_key(entry);
                    });
   if (const auto* failure = std::get_if<cli::CallResult>(&listing)) {
-    const std::optional<http::Response> response = response_or_report(context, *failure);
-    return response ? report_error(context, *response) : exit_unavailable;
+    return report_failure(context, *failure);
   }
   return is_empty ? warn_if_wildcard(context, prefix) : 0;
 }
 
 std::string page_query(const KeyQuery& query, const std::string& after) {
-  return fmt::format("prefix={}&limit={}{}{}{}{}",
+  return fmt::format("prefix={}&limit={}{}{}{}",
                      http::percent_encode(query.prefix),
                      keys_per_page,
                      after.empty() ? "" : "&after=" + http::percent_encode(after),
-                     query.revision.empty() ? "" : "&revision=" + query.revision,
                      query.keys_only ? "&keys" : "",
-                     query.local ? "&level=local" : "");
+                     read_parameters(query));
 }
 
 }  // namespace
+
+std::string read_parameters(const KeyQuery& query) {
+  const std::string point = !query.revision.empty() ? "&revision=" + query.revision
+                            : query.at_time         ? "&at=" + format_rfc3339_us(*query.at_time)
+                                                    : "";
+  return point + (query.local ? "&level=local" : "");
+}
+
+int report_failure(Context& context, const cli::CallResult& result) {
+  const std::optional<http::Response> response = response_or_report(context, result);
+  return response ? report_error(context, *response) : exit_unavailable;
+}
 
 KeyListing for_each_key(cli::ClusterClient& cluster,
                         KeyQuery query,
@@ -113,6 +124,12 @@ std::string bytes_field(const json::object& object, std::string_view name) {
   return encoded != nullptr && encoded->is_string()
              ? net::decode_base64(encoded->get_string()).value_or("")
              : "";
+}
+
+std::uint64_t number_field(const json::object& object, std::string_view name) {
+  const json::value* number = object.if_contains(name);
+  boost::system::error_code ec;
+  return number != nullptr ? number->to_number<std::uint64_t>(ec) : 0;
 }
 
 int run_ls(Context& context) {

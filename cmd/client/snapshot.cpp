@@ -13,6 +13,7 @@
 #include <fmt/core.h>
 
 #include <ostream>
+#include <stdexcept>
 
 // The subcommand snapshot, which saves and inspects backups.
 
@@ -88,6 +89,15 @@ int inspect_snapshot(Context& context, const std::string& path) {
 }
 
 }  // namespace
+
+kv::StateMachine load_backup(const std::string& path) {
+  const cli::InputFile file(path);
+  try {
+    return SnapshotFile(file.bytes(), SnapshotFile::Checksum::verify_if_present).load(std::nullopt);
+  } catch (const backup::CorruptFileError& error) {
+    throw std::runtime_error(fmt::format("{} is not a valid backup: {}", path, error.what()));
+  }
+}
 
 int run_snapshot(Context& context) {
   if (context.operands.size() != 2) {

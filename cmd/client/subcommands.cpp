@@ -66,6 +66,7 @@ cli::CommandSpec get_spec() {
           "graftd client get user\n"
           "graftd client get a b\n"
           "graftd client get -prefix app/\n"
+          "graftd client get -at 10m user\n"
           "graftd client -o raw get photo > photo.png",
       .operands_are_data = true};
 }
@@ -211,6 +212,60 @@ cli::CommandSpec bench_spec() {
           "graftd client bench -rate 5000 -reads 90 -distribution zipf -o json"};
 }
 
+cli::CommandSpec history_spec() {
+  return {.name = "history",
+          .operands = "KEY",
+          .summary = "list the versions of a key, with the time and author of each",
+          .description =
+              "Lists the puts and deletes that have not been compacted, the newest first. Only "
+              "administrators see users and addresses.",
+          .examples =
+              "graftd client history app/config\n"
+              "graftd client history -prefix -limit 20 app/\n"
+              "graftd client history -from store.backup app/config",
+          .operands_are_data = true};
+}
+
+cli::CommandSpec revert_spec() {
+  return {.name = "revert",
+          .operands = "PREFIX...",
+          .summary = "put the keys with a prefix back as they were",
+          .description =
+              "Shows what would change and asks first. Deleted keys return, changed keys get their "
+              "old values, and newer keys are deleted, "
+              "all in new revisions that watchers see. A key is skipped if it changes after the "
+              "preview or its lease is gone; the exit code is 1 in the first case. "
+              "An interrupted revert can be run again.",
+          .examples =
+              "graftd client revert app/ -to 4711\n"
+              "graftd client revert app/ jobs/ -to 10m\n"
+              "graftd client revert app/ -from store.backup",
+          .operands_are_data = true};
+}
+
+cli::CommandSpec du_spec() {
+  return {.name = "du",
+          .operands = "[PREFIX]",
+          .summary = "show what fills the store, by path segment",
+          .description =
+              "Sizes are as the quota counts them, with a fixed overhead for each key and change. "
+              "Compaction frees the history.",
+          .examples =
+              "graftd client du\n"
+              "graftd client du /registry/"};
+}
+
+cli::CommandSpec top_spec() {
+  return {.name = "top",
+          .summary = "show the heaviest clients and prefixes of the last minute",
+          .description =
+              "Adds up all members, and also lists their latest slow requests. TIME is the sum of "
+              "the requests' durations, "
+              "LAG the revisions that a watch is behind, and LEASES the number granted. Requires "
+              "an administrator.",
+          .examples = "graftd client top -w"};
+}
+
 std::vector<Subcommand> make_subcommands() {
   return {
       {put_spec(), run_put},
@@ -230,6 +285,10 @@ std::vector<Subcommand> make_subcommands() {
                     "graftd client del -prefix app/",
         .operands_are_data = true},
        run_del},
+      {history_spec(), run_history, true},
+      {revert_spec(), run_revert},
+      {du_spec(), run_du, true},
+      {top_spec(), run_top, true},
       {watch_spec(), run_watch},
       {lock_spec(), run_lock},
       {elect_spec(), run_elect},

@@ -2,8 +2,10 @@
 
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/client/responses.hpp"
+#include "core/kv/state_machine.hpp"
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -46,6 +48,14 @@ int run_txn(Context& context);
 // Runs `graftd client compact`, which discards the MVCC history before a revision (by default the
 // current one). Returns the exit code.
 int run_compact(Context& context);
+// Run `graftd client history`, `du` and `top`, which print a table or JSON. Return the exit code,
+// which for `history` is 1 if there are no changes.
+int run_history(Context& context);
+int run_du(Context& context);
+int run_top(Context& context);
+// Runs `graftd client revert`. Returns the exit code, which is 1 if the operator has declined or a
+// key could not be written.
+int run_revert(Context& context);
 // Runs `graftd client watch`, which prints each change to a key or prefix, or runs a program for
 // it. Returns an exit code only if the watch is rejected, no endpoint responds within the timeout,
 // or standard output is closed.
@@ -96,8 +106,20 @@ struct KeyQuery {
   std::string prefix;
   std::string revision{};  // Empty for the latest.
   bool keys_only = false;
-  bool local = false;  // Read the node's own state, which may be stale.
+  bool local = false;                    // Read the node's own state, which may be stale.
+  std::optional<WallInstant> at_time{};  // Applies while `revision` is empty.
 };
+
+// Returns the query parameters for the revision or time and the consistency of `query`, each
+// preceded by '&'.
+std::string read_parameters(const KeyQuery& query);
+
+// Prints why the request with `result` has failed, and returns the exit code.
+int report_failure(Context& context, const cli::CallResult& result);
+
+// Returns the store in the backup at `path`, with its history. Throws std::runtime_error if the
+// file cannot be read or is not a valid backup.
+kv::StateMachine load_backup(const std::string& path);
 
 // The revision of a complete listing, or else the result of the request that cut it short.
 using KeyListing = std::variant<Revision, cli::CallResult>;
@@ -118,6 +140,9 @@ int delete_prefix(Context& context, const std::string& prefix);
 // Returns a key or value from a JSON response: the string field `name` or, for data that is not
 // UTF-8, the decoded field `name` + "_base64". Returns an empty string if neither is present.
 std::string bytes_field(const boost::json::object& object, std::string_view name);
+
+// Returns the field `name` of a JSON response, or 0 if it is not a whole number of 0 or more.
+std::uint64_t number_field(const boost::json::object& object, std::string_view name);
 
 // Returns the IDs of the cluster's members, for shell completion. `typed` has the words after
 // `graftd client`, whose flags select the endpoints and credentials. Returns an empty list on any

@@ -67,6 +67,8 @@ struct FlagValues : node::TlsFlags {
   std::string metrics;
   std::string log_level;
   std::string log_format;
+  Duration warning_apply_duration{};
+  Duration warning_unary_request_duration{};
 };
 
 // The syntax of a flag's value. An `obsolete` flag takes no value, or any value after '='.

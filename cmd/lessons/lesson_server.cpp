@@ -205,7 +205,7 @@ http::Response LessonServer::read_keys(const viz::server::KeyQuery& query) const
                             .stale = !cluster_.leader() || cluster_.is_partitioned(index)};
   std::uint64_t count = 0;
   for (const std::string& key : cluster_.written_keys()) {
-    const kv::VersionedValue* stored = node.replica().find(key);
+    const kv::VersionedValue* stored = node.replica().store().find(key);
     if (stored == nullptr || !key.starts_with(query.prefix)) {
       continue;
     }

@@ -14,7 +14,8 @@ namespace graftd::node {
 namespace {
 
 bool changes_auth_state(const Entry& entry) {
-  return kv::without_guard(entry.payload).starts_with(static_cast<char>(kv::CommandKind::set_auth));
+  return kv::without_prefix(entry.payload)
+      .starts_with(static_cast<char>(kv::CommandKind::set_auth));
 }
 
 std::string peer_port_hint(const Options& options) {

@@ -1,6 +1,7 @@
 #include "cmd/node/client_server.hpp"
 
 #include "cmd/logging/log.hpp"
+#include "cmd/node/monitoring/request_log.hpp"
 #include "core/ensure.hpp"
 #include "net/etcd/gateway.hpp"
 #include "net/etcd/grpc_calls.hpp"
@@ -10,6 +11,7 @@
 #include "net/json_size.hpp"
 #include "net/rest/backup.hpp"
 #include "net/rest/chaos.hpp"
+#include "net/rest/inspection.hpp"
 #include "net/rest/users.hpp"
 #include "net/rest/watch.hpp"
 #include "net/service/credentials.hpp"
@@ -110,6 +112,10 @@ std::shared_ptr<net::ClientBudget> make_client_budget(const Options& options,
     return needs_certificate || auth_service.requires_credentials();
   };
   budget.logger = logging::detail_logger(logging::Level::warn, "client limit reached");
+  budget.activity = {options.slow_request, options.slow_apply, log_slow_request};
+  if (options.access_log) {
+    budget.activity.log_access = log_access;
+  }
   return std::make_shared<net::ClientBudget>(std::move(budget));
 }
 
@@ -379,6 +385,8 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   }
   auto& call = std::get<rest::Call>(parsed);
   call.route.is_anonymous = !is_monitoring && !auth_context->is_trusted();
+  auth_context->meter().record().is_stream =
+      call.route.kind == rest::RouteKind::watch || call.route.kind == rest::RouteKind::backup;
   const Instant now = callbacks_.now();
   node_info_.uptime = now - started_at_;
   node_info_.time = wall_now();
@@ -391,28 +399,30 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   if (call.route.kind == rest::RouteKind::auth) {
     return rest::handle_auth_call(std::move(call), auth_context, respond);
   }
+  if (call.route.kind == rest::RouteKind::top) {
+    http::Response response =
+        http::json_response(200, rest::top_json(account->budget().activity().summarize()));
+    response.route = call.route.id;
+    return respond(std::move(response));
+  }
   if (!call.request) {
     respond(rest::render_local(call.route, node_info_));
     return;
   }
   if (call.route.kind == rest::RouteKind::backup) {
-    const auto submit = [this, auth_context, account](kv::Request backup_request,
-                                                      Duration timeout,
-                                                      InFlightRequests::ResponseCallback done) {
-      auth_context->authorize_and_send(std::move(backup_request),
-                                       callbacks_.now() + timeout,
-                                       {.op_id = {}, .account = account},
-                                       std::move(done));
-    };
-    return rest::handle_backup(call.route, node_info_, submit, respond);
+    return start_backup(auth_context, account, call.route, respond);
   }
   if (call.route.kind == rest::RouteKind::watch) {
     return start_watch(auth_context, account, std::move(call), received_at, std::move(respond));
   }
   if (std::holds_alternative<kv::StatusRequest>(*call.request)) {
     node_info_.watches = account->budget().stats().used.watches;
-    node_info_.health = callbacks_.health();
+    node_info_.health = callbacks_.health(false);
+    node_info_.full_health = callbacks_.health(true);
   }
+  call.route.sees_everything =
+      (call.route.kind == rest::RouteKind::status || call.route.kind == rest::RouteKind::history) &&
+      auth_context->sees_everything();
   // This is the common path. The callback captures little, so that its allocation is cheap.
   auth::ResponseCallback done =
       [this, account, route = std::move(call.route), respond = std::move(respond)](
@@ -426,6 +436,21 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   }
   auth_context->authorize_and_send(
       *std::move(call.request), now + call.timeout, std::move(origin), std::move(done));
+}
+
+void HttpRouter::start_backup(const AuthContextPtr& auth_context,
+                              const std::shared_ptr<net::ClientAccount>& account,
+                              const rest::RouteContext& route,
+                              const http::Responder& respond) {
+  const auto submit = [this, auth_context, account](kv::Request backup_request,
+                                                    Duration timeout,
+                                                    InFlightRequests::ResponseCallback done) {
+    auth_context->authorize_and_send(std::move(backup_request),
+                                     callbacks_.now() + timeout,
+                                     {.op_id = {}, .account = account},
+                                     std::move(done));
+  };
+  rest::handle_backup(route, node_info_, submit, respond);
 }
 
 // The request to the replica only authorizes the watch and reads the current revision. The events
@@ -562,6 +587,15 @@ std::vector<grpc::MethodStats> ClientServer::call_stats() const {
 void ClientServer::end_leader_bound_streams() {
   for (const auto& worker : workers_) {
     worker->responses.post([etcd = worker->router->etcd()] { etcd->end_leader_bound_streams(); });
+  }
+}
+
+void ClientServer::on_tick(Instant now, bool is_disturbed) {
+  budget_->activity().on_tick(now, is_disturbed);
+  for (const auto& worker : workers_) {
+    worker->responses.post([etcd = worker->router->etcd(), budget = budget_] {
+      etcd->watch_feed()->report_watches(budget->activity());
+    });
   }
 }
 

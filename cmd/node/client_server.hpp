@@ -99,8 +99,9 @@ struct HttpCallbacks {
   std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes{};
   // A timer on the router's thread. ClientServer provides it.
   service::CallAtFunction call_at{};
-  // Returns the latest health report as a JSON object, or an empty string. Must be thread-safe.
-  std::function<std::string()> health = [] { return std::string(); };
+  // Returns the latest health report as a JSON object, with or without the names of clients and
+  // keys, or an empty string. Must be thread-safe.
+  std::function<std::string(bool with_names)> health = [](bool) { return std::string(); };
 };
 
 // Returns the limits on key size, value size and operations per request that the HTTP API enforces
@@ -163,6 +164,10 @@ class HttpRouter {
                           http::Request&& request,
                           http::Responder&& respond,
                           bool is_monitoring = false);
+  void start_backup(const AuthContextPtr& auth_context,
+                    const std::shared_ptr<net::ClientAccount>& account,
+                    const rest::RouteContext& route,
+                    const http::Responder& respond);
   void start_watch(const AuthContextPtr& auth_context,
                    const std::shared_ptr<net::ClientAccount>& account,
                    rest::Call&& call,
@@ -203,6 +208,12 @@ class ClientServer {
 
   // Returns the budget that all client connections of this node share.
   const net::ClientBudget& budget() const { return *budget_; }
+
+  // Returns what the clients have done recently.
+  const net::Activity& activity() const { return budget_->activity(); }
+
+  // Updates activity(). Call it once a second; see net::Activity::on_tick().
+  void on_tick(Instant now, bool is_disturbed);
 
   // Ends the etcd streams that were opened with etcd's require-leader option (WithRequireLeader).
   // Call it when the node has lost contact with the leader.

@@ -175,7 +175,7 @@ std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_spac
         std::runtime_error("the log was deleted while this node was running, so "
                            "new writes would be lost at the next restart"));
   }
-  const std::uint64_t free_bytes = free_disk_bytes(path_);
+  const std::uint64_t free_bytes = free_bytes_ = free_disk_bytes(path_);
   const DiskSpace space = classify(out_of_space, free_bytes);
   if (space == reported_) {
     return std::nullopt;
@@ -191,18 +191,6 @@ DiskSpace DiskSpaceMonitor::classify(bool out_of_space, std::uint64_t free_bytes
   const std::uint64_t required_bytes =
       reported_ == DiskSpace::enough ? reserve_bytes_ : 2 * reserve_bytes_;
   return free_bytes < required_bytes ? DiskSpace::low : DiskSpace::enough;
-}
-
-std::function<void(bool out_of_space)> make_space_checker(
-    const std::string& path,
-    std::uint64_t reserve_bytes,
-    std::function<void(const replica::DiskSpaceChange&)> on_change) {
-  return [monitor = DiskSpaceMonitor(path, reserve_bytes),
-          on_change = std::move(on_change)](bool out_of_space) mutable {
-    if (const std::optional<replica::DiskSpaceChange> change = monitor.check(out_of_space)) {
-      on_change(*change);
-    }
-  };
 }
 
 }  // namespace graftd::node

@@ -6,6 +6,7 @@
 #include "net/worker.hpp"
 #include "store/state/state.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -120,6 +121,12 @@ class DiskSpaceMonitor {
   // has been deleted, because further writes would be lost at the next restart.
   std::optional<replica::DiskSpaceChange> check(bool out_of_space);
 
+  // Returns the free space at the latest measurement, or nullopt if there is none. Thread-safe.
+  std::optional<std::uint64_t> free_bytes() const {
+    const std::uint64_t bytes = free_bytes_;
+    return bytes == UINT64_MAX ? std::nullopt : std::optional(bytes);
+  }
+
  private:
   DiskSpace classify(bool out_of_space, std::uint64_t free_bytes) const;
 
@@ -128,13 +135,7 @@ class DiskSpaceMonitor {
   int log_files_;  // How many existed at the previous check.
   DiskSpace reported_ = DiskSpace::enough;
   std::chrono::steady_clock::time_point checked_at_;
+  std::atomic<std::uint64_t> free_bytes_ = UINT64_MAX;
 };
-
-// Returns a function for LogWriterThread::Callbacks::check_space. It runs a DiskSpaceMonitor on the
-// data directory `path` and calls `on_change`, on the calling thread, whenever the state changes.
-std::function<void(bool out_of_space)> make_space_checker(
-    const std::string& path,
-    std::uint64_t reserve_bytes,
-    std::function<void(const replica::DiskSpaceChange&)> on_change);
 
 }  // namespace graftd::node

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/client_server.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
@@ -214,7 +215,7 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
           "etcd's files could not be read while it runs, so v2 keys and alarms are unknown, and "
           "the data is estimated at {} from the size of its database; check again when etcd is "
           "less busy",
-          format_bytes(bytes))});
+          cli::format_bytes(bytes))});
   add(Severity::warning, find_size_problems(options, {bytes, bytes}));
   return findings;
 }
@@ -595,9 +596,9 @@ Findings check_memory(const Options& options) {
   }
   return {{Severity::ok,
            fmt::format("the quota is {}, which fits in {} ({})",
-                       format_bytes(options.configured_quota_bytes()),
+                       cli::format_bytes(options.configured_quota_bytes()),
                        options.memory_limit.source,
-                       format_bytes(options.memory_limit.bytes))}};
+                       cli::format_bytes(options.memory_limit.bytes))}};
 }
 
 Findings check_events(const Options& options) {

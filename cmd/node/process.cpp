@@ -1,5 +1,6 @@
 #include "cmd/node/process.hpp"
 
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/auth.hpp"
 #include "cmd/node/client_server.hpp"
@@ -55,9 +56,10 @@ StartStage opening_stage(const store::DataDirectory& directory) {
     return {"looking for the cluster"};
   }
   const std::uint64_t loaded = directory.load_progress().loaded_bytes;
-  const std::string size = format_bytes(directory.file_size(file));
-  return {fmt::format("loading {}", file),
-          loaded == 0 ? size + " to read" : fmt::format("{} of {}", format_bytes(loaded), size)};
+  const std::string size = cli::format_bytes(directory.file_size(file));
+  return {
+      fmt::format("loading {}", file),
+      loaded == 0 ? size + " to read" : fmt::format("{} of {}", cli::format_bytes(loaded), size)};
 }
 
 StartStage recovery_stage(const kv::StatusResponse& status) {
@@ -205,7 +207,7 @@ HttpCallbacks Process::Impl::http_callbacks() {
     return node_ ? node_->estimate_response_bytes(request) : 0;
   };
   callbacks.member = liveness_.member;
-  callbacks.health = [this] { return liveness_.report.get(); };
+  callbacks.health = [this](bool with_names) { return liveness_.report.get(with_names); };
   if (options_.chaos) {
     callbacks.chaos = [this](const http::Request& request, const http::Responder& respond) {
       respond(node_ ? node_->chaos(request) : starting_response());

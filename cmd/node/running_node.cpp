@@ -1,5 +1,6 @@
 #include "cmd/node/running_node.hpp"
 
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/logging/log.hpp"
 #include "cmd/node/node.hpp"
@@ -64,7 +65,7 @@ void log_node_start(const Options& options,
        {"client_address", format_listen_addresses(options.http_listen)},
        {"peer_address", to_string(options.raft_advertised)},
        {"tls", options.client_uses_tls() ? "true" : "false"},
-       {"quota", format_bytes(options.configured_quota_bytes())},
+       {"quota", cli::format_bytes(options.configured_quota_bytes())},
        {"hint",
         options.loopback_only
             ? "listening on loopback only; use -certs or -insecure to accept remote connections"
@@ -182,7 +183,8 @@ void RunningNode::start_request(kv::Request&& request,
                                             std::move(request),
                                             deadline,
                                             std::move(origin.op_id),
-                                            std::move(origin.guard)});
+                                            std::move(origin.guard),
+                                            std::move(origin.author)});
   // The response is not sent before the next flush. The replica has just read the clock, so
   // last_activity() is the current time.
   const Instant received_at =
@@ -197,24 +199,20 @@ http::Response RunningNode::chaos(const http::Request& request) {
 }
 
 LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
-  const auto on_space = [this](const replica::DiskSpaceChange& change) {
-    is_disk_short_ = change.space != DiskSpace::enough;
-    asio::post(loop_, [this, change] {
-      operator_log_.on_disk_space_change(change, instant_now());
-      replica_loop_.step(change);
-    });
+  const auto check_space = [this](bool out_of_space) {
+    if (const std::optional<replica::DiskSpaceChange> change = disk_space_.check(out_of_space)) {
+      is_disk_short_ = change->space != DiskSpace::enough;
+      asio::post(loop_, [this, change] {
+        operator_log_.on_disk_space_change(*change, instant_now());
+        replica_loop_.step(*change);
+      });
+    }
+    if (is_disk_short_) {
+      log_store_.release_space();
+    }
   };
   return {.try_write = [this](const raft::LogWrite& write) { return log_store_.try_write(write); },
-          .check_space =
-              [this,
-               check = make_space_checker(options_.member_directory(),
-                                          options_.replica.disk_reserve,
-                                          on_space)](bool out_of_space) {
-                check(out_of_space);
-                if (is_disk_short_) {
-                  log_store_.release_space();
-                }
-              },
+          .check_space = check_space,
           .run_maintenance = [this] { log_store_.run_maintenance(); }};
 }
 
@@ -362,10 +360,16 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
                       .status = status,
                       .members = replica_.members(now.mono),
                       .links = links,
-                      .requests = requests_.stats().key_requests()});
+                      .requests = requests_.stats().key_requests(),
+                      .starved_time = std::chrono::duration_cast<Duration>(pauses_.starved_time()),
+                      .disk_free_bytes = disk_space_.free_bytes(),
+                      .outliers = client_server_.activity().outliers(),
+                      .largest_prefix = largest_prefix_.result()});
+  report.disk_reserve_bytes = static_cast<std::int64_t>(options_.replica.disk_reserve);
   report.version = GRAFTD_VERSION;
+  report.uses_etcd_flags = options_.policy.uses_etcd_flags;
   report_certificate_expiry(options_, report);
-  liveness_.report.set(viz::diagnosis::encode_report(report));
+  liveness_.report.set(report, !client_server_.auth_service().requires_credentials());
   event::NodeStat stat = stats_.sample();
   if (Duration(report.fsync_pending_us) < StatsCollector::interval) {
     emit(stat);
@@ -402,6 +406,10 @@ void RunningNode::on_tick() {
   const Timestamps time = read_clock();
   const Instant now = time.mono;
   const kv::StatusResponse status = replica_.status(now);
+  client_server_.on_tick(now,
+                         std::exchange(ticked_term_, status.term) != status.term ||
+                             !status.leader || status.is_recovering);
+  largest_prefix_.on_tick(now);
   report_health(status, time);
   liveness_.last_tick = now;
   member_.on_tick(status);

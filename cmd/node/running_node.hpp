@@ -126,6 +126,7 @@ class RunningNode {
   // Whether the messages of Policy::etcd_log_lines have been logged.
   bool has_logged_ready_ = false;
   bool has_logged_link_ = false;
+  Term ticked_term_;            // At the previous tick.
   bool is_disk_short_ = false;  // Belongs to the log writer's thread.
 
   // A member may use those above it, and is destroyed before them. The signal set comes first so
@@ -147,6 +148,9 @@ class RunningNode {
   kv::AuthRecord logged_auth_;  // Computed before the replica takes the recovered log.
   replica::Replica replica_;
   HeapMaintainer heap_{loop_, replica_};
+  LargestPrefix largest_prefix_{loop_, replica_};
+  // Used by the log writer's thread.
+  DiskSpaceMonitor disk_space_{options_.member_directory(), options_.replica.disk_reserve};
   nodelog::OperatorLog operator_log_;
   StatsCollector stats_;
   AuthStateUpdater auth_;

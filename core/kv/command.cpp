@@ -17,14 +17,24 @@ using Kind = CommandKind;
 
 void write_kind(ByteWriter& out, Kind kind) { out.byte(static_cast<std::uint8_t>(kind)); }
 
-void write_guard_prefix(ByteWriter& out, const std::optional<AuthGuard>& guard) {
-  if (guard) {
-    std::string bytes;
-    ByteWriter guard_out(bytes);
-    write_guard(guard_out, *guard);
-    write_kind(out, Kind::guarded);
-    out.text(bytes);
+// The prefix and its guard have lengths, so that each can be skipped. An absent guard is empty.
+void write_prefix(ByteWriter& out, const std::optional<AuthGuard>& guard, const Stamp& stamp) {
+  constexpr std::size_t usual_bytes_max = 64;
+  if (!guard && !stamp.is_known()) {
+    return;
   }
+  std::string guard_bytes;
+  if (guard) {
+    ByteWriter guard_out(guard_bytes);
+    write_guard(guard_out, *guard);
+  }
+  std::string bytes;
+  bytes.reserve(usual_bytes_max);
+  ByteWriter prefix(bytes);
+  prefix.text(guard_bytes);
+  write_stamp(prefix, stamp);
+  write_kind(out, Kind::prefixed);
+  out.text(bytes);
 }
 
 Put read_put(ByteReader& in) {
@@ -56,13 +66,13 @@ void encode_write(ByteWriter& out, const Txn& txn) {
   write_txn(out, txn);
 }
 
-void write_stamp(ByteWriter& out, const SessionStamp& stamp) {
+void write_session_stamp(ByteWriter& out, const SessionStamp& stamp) {
   out.signed_varint(stamp.time_us);
   out.signed_varint(stamp.ttl_us);
   out.varint(stamp.sessions_max);
 }
 
-SessionStamp read_stamp(ByteReader& in) {
+SessionStamp read_session_stamp(ByteReader& in) {
   return {.time_us = in.signed_varint(), .ttl_us = in.signed_varint(), .sessions_max = in.varint()};
 }
 
@@ -72,7 +82,7 @@ void write_session_write(ByteWriter& out, const SessionWrite& command) {
              std::holds_alternative<Txn>(command.write) ? Kind::txn_in_session : Kind::in_session);
   out.text(command.key.id);
   out.varint(command.key.sequence);
-  write_stamp(out, command.stamp);
+  write_session_stamp(out, command.stamp);
   std::visit([&](const auto& write) { encode_write(out, write); }, command.write);
 }
 
@@ -80,7 +90,7 @@ std::optional<Command> read_session_write(ByteReader& in, bool is_txn) {
   SessionWrite command;
   command.key.id = in.text();
   command.key.sequence = in.varint();
-  command.stamp = read_stamp(in);
+  command.stamp = read_session_stamp(in);
   const auto kind = static_cast<Kind>(in.byte());
   if (kind == Kind::put && !is_txn) {
     command.write = read_put(in);
@@ -119,15 +129,24 @@ bool has_kind(std::string_view payload, Kind kind) {
   return payload.starts_with(static_cast<char>(kind));
 }
 
-// Returns true if the payload has no guard, or a well-formed guard on a command that may have one.
-bool has_valid_guard(std::string_view payload) {
-  if (!has_kind(payload, Kind::guarded)) {
+// Returns a reader of the payload's prefix, which is empty if there is none.
+ByteReader prefix_of(std::string_view payload) {
+  return ByteReader(has_kind(payload, Kind::prefixed) ? ByteReader(payload.substr(1)).text() : "");
+}
+
+// Returns true if the payload has no prefix, or a well-formed one on a command that may have one.
+bool has_valid_prefix(std::string_view payload) {
+  if (!has_kind(payload, Kind::prefixed)) {
     return true;
   }
-  ByteReader in(ByteReader(payload.substr(1)).text());
-  read_guard(in);
-  // A configuration must not have a guard, because Raft recognizes it by the payload's first byte.
-  return in.finished() && !is_configuration_entry(without_guard(payload));
+  ByteReader in = prefix_of(payload);
+  ByteReader guard(in.text());
+  if (guard.remaining() > 0) {
+    read_guard(guard);
+  }
+  read_stamp(in);
+  // A configuration must have no prefix, because Raft recognizes it by the payload's first byte.
+  return guard.finished() && in.finished() && !is_configuration_entry(without_prefix(payload));
 }
 
 std::optional<Command> read_command(ByteReader& in) {
@@ -142,7 +161,7 @@ std::optional<Command> read_command(ByteReader& in) {
     case Kind::configuration:
       return ChangeConfiguration{read_configuration(in)};
     case Kind::open_session:
-      return OpenSession{std::string(in.text()), read_stamp(in)};
+      return OpenSession{std::string(in.text()), read_session_stamp(in)};
     case Kind::in_session:
     case Kind::txn_in_session:
       return read_session_write(in, kind == Kind::txn_in_session);
@@ -156,7 +175,7 @@ std::optional<Command> read_command(ByteReader& in) {
       return SetAlarm{read_alarm(in), in.boolean()};
     case Kind::set_auth:
       return SetAuth{read_auth_record(in)};
-    case Kind::guarded:
+    case Kind::prefixed:
       break;
     case Kind::txn:
       return read_txn(in);
@@ -205,15 +224,18 @@ Revision bumped_revision(Revision revision, const BumpRevision& bump) {
 }
 
 std::optional<AuthGuard> guard_of(std::string_view payload) {
-  if (!has_kind(payload, Kind::guarded)) {
-    return std::nullopt;
-  }
-  ByteReader in(ByteReader(payload.substr(1)).text());
-  return read_guard(in);
+  ByteReader in(prefix_of(payload).text());
+  return in.remaining() > 0 ? std::optional(read_guard(in)) : std::nullopt;
 }
 
-std::string_view without_guard(std::string_view payload) {
-  if (!has_kind(payload, Kind::guarded)) {
+Stamp stamp_of(std::string_view payload) {
+  ByteReader in = prefix_of(payload);
+  in.text();
+  return read_stamp(in);
+}
+
+std::string_view without_prefix(std::string_view payload) {
+  if (!has_kind(payload, Kind::prefixed)) {
     return payload;
   }
   ByteReader in(payload.substr(1));
@@ -221,25 +243,29 @@ std::string_view without_guard(std::string_view payload) {
   return payload.substr(payload.size() - in.remaining());
 }
 
-std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard) {
+std::string encode_command(const Command& command,
+                           const std::optional<AuthGuard>& guard,
+                           const Stamp& stamp) {
   std::string payload;
-  append_command(payload, command, guard);
+  append_command(payload, command, guard, stamp);
   return payload;
 }
 
 void append_txn_command(std::string& payload,
                         const Txn& txn,
-                        const std::optional<AuthGuard>& guard) {
+                        const std::optional<AuthGuard>& guard,
+                        const Stamp& stamp) {
   ByteWriter out(payload);
-  write_guard_prefix(out, guard);
+  write_prefix(out, guard, stamp);
   encode_write(out, txn);
 }
 
 void append_command(std::string& payload,
                     const Command& command,
-                    const std::optional<AuthGuard>& guard) {
+                    const std::optional<AuthGuard>& guard,
+                    const Stamp& stamp) {
   ByteWriter out(payload);
-  write_guard_prefix(out, guard);
+  write_prefix(out, guard, stamp);
   std::visit(Overloaded{
                  [&](const Noop&) { write_kind(out, Kind::noop); },
                  [&](const Put& put) { encode_write(out, put); },
@@ -251,7 +277,7 @@ void append_command(std::string& payload,
                  [&](const OpenSession& open) {
                    write_kind(out, Kind::open_session);
                    out.text(open.nonce);
-                   write_stamp(out, open.stamp);
+                   write_session_stamp(out, open.stamp);
                  },
                  [&](const SessionWrite& write) { write_session_write(out, write); },
                  [&](const CompactHistory& compaction) {
@@ -300,9 +326,9 @@ const Txn* find_txn(const Command& command) {
 }
 
 std::optional<Command> decode_command(std::string_view payload) {
-  ByteReader in(without_guard(payload));
+  ByteReader in(without_prefix(payload));
   std::optional<Command> command = read_command(in);
-  if (!in.finished() || !has_valid_guard(payload)) {
+  if (!in.finished() || !has_valid_prefix(payload)) {
     command.reset();
   }
   return command;
@@ -310,22 +336,22 @@ std::optional<Command> decode_command(std::string_view payload) {
 
 bool is_decodable(std::string_view payload) {
   if (is_configuration_entry(payload) || needs_decoding(payload)) {
-    ByteReader in(without_guard(payload));
+    ByteReader in(without_prefix(payload));
     in.skip_values();
-    return read_command(in).has_value() && in.finished() && has_valid_guard(payload);
+    return read_command(in).has_value() && in.finished() && has_valid_prefix(payload);
   }
-  return has_valid_guard(payload) &&
+  return has_valid_prefix(payload) &&
          for_each_write(
              payload, [](std::string_view, std::string_view) {}, [](std::string_view) {});
 }
 
 bool is_session_write(std::string_view payload) {
-  const std::string_view command = without_guard(payload);
+  const std::string_view command = without_prefix(payload);
   return has_kind(command, Kind::in_session) || has_kind(command, Kind::txn_in_session);
 }
 
 bool needs_decoding(std::string_view payload) {
-  const std::string_view command = without_guard(payload);
+  const std::string_view command = without_prefix(payload);
   return !command.empty() && command.front() >= static_cast<char>(Kind::compact_history);
 }
 

@@ -159,23 +159,29 @@ using Command = std::variant<Noop,
                              SetAuth>;
 
 // Returns the log entry payload for `command`, which starts with a CommandKind byte. `guard` holds
-// the authorization conditions to check when the entry is applied; if given, it is encoded as a
-// prefix before that byte. The encoding is part of the storage and wire formats.
-std::string encode_command(const Command& command, const std::optional<AuthGuard>& guard = {});
+// the authorization conditions to check when the entry is applied, and `stamp` is recorded with the
+// revision that the entry makes. If either is given, they are encoded as a prefix before that byte.
+// The encoding is part of the storage and wire formats.
+std::string encode_command(const Command& command,
+                           const std::optional<AuthGuard>& guard = {},
+                           const Stamp& stamp = {});
 // Appends the result of encode_command() to `payload`.
 void append_command(std::string& payload,
                     const Command& command,
-                    const std::optional<AuthGuard>& guard);
+                    const std::optional<AuthGuard>& guard,
+                    const Stamp& stamp);
 // Like append_command(), but does not copy the transaction into a Command first.
 void append_txn_command(std::string& payload,
                         const Txn& txn,
-                        const std::optional<AuthGuard>& guard);
+                        const std::optional<AuthGuard>& guard,
+                        const Stamp& stamp);
 // Returns the AuthGuard that prefixes an encoded command, or nullopt if there is none. Requires:
 // is_decodable(payload).
 std::optional<AuthGuard> guard_of(std::string_view payload);
-// Returns an encoded command without its AuthGuard prefix: the whole payload if it has no guard, or
-// an empty string if the guard's length is malformed.
-std::string_view without_guard(std::string_view payload);
+// Like guard_of(), for the Stamp, which is unknown if there is none.
+Stamp stamp_of(std::string_view payload);
+// Returns an encoded command without its prefix, or an empty string if the prefix is cut short.
+std::string_view without_prefix(std::string_view payload);
 // Returns the transaction in `command`, whether or not it is wrapped in a SessionWrite. Returns
 // null if the command is not a transaction.
 const Txn* find_txn(const Command& command);
@@ -184,7 +190,7 @@ const Txn* find_txn(const Command& command);
 // is keyed because the client sees the result of that comparison: a user who could construct a
 // collision could test a guess of another user's write by sending a write to its own keys.
 Digest digest_of_write(const SessionWrite& command, const HashKey& hash_key);
-// Decodes a log entry payload, skipping its AuthGuard. Returns nullopt if the command or the guard
+// Decodes a log entry payload, skipping its prefix. Returns nullopt if the command or the prefix
 // is malformed or of an unknown kind.
 std::optional<Command> decode_command(std::string_view payload);
 // Returns true if decode_command() would accept `payload`. Values are not copied.
@@ -208,21 +214,21 @@ enum class CommandKind : std::uint8_t {
   txn_in_session = 7,  // A SessionWrite of a Txn.
   lease_checkpoint = 8,
   bump_revision = 9,
-  guarded = 10,  // An AuthGuard, followed by the command that it guards.
+  prefixed = 10,  // An AuthGuard and a Stamp, followed by their command.
   set_alarm = 11,
   set_auth = 12,
   open_session = 13,
 };
 
 // Calls `on_put(key, value)` or `on_delete(key)` for each write of an encoded Put or Delete, in
-// order, with views into `payload`. An AuthGuard prefix or a SessionWrite wrapper is skipped. A
+// order, with views into `payload`. A prefix or a SessionWrite wrapper is skipped. A
 // no-op or a configuration causes no calls, and a configuration is not validated.
 //
 // Returns false if the payload is malformed, possibly after some calls, or if it is a command for
 // which needs_decoding() is true.
 template <class OnPut, class OnDelete>
 bool for_each_write(std::string_view payload, OnPut on_put, OnDelete on_delete) {
-  ByteReader in(without_guard(payload));
+  ByteReader in(without_prefix(payload));
   auto kind = static_cast<CommandKind>(in.byte());
   if (kind == CommandKind::in_session) {
     in.text();  // Skip the session key and the stamp.
@@ -255,7 +261,7 @@ bool for_each_write(std::string_view payload, OnPut on_put, OnDelete on_delete) 
     case CommandKind::txn_in_session:
     case CommandKind::lease_checkpoint:
     case CommandKind::bump_revision:
-    case CommandKind::guarded:
+    case CommandKind::prefixed:
     case CommandKind::set_alarm:
     case CommandKind::set_auth:
     case CommandKind::open_session:

@@ -31,12 +31,14 @@ constexpr Revision old_value_freed{1};
 
 }  // namespace
 
-void History::add(KeyChange change) {
+bool History::add(KeyChange change, const Stamp& stamp) {
   ensure(change.revision > compacted_, "a new change is newer than the compacted revision");
-  ensure(insert(std::move(change)), "the history contains the key's previous change");
+  const bool is_first = starts_revision(change);
+  ensure(insert(std::move(change), stamp), "the history contains the key's previous change");
+  return is_first;
 }
 
-bool History::insert(KeyChange change) {
+bool History::insert(KeyChange change, const Stamp& stamp) {
   if (change.old_value) {
     change.previous_revision = change.old_value->mod_revision;
   } else if (const auto tombstone = tombstones_.find(change.key); tombstone != tombstones_.end()) {
@@ -60,6 +62,10 @@ bool History::insert(KeyChange change) {
       tombstones_.erase(tombstone);
     }
   }
+  if (starts_revision(change)) {
+    stamps_.add(change.revision, stamp);
+    revision_starts_.push_back(static_cast<std::uint32_t>(freed_changes_ + changes_.size()));
+  }
   bytes_ += approximate_bytes(change);
   changes_.push_back(std::move(change));
   return true;
@@ -79,8 +85,6 @@ void History::end_revision() {
   }
 }
 
-// Every revision has at least one change, which bounds the search from both ends. The range is
-// small when most revisions have exactly one.
 std::size_t History::index_of(Revision revision, std::string_view key) const {
   if (changes_.empty() || revision > changes_.back().revision) {
     return changes_.size();
@@ -88,8 +92,11 @@ std::size_t History::index_of(Revision revision, std::string_view key) const {
   if (revision < changes_.front().revision) {
     return 0;
   }
-  const std::uint64_t low = revision.value - changes_.front().revision.value;
-  const std::uint64_t high = changes_.size() - (changes_.back().revision.value - revision.value);
+  const std::uint64_t offset = revision.value - changes_.front().revision.value;
+  const std::size_t low = offset == 0 ? 0 : revision_starts_[offset] - freed_changes_;
+  const std::size_t high = offset + 1 == revision_starts_.size()
+                               ? changes_.size()
+                               : revision_starts_[offset + 1] - freed_changes_;
   const auto begin = changes_.begin();
   const auto index =
       std::lower_bound(begin + static_cast<std::ptrdiff_t>(low),
@@ -99,6 +106,22 @@ std::size_t History::index_of(Revision revision, std::string_view key) const {
                          return std::pair(change.revision, std::string_view(change.key)) < target;
                        });
   return static_cast<std::size_t>(index - begin);
+}
+
+std::pair<std::size_t, std::size_t> History::changes_in(
+    Revision revision, std::string_view from, const std::optional<std::string>& to) const {
+  const std::size_t begin = index_of(revision, from);
+  return {begin, std::max(begin, to ? index_of(revision, *to) : index_of(revision.next()))};
+}
+
+void History::free_oldest_change() {
+  const Revision revision = changes_.front().revision;
+  changes_.pop_front();
+  ++freed_changes_;
+  if (changes_.empty() || changes_.front().revision != revision) {
+    revision_starts_.pop_front();
+    stamps_.discard_before(revision.next());
+  }
 }
 
 bool History::discard_compacted(Revision keep_from) {
@@ -113,7 +136,7 @@ bool History::discard_compacted(Revision keep_from) {
       }
     }
     bytes_ -= approximate_bytes(oldest);
-    changes_.pop_front();
+    free_oldest_change();
   }
   if (keep_from > compacted_ && !changes_.empty() && changes_.front().revision == compacted_) {
     auto change = std::ranges::partition_point(changes_, [this](const KeyChange& candidate) {
@@ -143,6 +166,8 @@ void History::relocate(std::size_t first, std::size_t count) {
 void History::restart_at(Revision revision) {
   compacted_ = retained_ = revision;
   changes_.clear();
+  revision_starts_.clear();
+  stamps_ = {};
   tombstones_.clear();
   bytes_ = 0;
 }
@@ -152,7 +177,7 @@ bool History::operator==(const History& other) const {
     return history.changes_.begin() +
            static_cast<std::ptrdiff_t>(history.index_of(history.compacted_));
   };
-  const auto is_same = [this](KeyChange a, KeyChange b) {
+  const auto is_same = [&](KeyChange a, KeyChange b) {
     if (a.revision == compacted_) {
       free_old_value(a);
       free_old_value(b);
@@ -161,7 +186,7 @@ bool History::operator==(const History& other) const {
         std::max(a.previous_revision, b.previous_revision) < compacted_) {
       a.previous_revision = b.previous_revision;
     }
-    return a == b;
+    return a == b && stamps_.of(a.revision) == other.stamps_.of(b.revision);
   };
   return compacted_ == other.compacted_ &&
          std::equal(begin(*this), changes_.end(), begin(other), other.changes_.end(), is_same);
@@ -238,12 +263,12 @@ const VersionedValue* History::find(std::string_view key,
 
 bool History::discard_batch(std::size_t changes) {
   for (; changes > 0 && !changes_.empty(); --changes) {
-    changes_.pop_back();
+    free_oldest_change();
   }
   return changes_.empty();
 }
 
-bool History::load(KeyChange change) {
+bool History::load(KeyChange change, const Stamp& stamp) {
   if (changes_.empty()) {
     retained_ = change.revision;
   } else if (change.revision == changes_.back().revision.next()) {
@@ -251,7 +276,7 @@ bool History::load(KeyChange change) {
   } else if (change.revision != changes_.back().revision) {
     return false;
   }
-  return change.revision > Revision{1} && insert(std::move(change));
+  return change.revision > Revision{1} && insert(std::move(change), stamp);
 }
 
 bool History::finish_loading(Revision compacted, Revision latest) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/kv/key_map.hpp"
+#include "core/kv/stamp.hpp"
 #include "core/types.hpp"
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace graftd::kv {
@@ -48,8 +50,9 @@ struct KeyChange {
 class History {
  public:
   // Appends `change` and links it to the key's previous change. Fills in `previous_revision`.
+  // `stamp` counts only with the first change of a revision, for which the result is true.
   // Requires: revisions are added in ascending order and are newer than compacted().
-  void add(KeyChange change);
+  bool add(KeyChange change, const Stamp& stamp = {});
   // Sorts the changes of the newest revision by key. Call it after adding the changes of a
   // revision, before any lookup, unless they were added in key order.
   void end_revision();
@@ -104,6 +107,18 @@ class History {
   // Returns the index of the first change at or after (revision, key), or size() if there is none.
   std::size_t index_of(Revision revision, std::string_view key) const;
 
+  // Returns the indexes [first, second) of the changes that `revision` made in [from, to).
+  std::pair<std::size_t, std::size_t> changes_in(Revision revision,
+                                                 std::string_view from,
+                                                 const std::optional<std::string>& to) const;
+
+  // Returns the time and the author of each revision in changes().
+  const Stamps& stamps() const { return stamps_; }
+
+  // Returns the revision of the key's latest put or delete, or 0 if none is known. `current` is the
+  // key's entry in the KeyMap, or null.
+  Revision last_change_revision(std::string_view key, const VersionedValue* current) const;
+
   // Returns true if the change after `index` has the same key and revision, which nested
   // transactions can cause.
   bool has_repeat_change(std::size_t index) const;
@@ -142,7 +157,7 @@ class History {
 
   // Appends a change of a snapshot that is being loaded. Returns false if a
   // revision or the key's previous change is missing; the history is then unusable.
-  bool load(KeyChange change);
+  bool load(KeyChange change, const Stamp& stamp = {});
   // Completes loading. Returns false unless the loaded changes cover every revision after
   // `compacted` and end at `latest`; the history is then unusable.
   bool finish_loading(Revision compacted, Revision latest);
@@ -150,13 +165,21 @@ class History {
  private:
   // Appends and links `change`. Returns false if the key's previous change should be in memory but
   // is not.
-  bool insert(KeyChange change);
+  bool insert(KeyChange change, const Stamp& stamp);
   // Returns the index of the first change of `key` at `revision`. Requires: that change exists.
   std::size_t find_change(std::string_view key, Revision revision) const;
-  // Returns the revision of the key's latest put or delete, or 0 if none is known.
-  Revision last_change_revision(std::string_view key, const VersionedValue* current) const;
+  void free_oldest_change();
+
+  bool starts_revision(const KeyChange& change) const {
+    return changes_.empty() || changes_.back().revision != change.revision;
+  }
 
   std::deque<KeyChange> changes_;
+  // For each revision in changes_, the number of earlier changes including freed_changes_. Both are
+  // modulo 2^32, so their difference is an index in changes_.
+  std::deque<std::uint32_t> revision_starts_;
+  std::uint32_t freed_changes_ = 0;
+  Stamps stamps_;
   std::map<std::string, Revision, std::less<>> tombstones_;
   Revision compacted_;
   Revision retained_;

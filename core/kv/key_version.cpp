@@ -7,7 +7,8 @@ KeyVersion VersionHeader::with_value(std::string_view value) const {
           .versioned = {.value = value, .mod_revision = revision, .metadata = metadata},
           .deleted = deleted,
           .order = order,
-          .replaced_bytes = replaced_bytes};
+          .replaced_bytes = replaced_bytes,
+          .stamp = stamp};
 }
 
 void write_version_header(ByteWriter& out, const KeyVersion& version) {
@@ -15,6 +16,7 @@ void write_version_header(ByteWriter& out, const KeyVersion& version) {
   out.varint(version.revision().value);
   out.varint(version.order);
   out.varint(version.replaced_bytes);
+  write_stamp(out, version.stamp);
   out.boolean(version.deleted);
   if (!version.deleted) {
     write_key_metadata(out, version.versioned.metadata);
@@ -25,6 +27,7 @@ VersionHeader read_version_header(ByteReader& in) {
   VersionHeader header{.key = in.text(), .revision = {in.varint()}};
   header.order = static_cast<std::uint32_t>(in.varint());
   header.replaced_bytes = static_cast<std::uint32_t>(in.varint());
+  header.stamp = read_stamp(in);
   header.deleted = in.boolean();
   if (!header.deleted) {
     header.metadata = read_key_metadata(in);

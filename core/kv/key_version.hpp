@@ -2,6 +2,7 @@
 
 #include "core/bytes.hpp"
 #include "core/kv/key_map.hpp"
+#include "core/kv/stamp.hpp"
 
 #include <cstdint>
 #include <string>
@@ -20,6 +21,7 @@ struct KeyVersion {
   // The stored_bytes() of the replaced version, or 0 if there is none. This hint lets the storage
   // layer estimate how much space a compaction frees.
   std::uint32_t replaced_bytes = 0;
+  Stamp stamp{};  // Of the revision; set only in the first of its versions.
 
   Revision revision() const { return versioned.mod_revision; }
 
@@ -44,6 +46,7 @@ struct VersionHeader {
   bool deleted = false;
   std::uint32_t order = 0;
   std::uint32_t replaced_bytes = 0;
+  Stamp stamp{};
 
   // Returns the version with this header and `value`.
   KeyVersion with_value(std::string_view value) const;

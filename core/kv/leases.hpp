@@ -52,6 +52,9 @@ class Leases {
   // Returns all leases, by ID.
   const std::map<LeaseId, Lease>& all() const { return leases_; }
 
+  // Returns the number of leases that have no keys.
+  std::size_t count_empty() const { return leases_.size() - with_keys_; }
+
   // Returns the lease with this ID, or null if there is none.
   const Lease* find(LeaseId id) const;
 
@@ -72,14 +75,17 @@ class Leases {
   // Adds `key` to the keys of lease `id`, which must exist. Does nothing if `id` is 0.
   void attach(LeaseId id, std::string_view key) {
     if (id != LeaseId{}) {
-      leases_.at(id).keys.emplace(key);
+      auto& keys = leases_.at(id).keys;
+      with_keys_ += keys.empty() ? 1U : 0U;
+      keys.emplace(key);
     }
   }
 
   // Removes `key` from the keys of lease `id`, which must exist. Does nothing if `id` is 0.
   void detach(LeaseId id, std::string_view key) {
     if (id != LeaseId{}) {
-      leases_.at(id).keys.erase(std::string(key));
+      auto& keys = leases_.at(id).keys;
+      with_keys_ -= keys.erase(std::string(key)) > 0 && keys.empty() ? 1U : 0U;
     }
   }
 
@@ -128,6 +134,7 @@ class Leases {
 
   Duration clock_{};
   std::map<LeaseId, Lease> leases_;
+  std::size_t with_keys_ = 0;                      // The number of leases that have keys.
   std::map<OwnerId, std::size_t> count_by_owner_;  // Has no entries of 0.
   std::set<LeaseId> changed_;  // The records to return from the next drain_changes().
   std::uint64_t digest_ = 0;

@@ -89,6 +89,7 @@ void Quota::update_status(std::size_t lease_count) {
   status_.live_bytes = status_.is_strict ? live.encoded : live.memory;
   status_.history_bytes = status_.is_strict ? history.encoded : history.memory;
   status_.memory_bytes = live.memory + history.memory;
+  status_.memory_history_bytes = history.memory;
 }
 
 void Quota::raise_alarm() {

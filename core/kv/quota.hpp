@@ -61,12 +61,10 @@ struct QuotaStatus {
   // strict.
   std::uint64_t memory_limit_bytes = 0;
   std::uint64_t memory_bytes = 0;
+  std::uint64_t memory_history_bytes = 0;  // The part of memory_bytes that is history.
   bool operator==(const QuotaStatus&) const = default;
 
   std::uint64_t used_bytes() const { return live_bytes + history_bytes; }
-
-  // Returns the part of the usage that the quota cannot free by compacting.
-  std::uint64_t binding_bytes() const { return is_strict ? used_bytes() : live_bytes; }
 
   // Returns the usage as a percentage of the limit, rounded down, or 0 if there is no limit.
   std::uint64_t used_percent() const {
@@ -76,6 +74,15 @@ struct QuotaStatus {
   // Like used_percent(), for the limit on memory.
   std::uint64_t memory_percent() const {
     return memory_limit_bytes == 0 ? 0 : memory_bytes * 100 / memory_limit_bytes;
+  }
+
+  // Returns true if the limit on memory is closer than the quota.
+  bool is_memory_scarcer() const { return memory_percent() > used_percent(); }
+
+  // Returns true if history is most of what counts toward the closer limit.
+  bool is_mostly_history() const {
+    return is_memory_scarcer() ? 2 * memory_history_bytes > memory_bytes
+                               : history_bytes > live_bytes;
   }
 
   // Returns the size below which an automatic alarm clears: 90% of the limit.

@@ -28,6 +28,7 @@ WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const
   event.previous = prev_kv && !is_freed ? change.old_value : std::nullopt;
   event.order = static_cast<std::uint32_t>(index - history_.index_of(change.revision));
   event.operation = change.order;
+  event.stamp = history_.stamps().of(change.revision);
   return event;
 }
 
@@ -36,16 +37,6 @@ namespace {
 std::uint64_t approximate_bytes(const WatchEvent& event) {
   return approximate_bytes(event.key, event.current) +
          (event.previous ? event.previous->value.size() : 0);
-}
-
-// Returns the indexes [first, second) of the changes that `revision` made in `range`.
-std::pair<std::size_t, std::size_t> find_changes(const History& history,
-                                                 Revision revision,
-                                                 const KeyRange& range) {
-  const std::size_t begin = history.index_of(revision, range.from);
-  const std::size_t end =
-      range.to ? history.index_of(revision, *range.to) : history.index_of(revision.next());
-  return {begin, std::max(begin, end)};
 }
 
 }  // namespace
@@ -100,8 +91,8 @@ WatchBatch StateMachine::watch_events(const KeyRange& range,
     // A large revision is searched instead of scanned.
     const bool is_large =
         index + searched_min < changes.size() && changes[index + searched_min].revision == revision;
-    auto [next, end] =
-        is_large ? find_changes(history_, revision, range) : std::pair(index, changes.size());
+    auto [next, end] = is_large ? history_.changes_in(revision, range.from, range.to)
+                                : std::pair(index, changes.size());
     const bool needs_own_batch = is_large && index != begin && end - next > watch_part_events_max;
     if (bytes >= bytes_max || scanned >= scanned_max || needs_own_batch) {
       result.next_revision = revision;
@@ -132,7 +123,7 @@ std::optional<WatchBatch> StateMachine::watch_events_part(const KeyRange& range,
   if (history_.size() - history_.index_of(revision) <= watch_part_events_max) {
     return std::nullopt;
   }
-  const auto [begin, end] = find_changes(history_, revision, range);
+  const auto [begin, end] = history_.changes_in(revision, range.from, range.to);
   if (end - begin <= watch_part_events_max) {
     return std::nullopt;
   }

@@ -87,6 +87,9 @@ struct RangeRequest {
   // Set to RangeResult::rest_at, instead of `revision`, for a further page, which must be a local
   // read. It may read a compacted revision, and fails with `unavailable` if the pin has ended.
   std::optional<ReadPoint> continue_at{};
+  // If set instead of `revision`, reads the revision that the store had at this time.
+  std::optional<WallInstant> at_time{};
+  std::uint64_t skipped_changes = 0;  // For a further page of RangeMode::changes; see Changes.
 };
 
 // Executes a transaction. The response is a TxnResponse, whichever branch ran, or an Error if the
@@ -297,12 +300,38 @@ struct GetResponse {
   Revision mod_revision;  // The revision of the put that wrote the value.
 };
 
+// The result of RangeMode::changes.
+struct Changes {
+  std::vector<WatchEvent> events;  // The newest revision first.
+  // If not 0, the list continues at this revision, after this many of its changes.
+  Revision next_revision{};
+  std::uint64_t skipped_changes = 0;
+};
+
+// What the keys with one prefix count toward the quota.
+struct PrefixUsage {
+  std::string prefix{};
+  std::uint64_t keys = 0;
+  std::uint64_t live_bytes = 0;
+  std::uint64_t history_bytes = 0;
+
+  std::uint64_t bytes() const { return live_bytes + history_bytes; }
+};
+
+// The result of RangeMode::usage.
+struct Usage {
+  PrefixUsage total{};
+  std::vector<PrefixUsage> largest{};  // The largest segments, in descending order.
+  std::uint64_t segments = 0;          // The number of all segments.
+};
+
 // The success response to a RangeRequest.
 struct RangeResponse {
   RangeResult result;
   Revision revision;            // The revision at which the keys were read.
   Revision current_revision{};  // The revision of the store that served the read.
   ExportedHash hash{};          // The result of RangeMode::hash.
+  std::variant<std::monostate, Changes, Usage> inspection{};  // The result of the last two modes.
 };
 
 // The response to a TxnRequest that was executed, whether its comparisons succeeded or not.
@@ -359,9 +388,11 @@ struct MemberStatus {
   NodeId id;
   Member member;
   bool is_leader = false;
-  bool reachable = false;             // True if the member responded within an election timeout.
-  Index match_index;                  // The highest index known to be replicated on the member.
-  std::uint64_t lag = 0;              // The number of entries that it lags behind the leader.
+  bool reachable = false;  // True if the member responded within an election timeout.
+  Index match_index;       // The highest index known to be replicated on the member.
+  // The number of entries that it lags behind the leader. Unknown until the member has
+  // acknowledged an entry to the current leader.
+  std::optional<std::uint64_t> lag{};
   std::int64_t last_contact_us = -1;  // Time since its last message, or -1 if there was none.
 };
 
@@ -413,6 +444,7 @@ struct StatusResponse {
   std::uint64_t forced_compactions = 0;
   std::uint64_t pending_requests = 0;  // Client requests awaiting a response, without watches.
   std::uint64_t leases = 0;
+  std::uint64_t empty_leases = 0;       // The leases without keys.
   std::uint64_t pending_bytes = 0;      // The approximate size of the pending requests.
   std::uint64_t uncommitted_bytes = 0;  // Entries appended but not known to be committed.
   std::uint64_t unsaved_bytes = 0;      // Applied entries that no snapshot on disk includes yet.

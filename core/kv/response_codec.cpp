@@ -57,7 +57,8 @@ void write_member_status(ByteWriter& out, const MemberStatus& status) {
   out.boolean(status.is_leader);
   out.boolean(status.reachable);
   out.varint(status.match_index.value);
-  out.varint(status.lag);
+  out.boolean(status.lag.has_value());
+  out.varint(status.lag.value_or(0));
   out.signed_varint(status.last_contact_us);
 }
 
@@ -68,7 +69,9 @@ MemberStatus read_member_status(ByteReader& in) {
   status.is_leader = in.boolean();
   status.reachable = in.boolean();
   status.match_index = {in.varint()};
-  status.lag = in.varint();
+  const bool has_lag = in.boolean();
+  const std::uint64_t lag = in.varint();
+  status.lag = has_lag ? std::optional(lag) : std::nullopt;
   status.last_contact_us = in.signed_varint();
   return status;
 }

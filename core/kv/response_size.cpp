@@ -150,7 +150,7 @@ std::uint64_t estimate_response_bytes(const StateMachine& store, const Request& 
   return std::visit(
       Overloaded{[&](const GetRequest& get) { return estimator.of_key(get.key); },
                  [&](const RangeRequest& read) {
-                   return read.continue_at
+                   return read.continue_at || read.at_time || read.mode > RangeMode::hash
                               ? StateMachine::range_bytes_max
                               : estimator.of_range(read.range,
                                                    {read.limit, {read.revision}, read.mode});

@@ -73,6 +73,9 @@ std::uint64_t SnapshotReader::read_history(const StateMachine& store,
       kvs.push_back({change.key, *change.old_value});
     }
     changes.push_back(version_written_by(store, index));
+    if (next_offset_ == 0) {
+      changes.back().stamp = history.stamps().of(change.revision);
+    }
     bytes += approximate_bytes(change.key, changes.back().versioned);
   }
   next_revision_ = last_revision_.next();

@@ -11,6 +11,7 @@
 namespace graftd::kv {
 
 StateMachine::ApplyResult StateMachine::apply(Index index, const Payload& payload) {
+  set_stamp(stamp_of(payload));
   ApplyResult result = needs_decoding(payload) || is_configuration_entry(payload)
                            ? apply_decoded(index, payload)
                            : apply_plain(payload);
@@ -131,7 +132,9 @@ void StateMachine::record_change(KeyChange change, const VersionedValue* written
        .order = change.order,
        .replaced_bytes =
            change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0});
-  history_.add(std::move(change));
+  if (history_.add(std::move(change), stamp_)) {
+    unsaved_.back().stamp = history_.stamps().of(unsaved_.back().revision());
+  }
 }
 
 Digest StateMachine::digest_of_key(std::string_view key, const VersionedValue& versioned) {
@@ -239,8 +242,9 @@ bool StateMachine::load_change(KeyVersion version) {
   if (version.deleted ? !change.old_value : version.versioned.metadata.version != puts + 1) {
     return false;
   }
+  const Stamp stamp = std::move(version.stamp);
   load_compacted(std::move(version));
-  return history_.load(std::move(change));
+  return history_.load(std::move(change), stamp);
 }
 
 bool StateMachine::load_auth(AuthRecord record) {

@@ -37,6 +37,9 @@
 //   revision   2: put a=x    3: put a=y    4: put b=z    5: delete a
 //   old value  none          x             none          y               KeyMap: b=z
 //
+// Each revision also has a time and an author (stamp.hpp), which last as long as its changes.
+// inspection.hpp lists these changes for operators, and adds up the size of the data by prefix.
+//
 // Reads (read_view.hpp). Range reads and read-only transactions see one revision and run in slices,
 // between which the store may change.
 //
@@ -164,6 +167,9 @@ class StateMachine {
   // transaction runs to its end, including its reads; TxnExecution applies one in slices.
   ApplyResult apply(Index index, const Payload& payload);
 
+  // Sets the stamp of the next revision. apply() does this itself; call it before a TxnExecution.
+  void set_stamp(Stamp stamp) { stamp_ = std::move(stamp); }
+
   // Returns true while a TxnExecution is interrupted in its write phase. The key map and the
   // history then hold changes of the revision after revisions().current, which every read must undo
   // through the history. The keys of leases and digest() are in an intermediate state, and no
@@ -224,6 +230,8 @@ class StateMachine {
                                               Revision revision,
                                               bool prev_kv,
                                               std::uint64_t resume_at) const;
+  // Returns the event for history().changes()[index], with the replaced value if `prev_kv` is set.
+  WatchEvent make_watch_event(std::size_t index, bool prev_kv) const;
   // Reconstructs the result of an already applied transaction for a retry in a session, without
   // changing the store. Its reads are deferred. Returns nullopt if a revision that its reads or
   // deletes need is compacted, or if the branch has a nested transaction.
@@ -325,7 +333,6 @@ class StateMachine {
  private:
   friend class TxnExecution;
 
-  WatchEvent make_watch_event(std::size_t index, bool prev_kv) const;
   // Returns nullopt if the key has too many changes to follow one by one.
   std::optional<WatchBatch> watch_events_for_key(const std::string& key,
                                                  Revision from,
@@ -368,6 +375,7 @@ class StateMachine {
   Revision revision_{1};
   std::optional<std::uint64_t> size_before_open_revision_;
   History history_;
+  Stamp stamp_;  // Of the entry that is being applied.
   Leases leases_;
   AuthRecord auth_;
   Digest auth_digest_;  // Cached, because the record may have megabytes.

@@ -2,6 +2,7 @@
 
 #include "core/bytes.hpp"
 #include "core/kv/key_map.hpp"
+#include "core/kv/stamp.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -67,9 +68,15 @@ struct DeleteRangeOp {
   bool operator==(const DeleteRangeOp&) const = default;
 };
 
-// Selects what a range read returns: the key-value pairs, the pairs and the total number of keys in
-// the range, only that number, or a hash of the pairs. A transaction cannot use `hash`.
-enum class RangeMode : std::uint8_t { keys, keys_and_count, count, hash };
+// Selects what a range read returns. A transaction can use only the first three.
+enum class RangeMode : std::uint8_t {
+  keys,            // The key-value pairs.
+  keys_and_count,  // The pairs, and the total number of keys in the range.
+  count,           // Only that number.
+  hash,            // A hash of the pairs.
+  changes,         // The puts and deletes in the history; see ChangesRead.
+  usage,           // The size of the data by path segment; see UsageRead.
+};
 
 // An operation that reads or counts the keys in a range. In a transaction, a read at revision 0
 // sees the writes of the preceding operations.
@@ -296,8 +303,9 @@ struct WatchEvent {
   // the change.
   std::uint32_t order = 0;
   std::uint32_t operation = 0;  // The position of the operation that made the change.
+  Stamp stamp{};
 
-  // Compares the contents, without `order` and `operation`.
+  // Compares the contents, without `order`, `operation` and `stamp`.
   bool operator==(const WatchEvent& other) const {
     return key == other.key && revision == other.revision && current == other.current &&
            previous == other.previous;

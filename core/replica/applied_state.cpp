@@ -96,6 +96,7 @@ std::optional<AppliedState::Result> AppliedState::start(const Entry& entry,
                   store_.apply(entry.index, entry.payload),
                   session ? &*session : nullptr);
   }
+  store_.set_stamp(kv::stamp_of(entry.payload));
   txn_ = std::make_unique<RunningTxn>(
       entry.index, *std::move(command), std::move(guard).value_or(kv::AuthGuard{}), wants_response);
   txn_->old_state_hash = old_state_hash;
@@ -115,7 +116,7 @@ std::optional<kv::Response> AppliedState::check_session(const Entry& entry,
       return replay(*txn, *duplicate);
     }
     if (const kv::TxnError error = duplicate->result.value().error; error != kv::TxnError::none) {
-      return command_error(error, store_.revisions());
+      return command_error(error, store_);
     }
     return kv::AppliedResponse{duplicate->index, duplicate->result.value().revision};
   }
@@ -137,7 +138,7 @@ AppliedState::Result AppliedState::finish(Index index,
                           : kv::CachedResult{.revision = result.revision, .error = result.error});
   }
   if (result.error != kv::TxnError::none) {
-    return {command_error(result.error, store_.revisions())};
+    return {command_error(result.error, store_)};
   }
   if (result.txn_result) {
     return {kv::TxnResponse{index,
@@ -154,7 +155,7 @@ kv::Response AppliedState::replay(const kv::Txn& txn,
                                   const kv::Sessions::Duplicate& duplicate) const {
   const kv::CachedResult& cached = duplicate.result.value();
   if (cached.error != kv::TxnError::none) {
-    return command_error(cached.error, store_.revisions());
+    return command_error(cached.error, store_);
   }
   std::optional<kv::StateMachine::ApplyResult> replayed = store_.replay_txn(txn, cached);
   if (!replayed) {

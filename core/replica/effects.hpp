@@ -4,6 +4,7 @@
 #include "core/kv/request.hpp"
 #include "core/kv/snapshot.hpp"
 #include "core/raft/effects.hpp"
+#include "core/stage_times.hpp"
 #include "core/types.hpp"
 
 #include <memory>
@@ -31,6 +32,7 @@ struct ClientRequest {
   // The revision of the users and roles under which the request was authorized, and the leases that
   // it may use. Both are checked again when the request takes effect. nullopt skips that check.
   std::optional<kv::AuthGuard> guard{};
+  SharedAuthor author{};  // Recorded in the history if the request makes a revision.
 };
 
 // The input that reports that the Effects::snapshot_write in flight is durable.
@@ -87,6 +89,7 @@ struct ClientResponse {
   Digest cluster_hash{};  // The hash of the cluster ID.
   // Set if the response to a paged request was cut short; see kv::Paging::pinned.
   RevisionPin pin{};
+  StageTimes stages{};  // The time between the steps that accepted and answered the request.
 };
 
 // Whether a member is in contact with a leader. Clients can ask to be rejected if it is not.

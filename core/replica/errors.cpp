@@ -26,7 +26,18 @@ kv::Error future_revision_error(Revision requested, const Revisions& revisions) 
               std::to_string(revisions.current.value) + ")"};
 }
 
-kv::Error command_error(kv::TxnError error, const Revisions& revisions) {
+std::string quota_advice(const kv::QuotaStatus& quota) {
+  const char* cure =
+      quota.is_strict && quota.is_mostly_history() ? "most of it is history, so compact the history"
+      : quota.is_strict
+          ? "most of it is live data, so delete keys and then compact the history"
+          : "history is compacted as needed, so if live data fills the store, delete keys";
+  return cure + std::string(quota.is_memory_scarcer() ? ", or give the smallest member more memory"
+                                                      : ", or raise the quota on every member");
+}
+
+kv::Error command_error(kv::TxnError error, const kv::StateMachine& store) {
+  const Revisions revisions = store.revisions();
   switch (error) {
     case kv::TxnError::lease_not_found:
       return {kv::ErrorCode::not_found, "lease not found; nothing was written"};
@@ -47,8 +58,8 @@ kv::Error command_error(kv::TxnError error, const Revisions& revisions) {
               "the lease has keys that this user has no permission for; use a lease of your own"};
     case kv::TxnError::quota_exceeded:
       return {kv::ErrorCode::quota_exceeded,
-              "the store has reached its quota (NOSPACE alarm); nothing was written: delete keys, "
-              "or raise the quota on every member"};
+              "the store has reached its quota (NOSPACE alarm); nothing was written: " +
+                  quota_advice(store.quota().status())};
     case kv::TxnError::corrupt:
       return {kv::ErrorCode::corrupt,
               "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl "

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/kv/request.hpp"
+#include "core/kv/state_machine.hpp"
 
 namespace graftd::replica {
 
@@ -15,8 +16,10 @@ kv::Error compacted_error(Revision requested, const Revisions& revisions);
 kv::Error future_revision_error(Revision requested, const Revisions& revisions);
 
 // Returns the client error for a command that the state machine rejected with `error`, which must
-// not be `none`. `revisions` are the store's revisions, which some messages quote.
-kv::Error command_error(kv::TxnError error, const Revisions& revisions);
+// not be `none`. Some messages quote the revisions or the usage of `store`.
+kv::Error command_error(kv::TxnError error, const kv::StateMachine& store);
+// Returns how to make room in a store with this usage, as a clause for a message.
+std::string quota_advice(const kv::QuotaStatus& quota);
 
 // Returns the error for a request that was authorized against outdated users or roles.
 kv::Error stale_auth_error();

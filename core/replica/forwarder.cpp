@@ -31,11 +31,11 @@ bool reports_lease_time(const kv::Request& request, const kv::Response& response
 void Forwarder::forward(StepContext& ctx, PendingId pending_id, const NodeId& leader) {
   const PendingRequest& request = pending_.at(pending_id);
   ensure(!request.origin, "a request is forwarded at most one hop");
-  raft::Message message =
-      raft_.make_message(ctx,
-                         leader,
-                         raft::ForwardRequest{request.deadline - ctx.now.mono,
-                                              encode_request(request.request, request.guard)});
+  raft::Message message = raft_.make_message(
+      ctx,
+      leader,
+      raft::ForwardRequest{request.deadline - ctx.now.mono,
+                           encode_request(request.request, request.guard, request.author)});
   raft_.record_send(ctx, message);
   pending_.set_phase(pending_id, phase::Forwarded{leader, message.id, ctx.now.mono});
   ctx.out.messages.push_back(std::move(message));
@@ -44,11 +44,13 @@ void Forwarder::forward(StepContext& ctx, PendingId pending_id, const NodeId& le
 std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
                                              const raft::Message& message,
                                              const raft::ForwardReply& reply,
-                                             kv::Response&& response) {
+                                             ForwardedResponse&& forwarded) {
   const std::optional<PendingId> pending_id = pending_.find_forwarded(reply.request_id);
   if (!pending_id) {
     return std::nullopt;
   }
+  pending_.add_leader_stages(*pending_id, forwarded.stages);
+  kv::Response& response = forwarded.response;
   const auto* error = std::get_if<kv::Error>(&response);
   if (error != nullptr && error->code == kv::ErrorCode::not_leader) {
     // The request had no effect, so it can be sent again. If the sender is still the known leader,

@@ -5,6 +5,7 @@
 #include "core/replica/effects.hpp"
 #include "core/replica/forward_deduplicator.hpp"
 #include "core/replica/options.hpp"
+#include "core/replica/payloads.hpp"
 #include "core/replica/pending_requests.hpp"
 #include "core/replica/responder.hpp"
 
@@ -54,7 +55,7 @@ class Forwarder {
   std::optional<PendingId> on_reply(StepContext& ctx,
                                     const raft::Message& message,
                                     const raft::ForwardReply& reply,
-                                    kv::Response&& response);
+                                    ForwardedResponse&& forwarded);
 
   // Responds to the forwarded requests whose response was held until this member applied the
   // leader's state (phase::Applying). Pass false for `keeping_up` if this member has no leader or

@@ -100,7 +100,8 @@ void Lessor::advance(StepContext& ctx) {
            std::min(revoke_batch_max, revocations_max - revocations_.size()))) {
     kv::Txn revoke;
     revoke.then_ops.push_back(kv::RevokeLeaseOp{.id = id, .as_of = state_.index()});
-    revocations_.push_back(raft_.propose(ctx, kv::encode_command(revoke), "").index);
+    const kv::Stamp stamp{ctx.now.wall, std::make_shared<Author>(Author{.is_lease_expiry = true})};
+    revocations_.push_back(raft_.propose(ctx, kv::encode_command(revoke, {}, stamp), "").index);
   }
   if (auto checkpoint =
           countdown_.poll_checkpoint(state_.index(), raft_.log().last_index().next())) {

@@ -346,11 +346,14 @@ kv::MembersResponse MembershipController::member_list(Instant now, bool committe
         status.member.http_address = identity_.http_address;
       }
       status.match_index = raft_.log().last_index();
+      status.lag = status.is_leader ? std::optional(0U) : std::nullopt;
       status.last_contact_us = 0;
     } else if (const raft::Progress* progress = raft_.progress_of(id)) {
       status.reachable = raft_.is_recently_active(id, now);
       status.match_index = progress->match();
-      status.lag = raft_.log().last_index().value - progress->match().value;
+      if (progress->match() != Index{}) {
+        status.lag = raft_.log().last_index().value - progress->match().value;
+      }
       status.last_contact_us =
           progress->last_contact ? (now - *progress->last_contact).count() : -1;
     }

@@ -2,6 +2,7 @@
 
 #include "core/bytes.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::replica {
@@ -13,7 +14,16 @@ GuardedRequest read_guarded_request(ByteReader& in) {
   if (in.boolean()) {
     guarded.guard = kv::read_guard(in);
   }
+  guarded.author = kv::read_author(in);
   return guarded;
+}
+
+ForwardedResponse read_forwarded_response(ByteReader& in) {
+  ForwardedResponse forwarded{kv::read_response(in)};
+  for (Duration& time : forwarded.stages.times) {
+    time = Duration(std::min<std::uint64_t>(in.varint(), json_safe_limit));
+  }
+  return forwarded;
 }
 
 ChunkPayload read_chunk(ByteReader& in) {
@@ -51,7 +61,9 @@ std::optional<MessagePayload> decode_exactly(std::string_view data, Read read) {
 
 }  // namespace
 
-std::string encode_request(const kv::Request& request, const std::optional<kv::AuthGuard>& guard) {
+std::string encode_request(const kv::Request& request,
+                           const std::optional<kv::AuthGuard>& guard,
+                           const SharedAuthor& author) {
   std::string data;
   data.reserve(kv::approximate_bytes(request));
   ByteWriter out(data);
@@ -60,13 +72,17 @@ std::string encode_request(const kv::Request& request, const std::optional<kv::A
   if (guard) {
     kv::write_guard(out, *guard);
   }
+  kv::write_author(out, author);
   return data;
 }
 
-std::string encode_response(const kv::Response& response) {
+std::string encode_response(const kv::Response& response, const StageTimes& stages) {
   std::string data;
   ByteWriter out(data);
   kv::write_response(out, response);
+  for (const Duration time : stages.times) {
+    out.varint(static_cast<std::uint64_t>(time.count()));
+  }
   return data;
 }
 
@@ -102,7 +118,7 @@ std::optional<MessagePayload> decode_payload(const raft::MessageBody& body) {
     return decode_exactly(forward->data, read_guarded_request);
   }
   if (const auto* reply = std::get_if<raft::ForwardReply>(&body)) {
-    return decode_exactly(reply->data, kv::read_response);
+    return decode_exactly(reply->data, read_forwarded_response);
   }
   if (const auto* install = std::get_if<raft::InstallSnapshotRequest>(&body)) {
     return decode_exactly(install->data, [install](ByteReader& in) {

@@ -4,6 +4,7 @@
 #include "core/kv/request.hpp"
 #include "core/kv/snapshot.hpp"
 #include "core/raft/message.hpp"
+#include "core/stage_times.hpp"
 
 #include <optional>
 #include <string>
@@ -21,6 +22,13 @@ namespace graftd::replica {
 struct GuardedRequest {
   kv::Request request;
   std::optional<kv::AuthGuard> guard{};
+  SharedAuthor author{};
+};
+
+// The decoded payload of a raft::ForwardReply: the response, and where its time went on the leader.
+struct ForwardedResponse {
+  kv::Response response;
+  StageTimes stages{};
 };
 
 // The decoded payload of a raft::InstallSnapshotRequest: one chunk of a snapshot.
@@ -35,18 +43,20 @@ struct ChunkPayload {
 // request's authorization still holds; nullopt skips that check. Status requests and watches must
 // not be forwarded.
 std::string encode_request(const kv::Request& request,
-                           const std::optional<kv::AuthGuard>& guard = {});
+                           const std::optional<kv::AuthGuard>& guard = {},
+                           const SharedAuthor& author = {});
 
 // Encodes `response` as the `data` of a raft::ForwardReply. It must be the response to a request
 // that can be forwarded, so not to a status request or a watch.
-std::string encode_response(const kv::Response& response);
+std::string encode_response(const kv::Response& response, const StageTimes& stages = {});
 
 // Encodes `chunk` into `request.data` and sets the fields that describe it, `done` and `items`.
 void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk);
 
 // The decoded `data` field of a peer message: a forwarded request, its response or a snapshot
 // chunk. It is monostate for the kinds of messages that have no such field.
-using MessagePayload = std::variant<std::monostate, GuardedRequest, kv::Response, ChunkPayload>;
+using MessagePayload =
+    std::variant<std::monostate, GuardedRequest, ForwardedResponse, ChunkPayload>;
 
 // Decodes the untrusted `data` field of a peer message; the result is monostate if the message has
 // none. Returns nullopt if the data is malformed or contradicts the fields that describe it.

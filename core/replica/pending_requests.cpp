@@ -1,15 +1,60 @@
 #include "core/replica/pending_requests.hpp"
 
 #include "core/ensure.hpp"
+#include "core/overloaded.hpp"
 #include "core/replica/request_traits.hpp"
 
 #include <algorithm>
 
 namespace graftd::replica {
 
+namespace {
+
+// Returns the stage in which `phase` begins.
+Stage stage_of(const Phase& phase) {
+  return std::visit(Overloaded{[](const phase::Delayed&) { return Stage::queue; },
+                               [](const phase::Proposed&) { return Stage::disk; },
+                               [](const phase::Scanning&) { return Stage::apply; },
+                               [](const phase::Applying&) { return Stage::apply; },
+                               [](const phase::AwaitingRevision&) { return Stage::apply; },
+                               [](const phase::Collecting&) { return Stage::apply; },
+                               [](const auto&) { return Stage::quorum; }},
+                    phase);
+}
+
+}  // namespace
+
+void PendingRequests::enter(PendingRequest& request, Stage stage) const {
+  request.stages[std::exchange(request.stage, stage)] +=
+      now_ - std::exchange(request.stage_since, now_);
+}
+
+void PendingRequests::on_log_progress(Index persisted, Index commit) {
+  const auto advance = [this](Index after, Index last, Stage stage) {
+    for (auto proposed = after < last ? by_index_.upper_bound(after) : by_index_.end();
+         proposed != by_index_.end() && proposed->first <= last;
+         ++proposed) {
+      PendingRequest& request = requests_.at(proposed->second);
+      enter(request, std::max(request.stage, stage));
+    }
+  };
+  advance(std::exchange(persisted_, persisted), persisted, Stage::quorum);
+  advance(std::exchange(commit_, commit), commit, Stage::apply);
+}
+
+void PendingRequests::add_leader_stages(PendingId pending_id, const StageTimes& stages) {
+  PendingRequest& request = requests_.at(pending_id);
+  enter(request, request.stage);
+  if (stages.total() <= request.stages[Stage::quorum]) {
+    request.stages[Stage::quorum] -= stages.total();
+    request.stages += stages;
+  }
+}
+
 PendingId PendingRequests::add(PendingRequest request) {
   const PendingId pending_id = ++last_id_;
   request.bytes = kv::approximate_bytes(request.request);
+  request.stage_since = now_;
   bytes_ += request.bytes;
   by_deadline_.emplace(request.deadline, pending_id);
   add_to_index(pending_id, request.phase);
@@ -22,6 +67,7 @@ PendingRequest PendingRequests::remove(PendingId pending_id) {
   ensure(found != requests_.end(), "a pending request is removed only once");
   PendingRequest request = std::move(found->second);
   requests_.erase(found);
+  enter(request, Stage::send);
   bytes_ -= request.bytes;
   by_deadline_.erase({request.deadline, pending_id});
   remove_from_index(pending_id, request.phase);
@@ -44,6 +90,7 @@ void PendingRequests::set_phase(PendingId pending_id, Phase phase) {
   PendingRequest& request = requests_.at(pending_id);
   remove_from_index(pending_id, request.phase);
   request.phase = std::move(phase);
+  enter(request, stage_of(request.phase));
   add_to_index(pending_id, request.phase);
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/kv/deferred_reads.hpp"
 #include "core/kv/request.hpp"
+#include "core/stage_times.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>
@@ -121,8 +122,13 @@ struct PendingRequest {
   std::string op_id{};  // Identifies the request in events; may be empty.
   Phase phase{};
   std::optional<kv::AuthGuard> guard{};  // Checked again when the request takes effect.
-  bool maybe_applied = false;            // An earlier attempt by this member may have taken effect.
-  std::uint64_t bytes = 0;  // The approximate size in bytes; set by PendingRequests::add().
+  SharedAuthor author{};
+  bool maybe_applied = false;  // An earlier attempt by this member may have taken effect.
+  std::uint64_t bytes = 0;     // The approximate size in bytes; set by PendingRequests::add().
+  // PendingRequests maintains these. `stages` has the time until the current stage began.
+  Stage stage = Stage::quorum;
+  Instant stage_since{};
+  StageTimes stages{};
 };
 
 // Identifies a request in PendingRequests. IDs increase in order of arrival and are never reused.
@@ -134,6 +140,9 @@ using PendingId = std::uint64_t;
 // IDs are copies, so the caller may change the table while it iterates over one.
 class PendingRequests {
  public:
+  // Sets the time at which the following calls take place. Call it at the start of every step.
+  void begin_step(Instant now) { now_ = now; }
+
   // Adds a request to the table and returns its new ID. Sets the request's `bytes`.
   PendingId add(PendingRequest request);
 
@@ -157,6 +166,15 @@ class PendingRequests {
 
   // Moves a request to another phase and updates the lookup indexes.
   void set_phase(PendingId pending_id, Phase phase);
+
+  // Counts the further time of a request toward `stage`, until its phase changes.
+  void set_stage(PendingId pending_id, Stage stage) { enter(requests_.at(pending_id), stage); }
+
+  // Advances the stages of the proposed requests whose entries have become durable or committed.
+  void on_log_progress(Index persisted, Index commit);
+
+  // Reassigns the part of a forwarded request's wait that the leader has reported as `stages`.
+  void add_leader_stages(PendingId pending_id, const StageTimes& stages);
 
   // Moves a request back to phase::Queued although its last attempt may still take effect. Sets
   // `maybe_applied` unless the request is read-only. The caller must dispatch the request again.
@@ -239,6 +257,7 @@ class PendingRequests {
     return by_phase_[Phase(P{}).index()];
   }
 
+  void enter(PendingRequest& request, Stage stage) const;
   void add_to_index(PendingId pending_id, const Phase& phase);
   void remove_from_index(PendingId pending_id, const Phase& phase);
 
@@ -253,6 +272,9 @@ class PendingRequests {
   std::pmr::vector<IdSet> by_phase_{std::variant_size_v<Phase>, &pool_};
   std::uint64_t bytes_ = 0;
   PendingId last_id_ = 0;
+  Instant now_;
+  Index persisted_;  // At the previous on_log_progress().
+  Index commit_;
 };
 
 }  // namespace graftd::replica

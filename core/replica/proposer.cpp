@@ -16,7 +16,8 @@ constexpr std::size_t retained_encoding_bytes_max = 4 << 20;
 }  // namespace
 
 void Proposer::propose(StepContext& ctx, PendingId pending_id, const kv::Command& command) {
-  kv::append_command(encoded_, command, pending_.at(pending_id).guard);
+  const PendingRequest& request = pending_.at(pending_id);
+  kv::append_command(encoded_, command, request.guard, {ctx.now.wall, request.author});
   append_encoded(ctx, pending_id);
 }
 
@@ -65,7 +66,8 @@ void Proposer::append_write(StepContext& ctx, PendingId pending_id) {
     if (session != nullptr) {
       propose(ctx, pending_id, kv::SessionWrite{*session, session_stamp(ctx.now), txn->txn});
     } else {
-      kv::append_txn_command(encoded_, txn->txn, pending_.at(pending_id).guard);
+      const PendingRequest& request = pending_.at(pending_id);
+      kv::append_txn_command(encoded_, txn->txn, request.guard, {ctx.now.wall, request.author});
       append_encoded(ctx, pending_id);
     }
     return;

@@ -1,5 +1,7 @@
 #include "core/replica/quota_monitor.hpp"
 
+#include "core/replica/errors.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -23,10 +25,7 @@ void QuotaMonitor::advance(StepContext& ctx) {
   const std::uint64_t threshold = is_nearly_full_ ? nearly_full_reset_percent : nearly_full_percent;
   const bool is_nearly_full = std::max(status.used_percent(), status.memory_percent()) >= threshold;
   if (std::exchange(is_nearly_full_, is_nearly_full) != is_nearly_full && is_nearly_full) {
-    log(ctx,
-        "warn",
-        "store has reached 80% of its quota",
-        "delete keys, compact the history, or raise the quota on every member");
+    log(ctx, "warn", "store has reached 80% of its quota", quota_advice(status));
   }
   log_forced_compaction(ctx);
   if (status.alarms != previous_.alarms) {
@@ -46,8 +45,9 @@ void QuotaMonitor::log_alarm_changes(StepContext& ctx,
     log(ctx,
         "error",
         "NOSPACE alarm raised; puts are rejected until it is disarmed",
-        "if the store is full, compact it or raise the quota on every member (a stopped member's "
-        "quota applies until it is restarted or removed); then run etcdctl alarm disarm");
+        "if the store is full: " + quota_advice(state_.store().quota().status()) +
+            " (a stopped member's quota applies until it is restarted or removed); then run "
+            "etcdctl alarm disarm");
   } else if (after.has_automatic() && !before.has_automatic()) {
     log(ctx,
         "error",
@@ -102,10 +102,10 @@ void QuotaMonitor::log(StepContext& ctx, std::string level, std::string message,
                                  {"history_bytes", std::to_string(status.history_bytes)},
                                  {"compacted_revision",
                                   std::to_string(state_.store().revisions().compacted.value)}}};
-  if (!hint.empty() && status.memory_percent() > status.used_percent()) {
+  if (!hint.empty() && status.is_memory_scarcer()) {
     line.fields.emplace_back("memory_limit_bytes", std::to_string(status.memory_limit_bytes));
     line.fields.emplace_back("memory_bytes", std::to_string(status.memory_bytes));
-    hint += "; memory runs out before the quota does, so give the smallest member more memory";
+    hint += "; memory runs out before the quota does";
   }
   if (!hint.empty()) {
     line.fields.emplace_back("hint", std::move(hint));

@@ -54,6 +54,11 @@ void ReadService::serve_confirmed(StepContext& ctx) {
     if (reads.index > state_.index() && raft_.is_leader()) {
       renew_early(ctx, confirmed_.back());
     }
+    if (reads.index > state_.index() && reads.index <= raft_.commit_index()) {
+      for (const PendingId pending_id : pending_.reads(reads.last_read)) {
+        pending_.set_stage(pending_id, Stage::apply);
+      }
+    }
   }
   for (; !confirmed_.empty(); confirmed_.pop_front()) {
     const auto [last_read, index] = confirmed_.front();
@@ -107,7 +112,7 @@ std::optional<kv::Error> ReadService::check_guard(const PendingRequest& request)
   const auto* leases = std::get_if<kv::LeasesRequest>(&request.request);
   if ((keep_alive != nullptr && !may_use_lease(request, keep_alive->leases.front())) ||
       (leases != nullptr && !may_use_lease(request, leases->lease))) {
-    return command_error(kv::TxnError::forbidden, state_.store().revisions());
+    return command_error(kv::TxnError::forbidden, state_.store());
   }
   return std::nullopt;
 }

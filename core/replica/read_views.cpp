@@ -1,6 +1,7 @@
 #include "core/replica/read_views.hpp"
 
 #include "core/kv/freed_value.hpp"
+#include "core/overloaded.hpp"
 #include "core/replica/errors.hpp"
 
 #include <algorithm>
@@ -27,8 +28,8 @@ bool has_freed_values(kv::RangeRead& read, const kv::History& history) {
 
 void ReadViews::start(StepContext& ctx, PendingId pending_id, const HashKey& hash_key) {
   const kv::Request& request = pending_.at(pending_id).request;
-  const Revisions revisions = state_.store().revisions();
   if (const auto* txn = std::get_if<kv::TxnRequest>(&request)) {
+    const Revisions revisions = state_.store().revisions();
     return open(ctx,
                 {pending_id,
                  kv::TxnRead(txn->txn, revisions),
@@ -36,9 +37,21 @@ void ReadViews::start(StepContext& ctx, PendingId pending_id, const HashKey& has
                  revisions.current,
                  state_.index()});
   }
-  const auto& range = std::get<kv::RangeRequest>(request);
-  const kv::ReadPoint point = range.continue_at.value_or(
+  start_range(ctx, pending_id, hash_key);
+}
+
+void ReadViews::start_range(StepContext& ctx, PendingId pending_id, const HashKey& hash_key) {
+  const auto& range = std::get<kv::RangeRequest>(pending_.at(pending_id).request);
+  const Revisions revisions = state_.store().revisions();
+  kv::ReadPoint point = range.continue_at.value_or(
       kv::ReadPoint{range.revision == Revision{} ? revisions.current : range.revision});
+  if (range.at_time) {
+    auto found = kv::find_revision_at(state_.store(), *range.at_time);
+    if (auto* error = std::get_if<kv::Error>(&found)) {
+      return responder_.respond(ctx, pending_id, std::move(*error));
+    }
+    point = {std::get<Revision>(found)};
+  }
   const Revision revision = point.revision;
   if (revision > revisions.current) {
     return responder_.respond(ctx, pending_id, future_revision_error(revision, revisions));
@@ -46,14 +59,19 @@ void ReadViews::start(StepContext& ctx, PendingId pending_id, const HashKey& has
   if (revision < revisions.compacted && !range.continue_at) {
     return responder_.respond(ctx, pending_id, compacted_error(revision, revisions));
   }
-  open(ctx,
-       {pending_id,
-        kv::RangeRead(range.range,
-                      {range.limit, point, range.mode, range.keys_only, range.counts_values}),
-        kv::result_budget(range.paging == kv::Paging::pinned),
-        revisions.current,
-        state_.index(),
-        hash_key});
+  View view{pending_id,
+            kv::RangeRead(range.range,
+                          {range.limit, point, range.mode, range.keys_only, range.counts_values}),
+            kv::result_budget(range.paging == kv::Paging::pinned),
+            revisions.current,
+            state_.index(),
+            hash_key};
+  if (range.mode == kv::RangeMode::changes) {
+    view.read = kv::ChangesRead(range, revisions);
+  } else if (range.mode == kv::RangeMode::usage) {
+    view.read = kv::UsageRead(range.range, revisions.current, {.limit = range.limit});
+  }
+  open(ctx, std::move(view));
 }
 
 void ReadViews::open(StepContext& ctx, View&& view) {
@@ -86,36 +104,44 @@ void ReadViews::run_next_slice(StepContext& ctx) {
 
 bool ReadViews::run_slice(StepContext& ctx, View& view) {
   const kv::StateMachine& store = state_.store();
-  auto* range = std::get_if<kv::RangeRead>(&view.read);
-  auto* txn = std::get_if<kv::TxnRead>(&view.read);
   kv::WorkBudget work(options_.read_slice_work);
-  const bool is_retained =
-      (range != nullptr ? range->revision() : txn->revision()) >= store.history().retained();
-  if (is_retained && !(range != nullptr ? range->advance(store, work, view.budget)
-                                        : txn->advance(store, work, view.budget))) {
-    return false;
-  }
-  if (!is_retained || (range != nullptr && has_freed_values(*range, store.history()))) {
-    responder_.respond(ctx, view.pending_id, view_lost_error());
-  } else if (range != nullptr) {
-    const std::optional<Digest> digest = range->digest();
-    responder_.respond(
-        ctx,
-        view.pending_id,
-        kv::RangeResponse{
-            std::move(range->result()),
-            range->revision(),
-            view.current_revision,
-            digest ? export_keys_hash(view.hash_key, range->revision(), *digest) : ExportedHash{}});
-  } else if (const kv::TxnError error = txn->result().error; error != kv::TxnError::none) {
-    responder_.respond(ctx, view.pending_id, command_error(error, store.revisions()));
-  } else {
-    responder_.respond(
-        ctx,
-        view.pending_id,
-        kv::TxnResponse{view.index, view.current_revision, std::move(txn->result())});
-  }
-  return true;
+  const auto advance = [&](auto& read) {
+    if (read.revision() < store.history().retained()) {
+      responder_.respond(ctx, view.pending_id, view_lost_error());
+    } else if (read.advance(store, work, view.budget)) {
+      responder_.respond(ctx, view.pending_id, finish(view));
+    } else {
+      return false;
+    }
+    return true;
+  };
+  return std::visit(advance, view.read);
+}
+
+kv::Response ReadViews::finish(View& view) const {
+  const kv::StateMachine& store = state_.store();
+  const Revision current = view.current_revision;
+  const auto of_range = [&](kv::RangeRead& read) -> kv::Response {
+    if (has_freed_values(read, store.history())) {
+      return view_lost_error();
+    }
+    const std::optional<Digest> digest = read.digest();
+    return kv::RangeResponse{
+        std::move(read.result()),
+        read.revision(),
+        current,
+        digest ? export_keys_hash(view.hash_key, read.revision(), *digest) : ExportedHash{}};
+  };
+  const auto of_txn = [&](kv::TxnRead& read) -> kv::Response {
+    if (read.result().error != kv::TxnError::none) {
+      return command_error(read.result().error, store);
+    }
+    return kv::TxnResponse{view.index, current, std::move(read.result())};
+  };
+  const auto of_inspection = [&](auto& read) -> kv::Response {
+    return kv::RangeResponse{{}, current, current, {}, std::move(read.result())};
+  };
+  return std::visit(Overloaded{of_range, of_txn, of_inspection}, view.read);
 }
 
 }  // namespace graftd::replica

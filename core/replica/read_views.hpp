@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/read_view.hpp"
+#include "core/kv/inspection.hpp"
 #include "core/replica/applied_state.hpp"
 #include "core/replica/effects.hpp"
 #include "core/replica/options.hpp"
@@ -44,7 +44,8 @@ class ReadViews {
  private:
   struct View {
     PendingId pending_id;
-    std::variant<kv::RangeRead, kv::TxnRead> read;  // Refers to the pending request.
+    // Refers to the pending request.
+    std::variant<kv::RangeRead, kv::TxnRead, kv::ChangesRead, kv::UsageRead> read;
     kv::ResultBudget budget;
     Revision current_revision;  // The state's revision and index when the read started.
     Index index;
@@ -52,9 +53,11 @@ class ReadViews {
     RevisionPin pin{};
   };
 
+  void start_range(StepContext& ctx, PendingId pending_id, const HashKey& hash_key);
   void open(StepContext& ctx, View&& view);
   // Returns true if the read is complete and has been answered.
   bool run_slice(StepContext& ctx, View& view);
+  kv::Response finish(View& view) const;
 
   const Options& options_;
   const AppliedState& state_;

@@ -178,6 +178,7 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
   const std::size_t earlier_events = ctx.events.size();
   recorder_.begin_step();
   responder_.begin_step(ctx.out);
+  pending_.begin_step(ctx.now.mono);
   lessor_.advance_clock(ctx.now.mono);
   std::visit(
       Overloaded{
@@ -254,6 +255,7 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.keys = state_.store().size();
   response.pending_requests = pending_.size() - watches_.size();
   response.leases = state_.store().leases().all().size();
+  response.empty_leases = state_.store().leases().count_empty();
   response.revisions = state_.store().revisions();
   response.pending_bytes = pending_.bytes();
   response.uncommitted_bytes = raft_.uncommitted_bytes();
@@ -323,7 +325,7 @@ void Replica::Impl::on_message(StepContext& ctx, raft::ReceivedMessage& received
           ctx, message, forward->timeout, std::get<GuardedRequest>(std::move(*payload)));
     }
   } else if (const auto* reply = std::get_if<raft::ForwardReply>(&message.body)) {
-    auto& response = std::get<kv::Response>(*payload);
+    auto& response = std::get<ForwardedResponse>(*payload);
     if (const auto rejected = forwarder_.on_reply(ctx, message, *reply, std::move(response))) {
       dispatch(ctx, *rejected);
     }
@@ -478,7 +480,8 @@ void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_req
                          .received_at = ctx.now.mono,
                          .deadline = client_request.deadline,
                          .op_id = std::move(client_request.op_id),
-                         .guard = std::move(client_request.guard)};
+                         .guard = std::move(client_request.guard),
+                         .author = std::move(client_request.author)};
   if (recorder_.is_full_trace() && request.op_id.empty()) {
     request.op_id =
         recorder_
@@ -500,7 +503,8 @@ void Replica::Impl::on_forward_request(StepContext& ctx,
                          .op_id = recorder_.is_full_trace()
                                       ? recorder_.format_message_id(message.from, message.id)
                                       : "",
-                         .guard = std::move(guarded.guard)};
+                         .guard = std::move(guarded.guard),
+                         .author = std::move(guarded.author)};
   std::optional<kv::Error> error = check_admission(request.request);
   const PendingId pending_id = pending_.add(std::move(request));
   if (error) {
@@ -658,6 +662,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   if (is_tick || raft_.commit_index() != sliced_commit_index_) {
     apply_committed(ctx);
   }
+  pending_.on_log_progress(raft_.persisted_index(), raft_.commit_index());
   has_caught_up_ = has_caught_up_ || is_caught_up();
   has_recovered_ = has_recovered_ || (has_applied_leader_commit() && !awaits_voters());
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
@@ -866,13 +871,11 @@ std::uint64_t Replica::estimate_response_bytes(const kv::Request& request) const
   return kv::estimate_response_bytes(impl_->store(), request);
 }
 
+const kv::StateMachine& Replica::store() const { return impl_->store(); }
+
 const kv::AuthRecord& Replica::auth() const { return impl_->store().auth(); }
 
 bool Replica::has_recovered() const { return impl_->has_recovered(); }
-
-const kv::VersionedValue* Replica::find(std::string_view key) const {
-  return impl_->store().find(key);
-}
 
 bool Replica::relocate(std::uint64_t part) { return impl_->relocate(part); }
 

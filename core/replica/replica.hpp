@@ -107,19 +107,18 @@ class Replica {
   kv::StatusResponse status(Instant now) const;
   // Returns whether this member is in contact with a leader, as of the last step.
   LeaderContact leader_contact() const;
-  // Returns the value of `key` in this member's applied state, or null if the key does not exist.
-  // The read is not linearizable. The pointer is valid until the next step.
-  const kv::VersionedValue* find(std::string_view key) const;
   // Returns the users, roles and tokens in this member's applied state. Valid until the next step.
   const kv::AuthRecord& auth() const;
   // Returns true once this member has applied every entry that its leader had committed when this
   // member started, and its cluster waits for no added voter. It stays true without a leader.
   bool has_recovered() const;
+  // Returns this member's applied state, which changes with each step.
+  const kv::StateMachine& store() const;
   // Returns the approximate size of what `request` would read from this member's applied state; see
   // kv::estimate_response_bytes().
   std::uint64_t estimate_response_bytes(const kv::Request& request) const;
   // Moves one part of the store to new allocations; see kv::StateMachine::relocate(). Like a step,
-  // it invalidates the results of find().
+  // it invalidates pointers into store().
   bool relocate(std::uint64_t part);
   // Moves the key-value store out of the replica, which may only be destroyed afterward.
   kv::StateMachine release_store();

@@ -102,7 +102,8 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
     raft::Message message = raft_.make_message(
         ctx,
         request.origin->node,
-        raft::ForwardReply{request.origin->message, state_.index(), encode_response(response)});
+        raft::ForwardReply{
+            request.origin->message, state_.index(), encode_response(response, request.stages)});
     raft_.record_send(ctx, message);
     ctx.out.messages.push_back(std::move(message));
     return;
@@ -114,6 +115,7 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
   tracer_.trace_response(ctx, request, response);
   const Revision pinned = revision_to_pin(request.request, response);
   respond_to_client(ctx, request.id, std::move(response));
+  ctx.out.responses.back().stages = request.stages;
   if (pinned != Revision{}) {
     ctx.out.responses.back().pin = pins_.pin(pinned);
   } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&request.request);

@@ -10,6 +10,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace graftd::auth {
@@ -123,7 +124,8 @@ AuthContext::AuthContext(Authorizer& authorizer,
     : authorizer_(authorizer),
       credentials_(std::move(credentials)),
       required_(required_permission),
-      action_(std::move(action)) {
+      meter_(credentials_.meter ? credentials_.meter : std::make_shared<net::RequestMeter>()) {
+  meter_->record().method = std::move(action);
   std::string_view token = credentials_.authorization;
   if (to_lower(std::string(token.substr(0, bearer_prefix.size()))) == bearer_prefix) {
     token.remove_prefix(bearer_prefix.size());
@@ -197,7 +199,8 @@ void AuthContext::check_optional_credentials(std::function<void(bool is_user)> d
 }
 
 std::shared_ptr<AuthContext> AuthContext::requiring(RequiredPermission required) const {
-  return std::make_shared<AuthContext>(authorizer_, credentials_, required, action_);
+  return std::make_shared<AuthContext>(
+      authorizer_, credentials_, required, meter_->record().method);
 }
 
 Requester AuthContext::requester() const {
@@ -235,6 +238,7 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
       identify_account(net::Trust::user);
     }
   }
+  name_client();
   if (AuthResult error = authorize_route()) {
     if (claim_refresh_before_denial(*error)) {
       return authorizer_.try_refresh_state(
@@ -245,7 +249,7 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
     return done(audit_denial(*std::move(error)));
   }
   if (is_administrative(required_) && authorizer_.service().audits_allowed_requests()) {
-    audit(AuditKind::allowed_request, action_);
+    audit(AuditKind::allowed_request, meter_->record().method);
   }
   is_authenticated_ = true;
   done(std::nullopt);
@@ -255,6 +259,29 @@ void AuthContext::identify_account(net::Trust trust) {
   is_trusted_ = trust != net::Trust::anonymous;
   if (is_trusted_ && credentials_.account != nullptr) {
     credentials_.account->identify(user_, trust);
+  }
+}
+
+// A certificate names the client even where it does not count as a credential.
+void AuthContext::name_client() {
+  if (const auto& account = credentials_.account) {
+    account->name_user(user_.empty() && credentials_.certificate ? credentials_.certificate->name
+                                                                 : user_);
+    meter_->record().client = account->name();
+  }
+}
+
+// A range of keys probably costs the most. The comparisons of a transaction come before its reads.
+void AuthContext::describe_access(const KeyAccess& access) {
+  const auto& [reads, writes] = std::tie(access.read_ranges, access.write_ranges);
+  meter_->record().is_write |= !writes.empty() || access.grants_lease;
+  const auto scan = std::ranges::find_if_not(reads, kv::is_one_key);
+  const kv::KeyRange* range = scan != reads.end() ? &*scan
+                              : !writes.empty()   ? &writes.front()
+                              : !reads.empty()    ? &reads.back()
+                                                  : nullptr;
+  if (range != nullptr) {
+    meter_->set_range(range->from, range->to, kv::is_one_key(*range));
   }
 }
 
@@ -356,6 +383,7 @@ AuthResult AuthContext::authorize_keys(const KeyAccess& access) {
 AuthResult AuthContext::authorize_watch(const kv::KeyRange& range) {
   KeyAccess access;
   access.read_ranges.push_back(range);
+  describe_access(access);
   const AuthResult error = authorize_keys(access);
   return error ? AuthResult(audit_denial(*error)) : std::nullopt;
 }
@@ -378,6 +406,7 @@ void AuthContext::authorize(PendingRequest&& pending) {
   // guard must not claim a newer revision than the one that allowed the request.
   pending.auth_revision = authorizer_.current_state().revision;
   KeyAccess access = key_access_of(pending.request);
+  describe_access(access);
   if (AuthResult error = authorize_keys(access)) {
     if (involves_leader(pending.request) && claim_refresh_before_denial(*error)) {
       return authorizer_.try_refresh_state(
@@ -422,6 +451,10 @@ void AuthContext::forward(PendingRequest&& pending, KeyAccess access) {
   if (!is_member_request()) {
     origin.guard = make_guard(pending, access);
   }
+  if (!access.write_ranges.empty() || !access.leases.empty()) {
+    origin.author = meter_->record().client;
+  }
+  meter_->on_submitted();
   kv::Request request = pending.request;
   const Instant deadline = pending.deadline;
   authorizer_.callbacks_.send_to_replica(
@@ -438,6 +471,8 @@ void AuthContext::on_response(PendingRequest&& pending,
                               const KeyAccess& access,
                               const replica::ClientResponse& response) {
   const auto* rejection = std::get_if<kv::Error>(&response.body);
+  meter_->on_answered(response.stages);
+  meter_->record().leases += access.grants_lease && rejection == nullptr ? 1 : 0;
   if (rejection != nullptr && rejection->code == kv::ErrorCode::auth_changed) {
     // A request that is part of a burst may have waited for its turn beyond its first deadline.
     const Instant now = authorizer_.now();
@@ -494,13 +529,13 @@ void AuthContext::reauthorize() {
 kv::Error AuthContext::audit_denial(kv::Error error) {
   const bool is_invalid_token = error.code == kv::ErrorCode::unauthenticated && has_token();
   audit(is_invalid_token ? AuditKind::invalid_token : AuditKind::denied_request,
-        action_,
+        meter_->record().method,
         error.message);
   return error;
 }
 
 kv::Error AuthContext::audit_failed_login(kv::Error error) {
-  audit(AuditKind::failed_login, action_, error.message);
+  audit(AuditKind::failed_login, meter_->record().method, error.message);
   return error;
 }
 

@@ -5,6 +5,7 @@
 #include "net/auth/required_permission.hpp"
 #include "net/client_budget.hpp"
 #include "net/peer_identity.hpp"
+#include "net/request_meter.hpp"
 
 #include <functional>
 #include <memory>
@@ -61,6 +62,7 @@ struct Credentials {
   std::string authorization{};
   // The resources of the client's connection, or null if the node makes the request itself.
   std::shared_ptr<net::ClientAccount> account{};
+  std::shared_ptr<net::RequestMeter> meter{};  // Of the request; may be null.
 };
 
 // Authenticates and authorizes one HTTP request or etcd RPC, including every replica request made
@@ -141,6 +143,17 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Returns the account of the client's connection, or null if the node makes the request itself.
   const std::shared_ptr<net::ClientAccount>& account() const { return credentials_.account; }
 
+  // Returns the meter of the request, to which this context reports its client, keys and stages.
+  net::RequestMeter& meter() const { return *meter_; }
+
+  // Returns true if the client may see all keys and other clients: it is an administrator, or
+  // authentication is disabled. Requires: authenticate() has succeeded on a route that needs a
+  // permission.
+  bool sees_everything() {
+    return authorizer_.current_state().source == AuthSource::cluster &&
+           key_restrictions() == nullptr;
+  }
+
   // Returns the client's user, address and connection, by which queues are shared.
   Requester requester() const;
 
@@ -206,6 +219,10 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   void finish_authentication(const AuthCallback& done);
   // Attributes the client's connection to user(), unless `trust` is anonymous.
   void identify_account(net::Trust trust);
+  // Records the client in the meter, where its requests also find their author.
+  void name_client();
+  // Records in the meter what kind of request `access` belongs to, and its keys.
+  void describe_access(const KeyAccess& access);
   // Returns null if the token ID is unknown. Checks neither the secret nor the expiry.
   const AccessToken* find_token();
   // Returns true if the token that identified the client has not been revoked since. An expired
@@ -245,7 +262,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   Authorizer& authorizer_;
   const Credentials credentials_;
   const RequiredPermission required_;
-  const std::string action_;
+  const std::shared_ptr<net::RequestMeter> meter_;  // Its method is the action of the audit log.
   std::string token_id_;
   std::string_view token_secret_;  // Points into credentials_.authorization.
   std::string user_;

@@ -40,6 +40,7 @@ struct RequestOrigin {
   // Set by AuthContext when it allows the request. Lets the replica reject the request if the users
   // and roles have changed since then.
   std::optional<kv::AuthGuard> guard{};
+  SharedAuthor author{};  // Set by AuthContext if the request may change keys.
 };
 
 // Receives the response to a replica request, which may be an error. Called once per request.

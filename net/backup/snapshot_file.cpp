@@ -23,6 +23,7 @@ namespace {
 constexpr std::size_t record_bytes_max = std::size_t{60} << 20;
 // Leaves the restored cluster enough revisions below json_safe_limit.
 constexpr std::uint64_t revision_max = json_safe_limit - (std::uint64_t{1} << 39);
+constexpr std::int64_t year_10000_us = 253'402'300'800'000'000;
 
 template <class Record>
 void parse_record(std::string_view bytes, Record& record, std::string_view what) {
@@ -73,6 +74,51 @@ kv::KeyVersion to_version(const Row& row) {
   return {kv.key(),
           {kv.value(), {kv.mod_revision()}, {{kv.create_revision()}, kv.version(), {kv.lease()}}}};
 }
+
+// Finds the stamps of ascending revisions, and decodes each row of their bucket at most once.
+class StampReader {
+ public:
+  explicit StampReader(const BoltFile& file) {
+    file.for_each("graftd_stamps", [this](std::string_view name, std::string_view row) {
+      rows_[from_big_endian(name)] = row;
+    });
+  }
+
+  kv::Stamp stamp_of(Revision revision) {
+    for (; !rows_.empty() && rows_.begin()->first <= revision.value; rows_.erase(rows_.begin())) {
+      first_ = rows_.begin()->first;
+      decode(rows_.begin()->second);
+    }
+    return revision.value - first_ < stamps_.size() ? stamps_[revision.value - first_]
+                                                    : kv::Stamp{};
+  }
+
+ private:
+  void decode(std::string_view bytes) {
+    constexpr std::size_t row_bytes_max = 2 << 20;
+    etcd_records::Stamps row;
+    parse_record(bytes.substr(0, row_bytes_max), row, "a row of times and authors");
+    std::vector<SharedAuthor> authors{nullptr};
+    for (const etcd_records::Stamps::Author& author : row.authors()) {
+      authors.push_back(
+          std::make_shared<Author>(Author{author.user().substr(0, Author::field_bytes_max),
+                                          author.address().substr(0, Author::field_bytes_max),
+                                          author.is_lease_expiry()}));
+    }
+    stamps_.clear();
+    std::int64_t time_us = 0;
+    for (int i = 0; i < std::min(row.time_steps_us_size(), row.author_numbers_size()); ++i) {
+      time_us += std::clamp(row.time_steps_us(i), -time_us, year_10000_us - 1 - time_us);
+      const std::size_t number = row.author_numbers(i);
+      stamps_.push_back({WallInstant(Duration(time_us)),
+                         time_us != 0 && number < authors.size() ? authors[number] : nullptr});
+    }
+  }
+
+  std::map<std::uint64_t, std::string_view> rows_;  // The undecoded ones, by first revision.
+  std::uint64_t first_ = 0;
+  std::vector<kv::Stamp> stamps_;
+};
 
 // Returns `file` without its checksum. The size of a bbolt file is a multiple of 512.
 std::string_view verify(std::string_view file, SnapshotFile::Checksum checksum) {
@@ -188,7 +234,6 @@ void SnapshotFile::read_alarms() {
 }
 
 void SnapshotFile::read_users_and_origin() {
-  constexpr std::int64_t year_10000_us = 253'402'300'800'000'000;
   constexpr std::size_t cluster_id_bytes_max = 1024;
   const AuthBuckets buckets{
       read_small_bucket("auth"), read_small_bucket("authRoles"), read_small_bucket("authUsers")};
@@ -232,6 +277,7 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
   kv::StateMachine store;
   std::uint32_t order = 0;
   Revision previous;
+  StampReader stamps(bolt_);
   for_each_row(bolt_, [&](const Row& row, std::string_view /*name*/, std::string_view value) {
     if (value.empty()) {
       return;
@@ -241,6 +287,7 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
       return store.load_compacted(std::move(version));
     }
     version.order = order = std::exchange(previous, row.revision) == row.revision ? order + 1 : 0;
+    version.stamp = stamps.stamp_of(row.revision);
     if (row.revision == revisions.compacted) {
       kv::load_predecessor(store, version);
     }

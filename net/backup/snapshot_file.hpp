@@ -28,6 +28,7 @@
 //   auth, authRoles, authUsers  whether authentication is enabled, the roles and the users
 //   members, members_removed    the members as JSON; before etcd 3.6, these may be wrong
 //   graftd                      API tokens, native permissions and the origin; etcd ignores it
+//   graftd_stamps               the time and the author of each revision; etcd ignores it
 //
 // Files are untrusted: a malformed one causes a CorruptFileError, and one that loads yields a store
 // on which a node can run.

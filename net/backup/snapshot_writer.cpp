@@ -96,9 +96,37 @@ void SnapshotWriter::add(const kv::KeyValue& kv) {
 }
 
 void SnapshotWriter::add(const kv::WatchEvent& event) {
-  if (event.revision <= manifest_.revisions.current) {
-    add_row(event.revision, event.key, event.current ? &*event.current : nullptr);
+  constexpr std::size_t stamps_per_row = 4096;
+  if (event.revision > manifest_.revisions.current) {
+    return;
   }
+  if (event.revision != row_revision_) {
+    if (stamps_.size() == stamps_per_row) {
+      end_stamps_row();
+    }
+    stamps_.push_back(event.stamp);
+  }
+  add_row(event.revision, event.key, event.current ? &*event.current : nullptr);
+}
+
+void SnapshotWriter::end_stamps_row() {
+  etcd_records::Stamps row;
+  std::map<Author, std::uint32_t> numbers;
+  WallInstant previous;
+  for (const auto& [time, author] : stamps_) {
+    row.add_time_steps_us((time - std::exchange(previous, time)).count());
+    if (author && numbers.try_emplace(*author, numbers.size() + 1).second) {
+      etcd_records::Stamps::Author& added = *row.add_authors();
+      added.set_user(author->user);
+      added.set_address(author->address);
+      added.set_is_lease_expiry(author->is_lease_expiry);
+    }
+    row.add_author_numbers(author ? numbers.at(*author) : 0);
+  }
+  if (std::ranges::any_of(stamps_, &kv::Stamp::is_known)) {
+    stamps_rows_[to_big_endian(row_revision_.value + 1 - stamps_.size())] = row.SerializeAsString();
+  }
+  stamps_.clear();
 }
 
 void SnapshotWriter::add_row(Revision revision,
@@ -160,6 +188,8 @@ void SnapshotWriter::add_manifest() {
   extension.set_auth_digest(buckets.digest().value);
   extension.set_auth_state(auth::encode_auth_state(state));
   add_bucket("graftd", {{"extension", extension.SerializeAsString()}});
+  end_stamps_row();
+  add_bucket("graftd_stamps", std::exchange(stamps_rows_, {}));
 }
 
 bool SnapshotWriter::end_pass() {

@@ -29,7 +29,8 @@ struct Manifest {
   Configuration configuration{};
 };
 
-// Encodes a store as an etcd snapshot (snapshot_file.hpp) with bounded memory.
+// Encodes a store as an etcd snapshot (snapshot_file.hpp). It keeps only about four bytes for
+// each revision in memory, because the times and authors follow the keys in the file.
 //
 // The caller passes the same content twice: first the keys at the compacted revision in key order,
 // then the changes from that revision on in the order of a watch, and then it calls end_pass().
@@ -66,6 +67,7 @@ class SnapshotWriter {
   void add_row(Revision revision, const std::string& key, const kv::VersionedValue* value);
   void add_bucket(const std::string& name, const std::map<std::string, std::string>& pairs);
   void add_manifest();
+  void end_stamps_row();
   void collect_output();
 
   Manifest manifest_;
@@ -73,6 +75,8 @@ class SnapshotWriter {
   BoltWriter bolt_{{}};
   Revision row_revision_;
   std::uint64_t row_position_ = 0;
+  std::vector<kv::Stamp> stamps_;  // Of the revisions up to row_revision_ that are in no row yet.
+  std::map<std::string, std::string> stamps_rows_;
   std::unique_ptr<evp_md_ctx_st, void (*)(evp_md_ctx_st*)> checksum_;
   std::string output_;
   bool is_finished_ = false;

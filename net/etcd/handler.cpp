@@ -50,6 +50,7 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
                                         required_permission(method, authorizer.service().rules()),
                                         std::string(method.name)),
       authorizer.now() + std::min(options.timeout.value_or(timeout_max), timeout_max));
+  handler->context_->auth_context()->meter().record().is_stream = method.is_long_lived();
   handler->charges_ = std::move(options.charges);
   handler->wire_format_ = options.wire_format;
   handler->start(options.requires_leader);

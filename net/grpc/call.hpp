@@ -4,6 +4,7 @@
 #include "net/client_budget.hpp"
 #include "net/output_parts.hpp"
 #include "net/peer_identity.hpp"
+#include "net/request_meter.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -116,6 +117,7 @@ struct CallMetadata {
   std::shared_ptr<const CallCharges> charges{};  // Never null.
   // The first 8 bytes of etcd's "client-api-version" metadata, such as "3.6". Empty if absent.
   std::string client_api_version{};
+  std::shared_ptr<net::RequestMeter> meter{};  // Never null.
 };
 
 struct MethodCounters;

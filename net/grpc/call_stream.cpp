@@ -79,6 +79,7 @@ CallStream::CallStream(http2::Connection& connection,
       limits_(limits),
       gate_(gate),
       encoding_(encoding),
+      meter_(std::make_shared<net::RequestMeter>(connection.client().account())),
       opened_at_(connection.now()),
       input_progress_at_(opened_at_) {}
 
@@ -119,6 +120,7 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
   metadata.peer_identity = client.peer_identity();
   metadata.account = client.account();
   metadata.charges = charges_;
+  metadata.meter = meter_;
   auto result = factory(metadata);
   if (auto* rejection = std::get_if<Status>(&result)) {
     return std::move(*rejection);
@@ -286,6 +288,7 @@ void CallStream::pass_message(std::string_view message) {
   if (recorder_) {
     recorder_->counters().received_bytes.add(message.size());
   }
+  meter_->on_received(message.size());
   handler_.call->on_message(message);
 }
 
@@ -382,6 +385,7 @@ void CallStream::on_output(Output&& result) {
   if (recorder_) {
     recorder_->counters().sent_bytes.add(size);
   }
+  meter_->on_sent(size);
   queue_output(std::move(message));
   submit_response();
 }
@@ -393,6 +397,7 @@ void CallStream::finish(Status status) {
   if (recorder_) {
     recorder_->finish(status.code);
   }
+  meter_->record().status = static_cast<unsigned>(status.code);
   status_ = std::move(status);
   if (output().empty()) {
     restart_output_timeout();

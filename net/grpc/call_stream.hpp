@@ -74,6 +74,7 @@ class CallStream final : public http2::Stream {
   AcceptedCall handler_;  // Has no call if the RPC was rejected, in which case status_ is set.
   std::optional<CallRecorder> recorder_;
   std::shared_ptr<CallCharges> charges_;
+  const std::shared_ptr<net::RequestMeter> meter_;
   std::optional<Status> status_;
   std::size_t metadata_bytes_ = 0;  // The metadata that the handler may keep.
   std::size_t reserved_bytes_ = 0;  // The size of the large message that input() has room for.

@@ -18,12 +18,13 @@ class GrpcProtocol final : public http2::Protocol {
   GrpcProtocol(Limits limits, CallFactory factory, net::ClientAccount& account)
       : limits_(std::move(limits)),
         factory_(std::move(factory)),
+        account_(account),
         memory_(account.charge(net::Resource::memory, sizeof(*this))) {}
 
   void clear_header() override { std::ignore = std::exchange(header_, {}); }
 
   void add_field(std::string_view name, std::string_view value) override {
-    header_.add(name, value);
+    name == "user-agent" ? account_.name_user_agent(value) : header_.add(name, value);
   }
 
   bool recognizes_header() const override { return header_.is_grpc(); }
@@ -51,6 +52,7 @@ class GrpcProtocol final : public http2::Protocol {
  private:
   const Limits limits_;
   const CallFactory factory_;
+  net::ClientAccount& account_;  // Kept alive by memory_.
   const net::Charge memory_;
   HeaderParser header_;
   CallGate gate_;

@@ -220,6 +220,9 @@ std::string serialize_request(const Request& request,
   if (!token.empty() && request.header("authorization") == nullptr) {
     text += fmt::format("Authorization: Bearer {}\r\n", token);
   }
+  if (request.header("user-agent") == nullptr) {
+    text += "User-Agent: graftd\r\n";
+  }
   const bool expects_body =
       request.method == "POST" || request.method == "PUT" || request.method == "PATCH";
   if (expects_body || !request.body.empty()) {

@@ -123,6 +123,13 @@ ChunkWriter make_chunk_writer(std::weak_ptr<ExchangeOwner> owner, std::uint64_t 
   };
 }
 
+std::shared_ptr<net::RequestMeter> start_meter(Request& request) {
+  if (const std::string* user_agent = request.header("user-agent")) {
+    request.account->name_user_agent(*user_agent);
+  }
+  return request.meter = std::make_shared<net::RequestMeter>(request.account);
+}
+
 void call_authenticator(const Server::State& server,
                         const Request& request,
                         std::shared_ptr<Exchange> exchange) {
@@ -140,6 +147,7 @@ void call_authenticator(const Server::State& server,
 void call_handler(const Server::State& server,
                   Request&& request,
                   const std::shared_ptr<Exchange>& exchange) {
+  request.meter->on_received(request.target.size() + request.body.size());
   try {
     server.handler(std::move(request), to_responder(exchange));
   } catch (const std::exception& error) {

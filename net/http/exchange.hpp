@@ -80,6 +80,8 @@ Responder to_responder(const std::shared_ptr<Exchange>& exchange);
 // Returns a ChunkWriter that writes to `owner`, or closes it if all copies are destroyed unused.
 ChunkWriter make_chunk_writer(std::weak_ptr<ExchangeOwner> owner, std::uint64_t request_id);
 
+// Gives `request` its meter, which the caller must keep until the response has been sent.
+std::shared_ptr<net::RequestMeter> start_meter(Request& request);
 // Passes `request` to the server's Authenticator, or admits it if there is none.
 void call_authenticator(const Server::State& server,
                         const Request& request,

@@ -289,9 +289,9 @@ void append_headers(std::string& out, const Headers& headers) {
   out.resize(out.size() + size);
   char* pos = out.data() + out.size() - size;
   for (const auto& [name, value] : headers) {
-    pos = std::ranges::copy(line_break, pos).out;
-    pos = std::ranges::copy(name, pos).out;
-    pos = std::ranges::copy(colon, pos).out;
+    pos += line_break.copy(pos, line_break.size());
+    pos += name.copy(pos, name.size());
+    pos += colon.copy(pos, colon.size());
     pos = std::ranges::transform(value, pos, sanitize).out;
   }
 }

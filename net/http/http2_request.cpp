@@ -34,6 +34,7 @@ void Http2Request::start(const Http2Header& header,
   request.account = account_;
   is_priority_ = has_priority(request, options);
   auto exchange = std::make_shared<Exchange>(weak_from_this(), request_id_);
+  meter_ = start_meter(request);
   exchange->charge_header(request, header.size());
   call_authenticator(*server_, request, std::move(exchange));
 }
@@ -140,6 +141,9 @@ void Http2Request::send(Response response) {
   enter(Phase::writing);
   route_ = response.route;
   status_ = response.status;
+  if (meter_) {
+    meter_->record().status = status_;
+  }
   const bool has_body = !is_head_request_ && status_ != 204 && status_ != 304 &&
                         (response.next_chunk || !response.body.empty());
   transport_.send_header(http2_response_fields(response, server_->options.response_headers),
@@ -156,6 +160,9 @@ void Http2Request::send_chunk(Chunk chunk) {
   enter(Phase::writing);
   is_last_chunk_ = chunk.last;
   chunk.parts.prefix = std::move(chunk.bytes) + chunk.parts.prefix;
+  if (meter_) {
+    meter_->on_sent(chunk.parts.size());
+  }
   if (chunk.parts.size() == 0 && !chunk.last) {
     return on_sent();
   }

@@ -123,6 +123,7 @@ class Http2Request final : public ExchangeOwner, public std::enable_shared_from_
   std::function<void(const Responder&)> deferred_;
   net::Charge stream_;  // Set for a streamed or deferred response, like stream_memory_.
   net::Charge stream_memory_;
+  std::shared_ptr<net::RequestMeter> meter_;  // Null unless a valid header has arrived.
 };
 
 }  // namespace graftd::http

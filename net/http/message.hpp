@@ -3,6 +3,7 @@
 #include "net/client_budget.hpp"
 #include "net/output_parts.hpp"
 #include "net/peer_identity.hpp"
+#include "net/request_meter.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -42,6 +43,7 @@ struct Request {
   std::shared_ptr<net::ClientAccount> account{};
   // What the server's Authenticator passed to Admission::accept(), or null.
   std::shared_ptr<void> auth_context{};
+  std::shared_ptr<net::RequestMeter> meter{};  // The server always sets it.
 
   // Returns the value of the first header called `name`, or null if there is none. `name` must be
   // lowercase.

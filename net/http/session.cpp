@@ -162,6 +162,7 @@ void Session::on_header(RequestHeader&& header, std::size_t header_bytes) {
     close_after_response_ = true;
   }
   auto exchange = std::make_shared<Exchange>(weak_from_this(), ++request_id_);
+  meter_ = start_meter(header_.request);
   exchange->charge_header(header_.request, header_bytes);
   set_phase(Phase::authenticating);
   deadline_ = SteadyClock::time_point::max();
@@ -493,6 +494,10 @@ void Session::send(Response response) {
                         {.close = close_after_response_, .http10 = header_.http10});
   route_ = response.route;
   status_ = response.status;
+  if (meter_) {
+    meter_->record().status = status_;
+    meter_->on_sent(response.body.size());
+  }
   chunks_ = bodiless ? ChunkSource() : ChunkSource(response);
   if (chunks_.has_more()) {
     writer_.set_chunk({.bytes = std::move(response.body)}, header_.http10);
@@ -545,6 +550,7 @@ void Session::on_written() {
   if (chunks_.has_more()) {
     return request_next_chunk();
   }
+  meter_.reset();
   if (close_after_response_ || state_->stopping) {
     return linger();
   }
@@ -585,6 +591,7 @@ void Session::write_chunk(std::uint64_t request_id, Chunk chunk) {
     return;
   }
   chunks_.on_chunk(chunk);
+  meter_->on_sent(chunk.bytes.size() + chunk.parts.size());
   writer_.header().clear();
   writer_.set_chunk(std::move(chunk), header_.http10);
   write();

@@ -152,6 +152,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   net::Charge buffer_memory_;
   net::Charge stream_;  // Set for a streamed or deferred response, like stream_memory_.
   net::Charge stream_memory_;
+  std::shared_ptr<net::RequestMeter> meter_;  // Null unless a valid header has arrived.
 };
 
 }  // namespace graftd::http

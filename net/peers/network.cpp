@@ -377,11 +377,15 @@ void Network::Impl::deliver_all(std::vector<DelayedMessage> messages) {
 void Network::Impl::probe_members() {
   std::erase_if(link_health, [this](const auto& link) { return !outbound.contains(link.first); });
   for (const auto& [peer, link] : outbound) {
-    link_health.try_emplace(peer, LinkHealth{.last_contact = steady_now()});
-    route_probe(
-        LinkDirection::out,
-        peer,
-        {.shutting_down = shutting_down, .requested_at = steady_now(), .sent_at = system_now()});
+    const Instant now = steady_now();
+    LinkHealth& health =
+        link_health.try_emplace(peer, LinkHealth{.last_contact = now}).first->second;
+    link->count_losses(health.losses);
+    health.last_probe = now;
+    health.unanswered_probes = link->is_up() ? health.unanswered_probes + 1 : 0;
+    route_probe(LinkDirection::out,
+                peer,
+                {.shutting_down = shutting_down, .requested_at = now, .sent_at = system_now()});
   }
 }
 
@@ -434,6 +438,11 @@ void Network::Impl::on_probe(const NodeId& peer, const Probe& probe) {
   link.last_contact = now;
   link.shut_down = probe.shutting_down;
   if (probe.is_reply && probe.requested_at <= now) {
+    // Replies keep their order, so the earlier ones are lost once the latest has arrived.
+    if (--link.unanswered_probes > 0 && probe.requested_at == link.last_probe) {
+      link.unanswered_probes = 0;
+      ++link.losses.lossy_intervals;
+    }
     link.last_reply = now;
     link.rtt = now - probe.requested_at;
     traffic_counter(peer)->round_trips.observe(link.rtt);

@@ -66,6 +66,29 @@ void OutboundLink::send_probe(const Probe& probe) {
   }
 }
 
+void OutboundLink::count_losses(LinkLosses& losses) {
+  constexpr std::uint64_t large_segment_bytes = 1000;
+  losses.black_holes += std::exchange(black_holes_, 0);
+  if (state_ != State::up) {
+    return;
+  }
+  const net::TcpCounters now = stream_->tcp_counters();
+  const net::TcpCounters before = std::exchange(counted_, now);
+  const std::int64_t resent = now.retransmitted_segments - before.retransmitted_segments;
+  const std::int64_t lost = resent - (now.duplicate_segments - before.duplicate_segments);
+  if (lost > 0 && 100 * lost >= now.segments - before.segments &&
+      now.acknowledged_bytes > before.acknowledged_bytes) {
+    ++losses.lossy_intervals;
+    losses.retransmissions += lost;
+  }
+  if (resent > 0 || now.timeouts == 0) {
+    const std::uint64_t resent_bytes = now.retransmitted_bytes - before.retransmitted_bytes;
+    is_stuck_on_large_segments_ =
+        now.timeouts > 0 &&
+        resent_bytes >= large_segment_bytes * static_cast<std::uint64_t>(resent);
+  }
+}
+
 void OutboundLink::send_address_update(std::string update) {
   if (state_ == State::up && !draining_) {
     queue_.set_address_update(std::move(update));
@@ -145,7 +168,10 @@ void OutboundLink::schedule(Duration delay, void (*action)(OutboundLink&)) {
 void OutboundLink::dial() {
   stop_attempt();
   state_ = State::dialing;
-  schedule(limits_.connect_timeout, [](OutboundLink& link) { link.fail("connection timeout"); });
+  dialed_at_ = Clock::now();
+  schedule(limits_.connect_timeout, [](OutboundLink& link) {
+    link.fail(link.stream_ ? "TLS handshake timeout" : "connection timeout");
+  });
   resolve();
 }
 
@@ -279,6 +305,12 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   state_ = State::up;
   use_plaintext_ = false;
   up_since_ = Clock::now();
+  counted_ = {};
+  // A lost SYN is repeated after a second, so a faster connection has lost no packet.
+  if (std::exchange(is_stuck_on_large_segments_, false) && failed_attempts_ == 0 &&
+      up_since_ - dialed_at_ < std::chrono::seconds(1)) {
+    ++black_holes_;
+  }
   connected_address_ = address();
   failed_attempts_ = 0;
   failures_.clear();

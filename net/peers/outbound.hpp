@@ -84,6 +84,9 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   // if drain() has been called. Call it when the peer is known to be alive.
   void dial_now();
 
+  // Adds to `losses` what TCP has reported since the previous call. Call it with each probe.
+  void count_losses(LinkLosses& losses);
+
   // Returns the queue of messages that have not been passed to the socket yet.
   const SendQueue& queue() const { return queue_; }
 
@@ -152,6 +155,10 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   std::uint64_t attempt_ = 0;   // Identifies the current attempt; older handlers do nothing.
   Duration redial_delay_{};
   std::chrono::steady_clock::time_point up_since_;
+  std::chrono::steady_clock::time_point dialed_at_;
+  net::TcpCounters counted_;                 // At the previous count_losses() on this connection.
+  bool is_stuck_on_large_segments_ = false;  // As of then. Outlasts the connection.
+  std::int64_t black_holes_ = 0;
   SendQueue queue_;
   std::string frames_;  // Encoded frames for the next write.
   boost::asio::steady_timer timer_;

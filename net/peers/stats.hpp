@@ -23,6 +23,17 @@ struct Traffic {
   net::Histogram::Snapshot round_trips{.bounds_us = round_trip_bounds_us};  // Of probes.
 };
 
+// The evidence of packet loss on the way to one member, since this server started.
+struct LinkLosses {
+  // The intervals between two probes in which the link worked, but lost a probe or at least 1% of
+  // its TCP segments.
+  std::int64_t lossy_intervals = 0;
+  std::int64_t retransmissions = 0;  // In those intervals.
+  // The connections that timed out while they retransmitted large segments, although a new one
+  // could be opened at once. This is how a path MTU black hole shows (RFC 2923).
+  std::int64_t black_holes = 0;
+};
+
 // The state of the link to one member, measured by probes and messages.
 struct LinkHealth {
   // When the latest probe or message arrived. Until then, when the first probe was due.
@@ -34,6 +45,9 @@ struct LinkHealth {
   bool shut_down = false;  // The peer's latest probe announced a clean shutdown.
   bool rejected = false;   // `error` is a rejected handshake.
   std::string error{};     // Why dialing the peer last failed; empty once it has succeeded.
+  LinkLosses losses{};
+  Instant last_probe{};       // When the latest probe was sent.
+  int unanswered_probes = 0;  // On the current connection.
 };
 
 // A snapshot of the statistics of this server's peer connections, for metrics.

@@ -5,6 +5,7 @@
 #include "net/peers/probe.hpp"
 #include "net/peers/source_check.hpp"
 #include "net/peers/stats.hpp"
+#include "net/tcp/counters.hpp"
 #include "net/tls/socket.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
@@ -63,6 +64,11 @@ class Stream : public std::enable_shared_from_this<Stream> {
   // Adds the bytes that this stream has transferred so far to `traffic`, and counts further bytes
   // there. Call it once the peer is known.
   void set_traffic_counter(std::shared_ptr<Traffic> traffic);
+
+  // Returns the kernel's statistics of the connection.
+  net::TcpCounters tcp_counters() {
+    return net::read_tcp_counters(socket_.next_layer().native_handle());
+  }
 
   // Returns true from write() until the write has completed.
   bool is_writing() const { return !outgoing_.empty(); }

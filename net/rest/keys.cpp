@@ -1,5 +1,6 @@
 #include "net/rest/keys.hpp"
 
+#include "core/timestamp.hpp"
 #include "net/rest/body_parser.hpp"
 #include "net/rest/idempotency_key.hpp"
 #include "net/rest/leases.hpp"
@@ -21,9 +22,6 @@ std::optional<http::Response> validate_key(const std::string& key) {
   }
   return std::nullopt;
 }
-
-constexpr std::string_view invalid_revision_message =
-    "revision must be 1 or more, such as the X-Graftd-Revision of an earlier response";
 
 constexpr std::string_view if_match = "if-match";
 constexpr std::string_view if_none_match = "if-none-match";
@@ -86,6 +84,29 @@ ParseResult make_conditional_write(const RouteRequest& input, std::vector<kv::Op
 
 }  // namespace
 
+std::optional<http::Response> parse_read_options(const RouteRequest& input,
+                                                 kv::RangeRequest& request) {
+  const std::string* limit = find_parameter(input, "limit");
+  const std::string* revision = find_parameter(input, "revision");
+  if (limit != nullptr && !parse_number(*limit, request.limit)) {
+    return http::bad_request("limit must be a number, 1 or more");
+  }
+  if (revision != nullptr && !parse_number(*revision, request.revision.value)) {
+    return http::bad_request(
+        "revision must be 1 or more, such as the X-Graftd-Revision of an earlier response");
+  }
+  if (const std::string* at = find_parameter(input, "at")) {
+    const std::optional<std::int64_t> time_ns = parse_timestamp(*at);
+    if (!time_ns || revision != nullptr) {
+      return http::bad_request(
+          "at must be a time such as 2026-12-29T14:05:00Z, and cannot be combined with revision");
+    }
+    request.at_time = WallInstant(Duration(*time_ns / 1000));
+  }
+  request.keys_only = input.format.keys_only = find_parameter(input, "keys") != nullptr;
+  return std::nullopt;
+}
+
 ParseResult parse_put(const RouteRequest& input) {
   auto pairs = parse_pairs(input.http_request.body, input.limits);
   if (http::Response* error = std::get_if<http::Response>(&pairs)) {
@@ -124,14 +145,14 @@ ParseResult parse_get(const RouteRequest& input) {
   if (auto error = validate_key(input.path_param)) {
     return *std::move(error);
   }
-  const std::string* revision = find_parameter(input, "revision");
   input.format.json = find_parameter(input, "json") != nullptr;
-  if (revision == nullptr && !input.format.json) {
+  if (!input.format.json && find_parameter(input, "revision") == nullptr &&
+      find_parameter(input, "at") == nullptr) {
     return with_consistency(input, kv::GetRequest{.key = input.path_param});
   }
   kv::RangeRequest request{.range = kv::single_key_range(input.path_param)};
-  if (revision != nullptr && !parse_number(*revision, request.revision.value)) {
-    return http::bad_request(invalid_revision_message);
+  if (auto error = parse_read_options(input, request)) {
+    return *std::move(error);
   }
   return with_consistency(input, std::move(request));
 }
@@ -155,18 +176,11 @@ ParseResult parse_range(const RouteRequest& input) {
   if (const std::string* after = find_parameter(input, "after")) {
     request.range.from = std::max(request.range.from, *kv::single_key_range(*after).to);
   }
-  if (const std::string* limit = find_parameter(input, "limit");
-      limit != nullptr && !parse_number(*limit, request.limit)) {
-    return http::bad_request("limit must be a number of keys, 1 or more");
-  }
-  if (const std::string* revision = find_parameter(input, "revision");
-      revision != nullptr && !parse_number(*revision, request.revision.value)) {
-    return http::bad_request(invalid_revision_message);
+  if (auto error = parse_read_options(input, request)) {
+    return *std::move(error);
   }
   input.format.ndjson = accepts_ndjson(input.http_request);
-  input.format.keys_only = find_parameter(input, "keys") != nullptr;
   input.format.count_only = find_parameter(input, "count") != nullptr;
-  request.keys_only = input.format.keys_only;
   request.mode = input.format.count_only ? kv::RangeMode::count : kv::RangeMode::keys;
   return with_consistency(input, std::move(request));
 }

@@ -32,4 +32,9 @@ ParseResult parse_delete_prefix(const RouteRequest& input);
 // revision to keep (default: the current one). Returns a 400 response if it is invalid.
 ParseResult parse_compact(const RouteRequest& input);
 
+// Sets `request` from the parameters limit, revision, at and keys. Returns a 400 response if one of
+// them is invalid.
+std::optional<http::Response> parse_read_options(const RouteRequest& input,
+                                                 kv::RangeRequest& request);
+
 }  // namespace graftd::rest

@@ -45,7 +45,7 @@ json::object member_json(const kv::MemberStatus& status) {
       {"raft_address", status.member.raft_address},
       {"http_address", status.member.http_address},
       {"match", status.match_index.value},
-      {"lag", status.lag},
+      {"lag", status.lag ? json::value(*status.lag) : json::value(nullptr)},
       {"last_contact_us",
        status.last_contact_us < 0 ? json::value(nullptr) : json::value(status.last_contact_us)},
       {"storage_id", to_text(status.member.storage_id)},
@@ -79,7 +79,9 @@ std::string members_json(const kv::MembersResponse& result) {
   return json::serialize(json::object{{"members", std::move(members)}});
 }
 
-std::string status_json(const kv::StatusResponse& status, const NodeInfo& node) {
+std::string status_json(const kv::StatusResponse& status,
+                        const NodeInfo& node,
+                        const std::string& health) {
   json::object object = {
       {"id", status.id.text},
       {"cluster", status.cluster.text},
@@ -134,8 +136,8 @@ std::string status_json(const kv::StatusResponse& status, const NodeInfo& node) 
                                    {"term", status.entry->term.value},
                                    {"log_hash", to_hex(status.entry->log_hash.value)}};
   }
-  if (!node.health.empty()) {
-    object["health"] = json::parse(node.health);
+  if (!health.empty()) {
+    object["health"] = json::parse(health);
   }
   for (auto& field : node_info_json(node)) {
     object.insert_or_assign(field.key(), std::move(field.value()));
@@ -341,7 +343,8 @@ http::Response render_status(const RouteContext& route,
   if (route.kind == RouteKind::leader) {
     return render_leader(status);
   }
-  return http::json_response(200, status_json(status, node));
+  return http::json_response(
+      200, status_json(status, node, route.sees_everything ? node.full_health : node.health));
 }
 
 // Returns the value of X-Graftd-Index. For a write it is the index of the write's log entry. For a

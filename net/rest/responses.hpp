@@ -27,7 +27,10 @@ struct NodeInfo {
   // The effective settings that /v1/status reports, such as {"election-timeout", "500ms"}.
   std::vector<std::pair<std::string, std::string>> settings;
   std::string raft_address{};  // The advertised peer address, which joining nodes ask for.
-  std::string health{};        // The latest health report as a JSON object, or empty.
+  // The latest health report as a JSON object, or empty. Only the second one names clients and
+  // keys.
+  std::string health{};
+  std::string full_health{};
 };
 
 // Converts the replica's `result`, successful or not, into the HTTP response for `route`. Adds the

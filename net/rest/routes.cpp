@@ -4,6 +4,7 @@
 #include "net/password_hash.hpp"
 #include "net/rest/backup.hpp"
 #include "net/rest/body_parser.hpp"
+#include "net/rest/inspection.hpp"
 #include "net/rest/keys.hpp"
 #include "net/rest/leases.hpp"
 #include "net/rest/not_found_hints.hpp"
@@ -127,7 +128,7 @@ constexpr std::array routes = {
           auth::RequiredPermission::keys,
           RouteKind::get_raw,
           parse_get,
-          "level revision json"},
+          "level revision at json"},
     Route{"PUT",
           "/v1/kv/*",
           auth::RequiredPermission::keys,
@@ -141,7 +142,7 @@ constexpr std::array routes = {
           auth::RequiredPermission::keys,
           RouteKind::range,
           parse_range,
-          "prefix limit after keys count revision level"},
+          "prefix limit after keys count revision at level"},
     Route{"DELETE",
           "/v1/kv",
           auth::RequiredPermission::keys,
@@ -154,6 +155,19 @@ constexpr std::array routes = {
           RouteKind::watch,
           parse_watch,
           "key prefix start_revision prev_kv progress_interval"},
+    Route{"GET",
+          "/v1/history",
+          auth::RequiredPermission::keys,
+          RouteKind::history,
+          parse_history,
+          "key prefix limit keys revision skip level"},
+    Route{"GET",
+          "/v1/usage",
+          auth::RequiredPermission::keys,
+          RouteKind::usage,
+          parse_usage,
+          "prefix limit level"},
+    Route{"GET", "/v1/top", auth::RequiredPermission::admin, RouteKind::top, parse_nothing},
     Route{"POST", "/v1/txn", auth::RequiredPermission::keys, RouteKind::txn, parse_txn_request},
     Route{"POST",
           "/v1/compact",

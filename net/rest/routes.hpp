@@ -40,6 +40,7 @@
 // Files:
 //   route_request.hpp, body_parser.hpp, idempotency_key.hpp   helpers for the parsers
 //   keys.hpp, transaction.hpp, leases.hpp, watch.hpp          the key-value routes
+//   inspection.hpp                                            history, usage and client activity
 //   responses.hpp, key_value_json.hpp                         response rendering
 //   users.hpp                                                 login, users, roles and tokens
 //   backup.hpp                                                streaming backups
@@ -89,10 +90,13 @@ enum class RouteKind : std::uint8_t {
   revoke_lease,
   keep_alive,
   open_session,
+  history,
+  usage,
   get_raw,  // GET /v1/kv/KEY
   // Cluster, health and auth routes, which are still served under overload.
   join,
   status,
+  top,
   members,
   add_member,
   remove_member,
@@ -129,6 +133,8 @@ struct RouteContext {
   std::string key;
   // True if the node requires credentials and the client has shown none that are valid.
   bool is_anonymous = false;
+  // True if the response may name other clients, and keys that the request does not name.
+  bool sees_everything = false;
 };
 
 struct AuthCall;

@@ -4,6 +4,7 @@
 #include "net/base64.hpp"
 #include "net/json_size.hpp"
 #include "net/rest/idempotency_key.hpp"
+#include "net/rest/inspection.hpp"
 #include "net/rest/key_value_json.hpp"
 #include "net/rest/leases.hpp"
 
@@ -65,6 +66,9 @@ class TxnFieldReader {
 
   std::optional<std::uint64_t> extract_number(std::string_view name) {
     const std::optional<json::value> value = extract(name);
+    if (value && value->is_uint64()) {
+      return value->get_uint64();  // An etcd client may choose such a lease ID.
+    }
     if (value && (!value->is_int64() || value->get_int64() < 0)) {
       throw TxnParseError(fmt::format("\"{}\" must be a number, 0 or more", name));
     }
@@ -351,6 +355,12 @@ http::Response render_range(const RouteContext& route, kv::RangeResponse result)
   if (route.kind == RouteKind::get_raw) {
     return kvs.empty() ? http::json_error(404, "not_found", "key not found")
                        : render_key(route, kvs.front());
+  }
+  if (const auto* changes = std::get_if<kv::Changes>(&result.inspection)) {
+    return with_revision(http::json_response(200, history_json(route, *changes)), result.revision);
+  }
+  if (const auto* usage = std::get_if<kv::Usage>(&result.inspection)) {
+    return with_revision(http::json_response(200, usage_json(*usage)), result.revision);
   }
   if (route.format.count_only) {
     std::string count = "{\"revision\":" + std::to_string(result.revision.value);

@@ -7,7 +7,8 @@ auth::Credentials credentials_of(const http::Request& request) {
   return {request.remote,
           request.peer_identity,
           authorization == nullptr ? "" : *authorization,
-          request.account};
+          request.account,
+          request.meter};
 }
 
 }  // namespace graftd::service

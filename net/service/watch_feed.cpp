@@ -58,6 +58,20 @@ void WatchFeed::read_revisions(Revision keep_from, auth::ResponseCallback done) 
                            std::move(done));
 }
 
+void WatchFeed::report_watches(net::Activity& activity) {
+  constexpr std::size_t watches_per_second = 10'000;
+  if (++skipped_reports_ <= watch_count_ / watches_per_second) {
+    return;
+  }
+  skipped_reports_ = 0;
+  net::LoadTables tables;
+  const Instant now = authorizer_.now();
+  for (WatchSet* set : sets_) {
+    set->add_load(tables, now);
+  }
+  activity.set_watches(feed_id_, std::move(tables));
+}
+
 // ---- Watches ----
 
 void WatchFeed::update_header(const replica::ClientResponse& response) {

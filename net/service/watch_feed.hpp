@@ -70,6 +70,10 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   // Returns the newest response of the replica, without its body, for use in response headers.
   const replica::ClientResponse& header() const { return header_; }
 
+  // Reports the open watches to `activity`. Call it once a second. With very many watches, most
+  // calls do nothing, so that the reports take a small share of the thread's time.
+  void report_watches(net::Activity& activity);
+
   const WatchFeedOptions& options() const { return options_; }
 
   EncodedEvents& encoded_events() { return encoded_events_; }
@@ -139,6 +143,7 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
   std::set<WatchSet*> sets_;
   std::size_t watch_count_ = 0;
+  std::size_t skipped_reports_ = 0;
   std::uint64_t last_serial_ = 0;
   replica::WatchIndex index_;
   std::map<std::uint64_t, WatchCursor*> indexed_;                        // By serial.

@@ -304,6 +304,7 @@ std::optional<WatchOutput> WatchSet::next() {
   if (!output && !(output = next_events())) {
     return std::nullopt;
   }
+  stalled_since_.reset();
   WatchCursor& watch = watches_.at(output->id);
   if (std::optional<kv::Error> denial = auth_context_->authorize_watch(watch.options.range)) {
     fail(watch, *std::move(denial));
@@ -414,6 +415,34 @@ std::pair<net::Charge, net::Charge> WatchSet::charge_for(
   }
   return {account_->charge(net::Resource::memory, own_bytes),
           account_->charge_shared(shared_bytes)};
+}
+
+// The prefixes count only the first watches of a very large set, so that this stays short.
+void WatchSet::add_load(net::LoadTables& tables, Instant now) {
+  constexpr std::size_t examined_max = 1000;
+  const net::SharedClientName& client = auth_context_->meter().record().client;
+  if (client == nullptr || watches_.empty()) {
+    return;
+  }
+  const bool awaits_client = !ready_.empty() && !is_read_requested_;
+  stalled_since_ = awaits_client ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
+  const Revision end = feed_->header().revisions.current.next();
+  std::size_t examined = 0;
+  for (auto item = watches_.begin(); item != watches_.end() && examined < examined_max;
+       ++item, ++examined) {
+    const WatchCursor& watch = item->second;
+    const bool lags = !watch.is_waiting() && watch.state != WatchCursor::State::failed;
+    const bool is_ready = watch.state == WatchCursor::State::ready;
+    tables.add(client,
+               watch.options.range.from,
+               {.watches = 1,
+                .watch_lag = lags ? end.value - std::min(end, watch.next_revision).value : 0,
+                .watch_stall = is_ready ? now - stalled_since_.value_or(now) : Duration{}});
+  }
+  tables.add(
+      client,
+      "",
+      {.watches = watches_.size() - examined, .watch_stall = now - stalled_since_.value_or(now)});
 }
 
 // ---- Barriers ----

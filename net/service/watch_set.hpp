@@ -149,6 +149,9 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   // Returns the watch for which `read` was started, or null if that watch has changed since.
   WatchCursor* watch_of(const Read& read);
 
+  // Adds this set's watches to `tables`. Call it periodically, so that it can detect a stall.
+  void add_load(net::LoadTables& tables, Instant now);
+
   Instant now() const { return feed_->authorizer_.now(); }
 
   const std::shared_ptr<WatchFeed> feed_;
@@ -177,6 +180,9 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   bool needs_events_ = false;       // The stream is waiting for the first ready watch's events.
   Read read_;
   std::optional<Read> finished_read_;
+
+  // Since when add_load() has always found events that the client did not take.
+  std::optional<Instant> stalled_since_;
 
   bool is_running_ = false;
   bool has_more_work_ = false;

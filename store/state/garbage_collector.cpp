@@ -193,6 +193,7 @@ std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block
   for (std::size_t i = 0; i < versions.size(); ++i) {
     if (versions[i].revision() < collection.compacted) {
       versions[i].replaced_bytes = 0;  // Must not count as new garbage after a restart.
+      versions[i].stamp = {};
     }
     if (!is_garbage.at(i)) {
       append_version(rewritten, versions[i]);

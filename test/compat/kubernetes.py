@@ -1,16 +1,18 @@
 #!/usr/bin/env python3
-"""Runs a real kube-apiserver on three graftd nodes and kills the graftd leader twice under load.
+"""Runs a real kube-apiserver on three graftd nodes.
 
-Then stores 500 MiB of Secrets, restarts the API server, and checks its lists and watches.
+Deletes a namespace's ConfigMaps and reverts that. Kills the graftd leader twice under load. Then stores
+500 MiB of Secrets, restarts the API server, and checks its lists and watches.
 
 Usage: test/compat/kubernetes.py [--objects N] [--secrets-mib N] [--tls]
-Needs kube-apiserver and openssl in PATH, and exits with 77 (skipped) without them. Uses the graftd
+Needs kube-apiserver, kubectl and openssl in PATH, and exits with 77 (skipped) without them. Uses the graftd
 binary in $GRAFTD or build/release.
 """
 
 import argparse
 import concurrent.futures
 import contextlib
+import datetime
 import http.client
 import json
 import os
@@ -98,6 +100,11 @@ class ApiServer:
         """Sends a request and returns (status, parsed JSON body)."""
         response = self.send(method, path, body, accept)
         return response.status, json.load(response)
+
+    def kubectl(self, *arguments):
+        return subprocess.run(["kubectl", f"--server=https://127.0.0.1:{self.port}", f"--token={self.token}",
+                               "--certificate-authority=apiserver.crt", "--cache-dir=cache", *arguments],
+                              cwd=self.directory, capture_output=True, text=True, check=True).stdout
 
     def is_ready(self):
         assert self.process.poll() is None, "kube-apiserver has exited"
@@ -240,6 +247,45 @@ def check_config_maps(cluster, count):
                    60, 0.5)
 
 
+def check_revert(cluster):
+    """Deletes ConfigMaps, finds the delete in the history, and reverts it from the history and from a backup."""
+    def client(*arguments):
+        result = cluster.client(*arguments)
+        assert result.returncode == 0, result.stderr
+        return result.stdout.decode()
+
+    def config_maps():
+        listed = json.loads(server.kubectl("-n", "shop", "get", "configmaps", "-o", "json"))["items"]
+        return {item["metadata"]["name"]: (item["metadata"]["uid"], item["data"]) for item in listed}
+
+    prefix, backup = "/registry/configmaps/shop/", os.path.join(cluster.directory, "backup")
+    with ApiServer(cluster, "--etcd-compaction-interval=0") as server:
+        wait_until("a ready API server", server.is_ready, 180, 0.2)
+        server.kubectl("create", "namespace", "shop")
+        for number in range(5):
+            server.kubectl("-n", "shop", "create", "configmap", f"map-{number}", f"--from-literal=number={number}")
+        before = config_maps()
+        client("snapshot", "save", backup)
+        for uses_backup in (False, True):
+            begin = datetime.datetime.now(datetime.timezone.utc)
+            server.kubectl("-n", "shop", "delete", "configmaps", "--all")
+            assert config_maps() == {}
+            print(client("history", "-prefix", "-limit", "6", prefix), end="")
+            deletes = [json.loads(line) for line in client("history", "-prefix", "-limit", "5", "-o", "json", prefix).splitlines()]
+            for change in deletes:
+                assert (change["type"], change["address"]) == ("delete", "127.0.0.1"), change
+                assert change["user"] == ("admin" if cluster.secure else ""), change
+                assert datetime.datetime.fromisoformat(change["time"]) > begin, change
+            if uses_backup:
+                client("compact")
+            source = ("-from", backup) if uses_backup else ("-to", str(deletes[-1]["revision"] - 1))
+            print(client("revert", prefix, *source, "-yes"), end="")
+            wait_until("the return of the ConfigMaps", lambda: config_maps() == before, 30, 0.2)
+        server.kubectl("-n", "shop", "label", "configmap", "map-0", "still=writable")
+        findings = [finding for entry in json.loads(client("status", "-o", "json")) for finding in entry["findings"]]
+        assert not findings, findings
+
+
 def secret_data(name):
     """Returns the only entry of a Secret's `data` map as protobuf."""
     return field(1, b"data") + field(2, name.encode() + SECRET_DATA)
@@ -291,13 +337,14 @@ def main():
     parser.add_argument("--secrets-mib", type=int, default=500, help="the total size of the Secrets")
     parser.add_argument("--tls", action="store_true", help="run the graftd nodes with TLS")
     options = parser.parse_args()
-    for tool in ("kube-apiserver", "openssl"):
+    for tool in ("kube-apiserver", "kubectl", "openssl"):
         if not shutil.which(tool):
             print(f"kubernetes: SKIPPED, NOTHING WAS TESTED: there is no {tool} in PATH")
             return 77
     subprocess.run(["kube-apiserver", "--version"], check=True)
     with Cluster(3, secure=options.tls) as cluster:
         cluster.start()
+        check_revert(cluster)
         check_config_maps(cluster, options.objects)
         check_secrets(cluster, options.secrets_mib << 20)
     print("kubernetes: passed")

@@ -22,9 +22,10 @@ std::optional<raft::Message> with_reencoded_payload(raft::Message message) {
   }
   if (const auto* guarded = std::get_if<replica::GuardedRequest>(&*payload)) {
     std::get<raft::ForwardRequest>(message.body).data =
-        replica::encode_request(guarded->request, guarded->guard);
-  } else if (const auto* response = std::get_if<kv::Response>(&*payload)) {
-    std::get<raft::ForwardReply>(message.body).data = replica::encode_response(*response);
+        replica::encode_request(guarded->request, guarded->guard, guarded->author);
+  } else if (const auto* response = std::get_if<replica::ForwardedResponse>(&*payload)) {
+    std::get<raft::ForwardReply>(message.body).data =
+        replica::encode_response(response->response, response->stages);
   } else if (const auto* chunk = std::get_if<replica::ChunkPayload>(&*payload)) {
     replica::set_chunk(std::get<raft::InstallSnapshotRequest>(message.body), *chunk);
   }

@@ -34,10 +34,14 @@ std::string_view name_of(CauseCode cause) {
       return "dns";
     case CauseCode::sealed:
       return "sealed";
+    case CauseCode::disk_filling:
+      return "disk-filling";
     case CauseCode::slow_disk:
       return "slow-disk";
     case CauseCode::process_paused:
       return "process-paused";
+    case CauseCode::cpu_starvation:
+      return "cpu-starvation";
     case CauseCode::network_partition:
       return "network-partition";
     case CauseCode::lossy_link:
@@ -46,6 +50,10 @@ std::string_view name_of(CauseCode cause) {
       return "slow-requests";
     case CauseCode::expensive_client:
       return "expensive-client";
+    case CauseCode::stalled_watcher:
+      return "stalled-watcher";
+    case CauseCode::lease_pileup:
+      return "lease-pileup";
     case CauseCode::clock_skew:
       return "clock-skew";
     case CauseCode::replication_lag:
@@ -89,19 +97,22 @@ boost::json::object to_json_object(const Finding& finding) {
   const auto time_or_null = [](std::int64_t us) {
     return us == 0 ? boost::json::value() : boost::json::value(us);
   };
-  return {{"type", "finding"},
-          {"cause", name_of(finding.cause)},
-          {"severity", name_of(finding.severity)},
-          {"members", boost::json::array(finding.members.begin(), finding.members.end())},
-          {"from", time_or_null(finding.first_us)},
-          {"to", time_or_null(finding.last_us)},
-          {"ongoing", finding.ongoing},
-          {"count", finding.count},
-          {"explanation", finding.explanation},
-          {"consequence", finding.consequence},
-          {"advice", finding.advice},
-          {"sample", finding.sample},
-          {"evidence", finding.evidence}};
+  return {
+      {"type", "finding"},
+      {"cause", name_of(finding.cause)},
+      {"severity", name_of(finding.severity)},
+      {"members", boost::json::array(finding.members.begin(), finding.members.end())},
+      {"from", time_or_null(finding.first_us)},
+      {"to", time_or_null(finding.last_us)},
+      {"ongoing", finding.ongoing},
+      {"since",
+       time_or_null(finding.episodes.empty() ? finding.first_us : finding.episodes.back().from_us)},
+      {"count", finding.count},
+      {"explanation", finding.explanation},
+      {"consequence", finding.consequence},
+      {"advice", finding.advice},
+      {"sample", finding.sample},
+      {"evidence", finding.evidence}};
 }
 
 }  // namespace graftd::viz::diagnosis

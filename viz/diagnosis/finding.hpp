@@ -35,14 +35,18 @@ enum class CauseCode : std::uint8_t {
   wrong_address,
   dns,
   sealed,
+  disk_filling,
   slow_disk,
   process_paused,
+  cpu_starvation,
   network_partition,  // Requires evidence that both sides were running.
   lossy_link,
   slow_requests,
   expensive_client,
+  stalled_watcher,
+  lease_pileup,
   clock_skew,
-  replication_lag,  // The next two codes come only from a running cluster's metrics.
+  replication_lag,
   leader_churn,
   version_skew,
   process_stopped,   // A process ended without a clean shutdown, for an unknown reason.
@@ -94,8 +98,10 @@ void sort_worst_first(std::vector<Finding>& findings);
 // Returns the finding as it appears in `GET /api/story` and in the output of `-o json`:
 //
 // {"type":"finding","cause":"slow-disk","severity":"warning","members":["node1"],"from":µs|null,
-//  "to":µs|null,"ongoing":false,"count":18,"explanation":"...","consequence":"...","advice":"...",
-//  "sample":"...","evidence":"node1.log:17"}
+//  "to":µs|null,"ongoing":false,"since":µs|null,"count":18,"explanation":"...",
+//  "consequence":"...","advice":"...","sample":"...","evidence":"node1.log:17"}
+//
+// `since` is the start of the last episode.
 boost::json::object to_json_object(const Finding& finding);
 
 }  // namespace graftd::viz::diagnosis

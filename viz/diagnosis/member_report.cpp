@@ -28,6 +28,9 @@ void visit_peer_fields(Peer& peer, Visitor visit) {
   visit("shut_down", peer.shut_down);
   visit("rejected", peer.rejected);
   visit("error", peer.error);
+  visit("lossy_seconds", peer.lossy_seconds);
+  visit("retransmissions", peer.retransmissions);
+  visit("black_holes", peer.black_holes);
 }
 
 template <class Report, class Visitor>
@@ -35,12 +38,15 @@ void visit_report_fields(Report& report, Visitor visit) {
   visit("id", report.id);
   visit("state", report.role);
   visit("version", report.version);
+  visit("uses_etcd_flags", report.uses_etcd_flags);
   visit("time_us", report.time_us);
   visit("clock_offset_us", report.clock_offset_us);
   visit("running_us", report.running_us);
   visit("pause_us", report.pause_us);
   visit("pause_age_us", report.pause_age_us);
   visit("elections", report.elections);
+  visit("starved_percent", report.starved_percent);
+  visit("starved_seconds", report.starved_seconds);
   visit("fsyncs", report.fsyncs);
   visit("fsync_p50_us", report.fsync_p50_us);
   visit("fsync_p99_us", report.fsync_p99_us);
@@ -49,14 +55,39 @@ void visit_report_fields(Report& report, Visitor visit) {
   visit("rtt_us", report.rtt_us);
   visit("requests", report.requests);
   visit("request_p99_us", report.request_p99_us);
+  visit("slow_periods", report.slow_periods);
+  visit("slow_requests", report.slow_requests);
+  visit("slow_mean_us", report.slow_mean_us);
+  visit("slow_stage", report.slow_stage);
+  visit("busy_percent", report.busy_percent);
+  visit("busy_bytes_per_second", report.busy_bytes_per_second);
+  visit("watch_stall_us", report.watch_stall_us);
+  visit("watch_lag", report.watch_lag);
+  visit("leases", report.leases);
+  visit("empty_leases", report.empty_leases);
+  visit("lease_growth", report.lease_growth);
+  visit("lease_grants", report.lease_grants);
   visit("db_bytes", report.db_bytes);
   visit("live_bytes", report.live_bytes);
+  visit("history_bytes", report.history_bytes);
+  visit("quota_strict", report.is_quota_strict);
+  visit("memory_scarcer", report.is_memory_scarcer);
+  visit("largest_prefix_percent", report.largest_prefix_percent);
   visit("quota_bytes", report.quota_bytes);
   visit("quota_member", report.quota_member);
   visit("alarm", report.alarm);
   visit("disk_full", report.disk_full);
+  visit("disk_free_bytes", report.disk_free_bytes);
+  visit("disk_reserve_bytes", report.disk_reserve_bytes);
+  visit("disk_fill_bytes_per_second", report.disk_fill_bytes_per_second);
   visit("cert_expires_us", report.cert_expires_us);
   visit("ca_expires_us", report.ca_expires_us);
+  visit("busy_client", report.names.busy_client);
+  visit("busy_prefix", report.names.busy_prefix);
+  visit("stalled_client", report.names.stalled_client);
+  visit("stalled_prefix", report.names.stalled_prefix);
+  visit("lease_client", report.names.lease_client);
+  visit("largest_prefix", report.names.largest_prefix);
 }
 
 // Appends fields to the open JSON object at the end of `out`. Omits empty and false values.

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdlib>
 #include <iterator>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
@@ -46,6 +47,48 @@ std::string list_text(const NameSet& names) {
   return text;
 }
 
+// Returns a text such as "The client 10.0.0.7", also if the name was withheld.
+std::string client_text(const std::string& name) {
+  return name.empty() ? "A client, whose name only administrators see," : "The client " + name;
+}
+
+// Returns what a request waits for in `stage`, and what to do about it.
+std::pair<std::string_view, std::string_view> explain_stage(std::string_view stage) {
+  if (stage == "disk") {
+    return {"the leader's disk", "Check that disk with `iostat -x 1`."};
+  }
+  if (stage == "quorum") {
+    return {"other members", "Check the network between the members, and their disks and CPUs."};
+  }
+  if (stage == "apply") {
+    return {"long transactions or reads", "Find their client with `graftd client top`."};
+  }
+  if (stage == "send") {
+    return {"their clients to receive the response", "Check those clients and their network."};
+  }
+  return {"their turn", "Find the heaviest clients with `graftd client top`, and check the CPU."};
+}
+
+// Returns the cure for a store that is filling its quota.
+std::string quota_advice(const MemberReport& report) {
+  const char* enlarge = report.is_memory_scarcer ? "give the smallest member more memory"
+                        : report.uses_etcd_flags ? "raise `--quota-backend-bytes` on every member"
+                                                 : "raise `-quota-bytes` on every member";
+  const char* disarm = report.alarm == "strict" ? " Then run `etcdctl alarm disarm`." : "";
+  if (report.history_bytes > report.live_bytes) {
+    return fmt::format(
+        "Compact the history with `graftd client compact`.{} To keep it small, set "
+        "`{}` on every member.",
+        disarm,
+        report.uses_etcd_flags ? "--auto-compaction-retention" : "-auto-compaction");
+  }
+  return fmt::format(
+      "Delete keys{}, or {}.{} `graftd client du` shows where they are.",
+      report.is_quota_strict ? " and release their space with `graftd client compact`" : "",
+      enlarge,
+      disarm);
+}
+
 // Returns for how long both members were running while `receiver` received nothing from `sender`.
 std::int64_t silence_while_running_us(const MemberReport& receiver, const MemberReport& sender) {
   const PeerMetrics* peer = receiver.find_peer(sender.id);
@@ -78,12 +121,11 @@ std::vector<std::string> partitioned_members(const BrokenLinks& links) {
   return common.empty() ? all : common;
 }
 
-std::string describe_partition(const BrokenLinks& links) {
+// Returns a text such as "from a to b and c".
+std::string describe_directions(const BrokenLinks& links) {
   std::map<std::string, NameSet> receivers_by_sender;
-  bool is_one_way = true;
   for (const auto& [sender, receiver] : links) {
     receivers_by_sender[sender].insert(receiver);
-    is_one_way = is_one_way && !links.contains({receiver, sender});
   }
   std::map<NameSet, NameSet> senders_by_receivers;
   for (const auto& [sender, receivers] : receivers_by_sender) {
@@ -93,9 +135,16 @@ std::string describe_partition(const BrokenLinks& links) {
   for (const auto& [receivers, senders] : senders_by_receivers) {
     directions.insert(fmt::format("from {} to {}", list_text(senders), list_text(receivers)));
   }
+  return list_text(directions);
+}
+
+std::string describe_partition(const BrokenLinks& links) {
+  const bool is_one_way = std::ranges::none_of(links, [&](const auto& link) {
+    return links.contains({link.second, link.first});
+  });
   return fmt::format("A {}network partition blocks messages {}. Both sides are running.",
                      is_one_way ? "one-way " : "",
-                     list_text(directions));
+                     describe_directions(links));
 }
 
 // One application of all rules. Causes are checked before their symptoms, so that a rule can skip a
@@ -116,11 +165,15 @@ class RuleEvaluation {
       check_certificate(report);
     }
     for (const auto& [id, report] : current_) {
+      check_starvation(*report);
       check_disk_space(*report);
       check_disk_latency(*report);
       check_pause(*report);
       check_clock(*report);
+      check_busy_client(*report);
+      check_watcher(*report);
     }
+    check_losses();
     check_links();
     check_unreachable();
     for (const auto& [id, report] : current_) {
@@ -135,6 +188,8 @@ class RuleEvaluation {
       }));
       check_elections(highest([](const MemberReport& report) { return report.elections; }));
       check_versions();
+      check_slow_requests();
+      check_leases();
     }
     return std::move(matches_);
   }
@@ -155,6 +210,14 @@ class RuleEvaluation {
       return match.finding.cause == cause && match.finding.severity >= at_least &&
              std::ranges::count(match.finding.members, member) > 0;
     });
+  }
+
+  bool is_lossy(const std::string& a, const std::string& b) const {
+    return lossy_.contains({a, b}) || lossy_.contains({b, a});
+  }
+
+  bool is_starved(const std::string& member) const {
+    return has_finding(member, CauseCode::cpu_starvation, Severity::warning);
   }
 
   bool has_invalid_certificate(const std::string& member) const {
@@ -217,11 +280,59 @@ class RuleEvaluation {
            .severity = Severity::critical,
            .members = {report.id},
            .explanation = fmt::format("The disk of {} is full.", report.id),
-           .consequence = "The member rejects writes. If a majority is affected, the cluster "
-                          "accepts no writes.",
+           .consequence =
+               "The member hands over its leadership, and stops storing entries when no space is "
+               "left. If a majority is affected, the cluster accepts no writes.",
            .advice = "Free space on the file system of the data directory, or enlarge it. The "
                      "member recovers without a restart.",
            .sample = "disk_full=true"});
+    } else if (report.disk_free_bytes) {
+      check_disk_filling(report, *report.disk_free_bytes);
+    }
+  }
+
+  void check_disk_filling(const MemberReport& report, std::int64_t free_bytes) {
+    const std::int64_t headroom = std::max<std::int64_t>(free_bytes - report.disk_reserve_bytes, 0);
+    const std::int64_t rate = report.disk_fill_bytes_per_second;
+    const bool fills_soon = rate > 0 && headroom / rate < threshold::disk_full_in_seconds;
+    if (!fills_soon &&
+        headroom >= std::max(report.disk_reserve_bytes, threshold::disk_headroom_bytes)) {
+      return;
+    }
+    add({.cause = CauseCode::disk_filling,
+         .members = {report.id},
+         .explanation = fmt::format(
+             "The disk of {} will soon be full: it has {} of free space above the reserve of {}{}.",
+             report.id,
+             size_text(headroom),
+             size_text(report.disk_reserve_bytes),
+             fills_soon ? ", which lasts for " + duration_text(headroom / rate * 1'000'000) +
+                              " at the current rate"
+                        : ""),
+         .consequence = "If a majority of the members reach their reserve, the cluster rejects "
+                        "writes that add data.",
+         .advice = "Free space on the file system of the data directory, or enlarge it.",
+         .sample =
+             fmt::format("disk_free_bytes={} disk_fill_bytes_per_second={}", free_bytes, rate)},
+        -headroom);
+  }
+
+  void check_starvation(const MemberReport& report) {
+    if (report.starved_seconds >= threshold::starved_seconds) {
+      add({.cause = CauseCode::cpu_starvation,
+           .members = {report.id},
+           .explanation = fmt::format(
+               "{} is starved of CPU: its process could not run for {}% of the recent time.",
+               report.id,
+               report.starved_percent),
+           .consequence = "Requests to the member are slow. While it leads, so are all writes and "
+                          "linearizable reads.",
+           .advice = "Raise its CPU limit if `nr_throttled` in its cgroup's `cpu.stat` grows. "
+                     "Otherwise look for busy processes, steal time or swapping with `top`.",
+           .sample = fmt::format("starved_percent={} starved_seconds={}",
+                                 report.starved_percent,
+                                 report.starved_seconds)},
+          report.starved_percent);
     }
   }
 
@@ -235,6 +346,9 @@ class RuleEvaluation {
     }
     const std::int64_t worst_us =
         std::max(report.fsync_p99_us.value_or(0), report.fsync_pending_us);
+    if (is_starved(report.id) && worst_us < threshold::stalled_fsync_us) {
+      return;  // The time of a write includes the time in which the process could not run.
+    }
     add({.cause = CauseCode::slow_disk,
          .severity =
              worst_us >= threshold::stalled_fsync_us ? Severity::critical : Severity::warning,
@@ -297,6 +411,60 @@ class RuleEvaluation {
     }
   }
 
+  // A connection that is accepted but stalls in its TLS handshake has lost the certificates, which
+  // are its first large packets.
+  void check_losses() {
+    std::int64_t retransmissions = 0;
+    std::int64_t black_holes = 0;
+    for (const auto& [from, sender] : current_) {
+      for (const auto& [to, receiver] : current_) {
+        const PeerMetrics* peer = sender->find_peer(to);
+        if (peer == nullptr) {
+          continue;
+        }
+        const bool stalls_in_handshake =
+            peer->error.ends_with("TLS handshake timeout") &&
+            silence_while_running_us(*receiver, *sender) >= threshold::silence_us;
+        // A link that cannot be opened at all is partitioned, whatever it lost before.
+        const bool is_black_hole =
+            stalls_in_handshake ||
+            (peer->error.empty() && peer->black_holes >= threshold::black_holes);
+        if (is_black_hole ||
+            (peer->error.empty() && peer->lossy_seconds >= threshold::lossy_seconds)) {
+          lossy_.emplace(from, to);
+          retransmissions += peer->retransmissions;
+          black_holes += is_black_hole ? std::max<std::int64_t>(peer->black_holes, 1) : 0;
+        }
+      }
+    }
+    if (lossy_.empty()) {
+      return;
+    }
+    const std::string directions = describe_directions(lossy_);
+    Finding& finding = add(
+        {.cause = CauseCode::lossy_link,
+         .members = partitioned_members(lossy_),
+         .explanation = fmt::format("The network loses packets {}.", directions),
+         .consequence =
+             "Messages wait for retransmissions, which delays requests and can cause elections.",
+         .advice = "Look for packet loss with `mtr`, and for dropped packets with `ip -s link`, on "
+                   "both ends.",
+         .sample = fmt::format("retransmissions={} black_holes={}", retransmissions, black_holes)},
+        std::ssize(lossy_));
+    if (black_holes > 0) {
+      finding.severity = Severity::critical;
+      finding.explanation = fmt::format(
+          "Connections {} open at once, but then stall. This suggests an MTU black hole, in which "
+          "the network loses large packets.",
+          directions);
+      finding.consequence = "Large writes time out, and block the messages behind them.";
+      finding.advice =
+          "Find the largest packet that passes with `ping -M do -s SIZE`. Lower the MTU of the "
+          "members' interfaces to it, or let ICMP through. If a proxy accepts the connections, "
+          "check that it reaches the member.";
+    }
+  }
+
   // Checks the links between members that are known to run.
   void check_links() {
     BrokenLinks blocked;
@@ -309,7 +477,7 @@ class RuleEvaluation {
         const std::int64_t silent_us = silence_while_running_us(*receiver, *sender);
         const PeerMetrics* forward = sender->find_peer(to);
         if (silent_us < threshold::silence_us || forward == nullptr ||
-            has_invalid_certificate(from) || has_invalid_certificate(to)) {
+            has_invalid_certificate(from) || has_invalid_certificate(to) || is_lossy(from, to)) {
           continue;
         }
         longest_us = std::max(longest_us, silent_us);
@@ -414,8 +582,20 @@ class RuleEvaluation {
            .sample =
                silence.error.empty() ? fmt::format("silent_us={}", silence.us) : silence.error},
           silence.us,
-          silence.us);
+          std::min(silence.us, time_since_heard_us(id)));
     }
+  }
+
+  // Returns how long ago any member last heard from `id`. A partitioned observer missed it earlier.
+  std::int64_t time_since_heard_us(const std::string& id) const {
+    std::int64_t shortest_us = std::numeric_limits<std::int64_t>::max();
+    for (const auto& [observer, report] : current_) {
+      if (const PeerMetrics* peer = report->find_peer(id);
+          peer != nullptr && peer->silent_us < report->running_us) {
+        shortest_us = std::min(shortest_us, peer->silent_us);
+      }
+    }
+    return shortest_us;
   }
 
   void check_lag(const MemberReport& leader) {
@@ -433,7 +613,8 @@ class RuleEvaluation {
                           "reads wait or time out.",
            .advice = "A new or restarted member catches up by itself. If the lag keeps growing, "
                      "check the member's disk, CPU and network bandwidth.",
-           .sample = fmt::format("lag={} lag_us={}", peer.lag.value_or(0), peer.lag_us)},
+           .sample = fmt::format(
+               "lag={} lag_us={}", peer.lag ? std::to_string(*peer.lag) : "unknown", peer.lag_us)},
           peer.lag_us,
           peer.lag_us);
     }
@@ -442,7 +623,8 @@ class RuleEvaluation {
   // Reports a member all of whose links are slow, as measured from both ends. A probe that waited
   // for a start or the end of a pause says nothing about the network.
   void check_round_trips(const MemberReport& report) {
-    if (report.peers.size() < 2 || report.running_us < threshold::lag_us ||
+    if (report.peers.size() < 2 || report.running_us < threshold::lag_us || is_starved(report.id) ||
+        has_finding(report.id, CauseCode::lossy_link, Severity::warning) ||
         has_finding(report.id, CauseCode::replication_lag, Severity::warning)) {
       return;
     }
@@ -468,10 +650,114 @@ class RuleEvaluation {
     }
   }
 
-  // History does not count toward the warning, because the store compacts it to stay in the quota.
+  void check_busy_client(const MemberReport& report) {
+    if (report.busy_percent < threshold::busy_percent) {
+      return;
+    }
+    const ReportedNames& names = report.names;
+    add({.cause = CauseCode::expensive_client,
+         .members = {report.id},
+         .explanation = fmt::format("{} keeps {} busy with large requests{}, at {} per second.",
+                                    client_text(names.busy_client),
+                                    report.id,
+                                    names.busy_prefix.empty() ? "" : " for " + names.busy_prefix,
+                                    size_text(report.busy_bytes_per_second)),
+         .consequence = "The requests of other clients wait for this work.",
+         .advice = "See `graftd client top`. A client that lists keys again and again should watch "
+                   "them instead.",
+         .sample = fmt::format("busy_percent={}", report.busy_percent)},
+        report.busy_percent);
+  }
+
+  void check_watcher(const MemberReport& report) {
+    if (report.watch_stall_us < threshold::watch_stall_us) {
+      return;
+    }
+    const ReportedNames& names = report.names;
+    add({.cause = CauseCode::stalled_watcher,
+         .members = {report.id},
+         .explanation = fmt::format(
+             "{} has stopped reading its watch{} on {} for {}, and is {} revisions behind.",
+             client_text(names.stalled_client),
+             names.stalled_prefix.empty() ? "" : " of " + names.stalled_prefix,
+             report.id,
+             duration_text(report.watch_stall_us),
+             report.watch_lag),
+         .consequence = "The client acts on old data, and its watch will be canceled. Other "
+                        "clients are not affected.",
+         .advice = "Check whether the client is hung, paused or cut off.",
+         .sample = fmt::format("watch_stall_us={}", report.watch_stall_us)},
+        report.watch_stall_us,
+        report.watch_stall_us);
+  }
+
+  // A member that is cut off has slow requests for a reason that is already reported.
+  void check_slow_requests() {
+    NameSet members;
+    const MemberReport* worst = nullptr;
+    for (const auto& [id, report] : current_) {
+      if (report->slow_periods >= threshold::slow_periods &&
+          !has_finding(id, CauseCode::network_partition, Severity::warning)) {
+        members.insert(id);
+        worst = worst == nullptr || report->slow_mean_us > worst->slow_mean_us ? report : worst;
+      }
+    }
+    if (worst == nullptr) {
+      return;
+    }
+    const auto [waits_for, advice] = explain_stage(worst->slow_stage);
+    add({.cause = CauseCode::slow_requests,
+         .members = {members.begin(), members.end()},
+         .worst_us = worst->slow_mean_us,
+         .explanation = fmt::format(
+             "Requests to {} are slow: they take about {}, mostly waiting for {} (stage {}).",
+             list_text(members),
+             duration_text(worst->slow_mean_us),
+             waits_for,
+             worst->slow_stage),
+         .consequence = "Clients may time out, and lose their leases and locks.",
+         .advice = fmt::format("{} The members log such requests as `slow request`.", advice),
+         .sample = fmt::format(
+             "slow_requests={} slow_mean_us={}", worst->slow_requests, worst->slow_mean_us)},
+        worst->slow_mean_us);
+  }
+
+  void check_leases() {
+    const MemberReport& report =
+        highest([](const MemberReport& other) { return other.lease_growth; });
+    if (report.empty_leases < threshold::empty_leases &&
+        report.lease_growth < threshold::lease_growth) {
+      return;
+    }
+    const MemberReport& source =
+        highest([](const MemberReport& other) { return other.lease_grants; });
+    const bool has_source =
+        report.lease_growth > 0 && 10 * source.lease_grants >= report.lease_growth;
+    add({.cause = CauseCode::lease_pileup,
+         .members = has_source ? std::vector{source.id} : current_members(),
+         .explanation = fmt::format(
+             "Leases pile up: there are {}, of which {} have no keys.{}",
+             report.leases,
+             report.empty_leases,
+             has_source ? fmt::format(" {} was granted {} through {} in the last minute.",
+                                      client_text(source.names.lease_client),
+                                      source.lease_grants,
+                                      source.id)
+                        : ""),
+         .consequence = "Each lease takes memory on every member, and counts toward the quota "
+                        "until it expires.",
+         .advice = "Make the client reuse or revoke its leases, or give them a shorter TTL. "
+                   "`graftd client top` shows who is granted leases.",
+         .sample = fmt::format("leases={} empty_leases={} lease_growth={}",
+                               report.leases,
+                               report.empty_leases,
+                               report.lease_growth)},
+        report.leases);
+  }
+
   void check_quota(const MemberReport& report) {
-    const std::int64_t percent =
-        report.quota_bytes > 0 ? report.live_bytes * 100 / report.quota_bytes : 0;
+    const std::int64_t used_bytes = report.live_bytes + report.history_bytes;
+    const std::int64_t percent = report.quota_bytes > 0 ? used_bytes * 100 / report.quota_bytes : 0;
     const bool has_alarm = !report.alarm.empty();
     if (!has_alarm && percent < threshold::quota_percent) {
       return;
@@ -481,27 +767,37 @@ class RuleEvaluation {
         {.cause = CauseCode::quota_exceeded,
          .severity = has_alarm ? Severity::critical : Severity::warning,
          .members = {member},
-         .explanation =
-             fmt::format("The cluster's storage quota, set by {}, is {}: {} of {} is in use.",
-                         member,
-                         has_alarm ? "full" : "nearly full",
-                         size_text(report.live_bytes),
-                         size_text(report.quota_bytes)),
+         .explanation = fmt::format(
+             "The cluster's storage quota, set by {}, is {}: {} of {} is in use, mostly by {}.",
+             member,
+             has_alarm ? "full" : "nearly full",
+             size_text(used_bytes),
+             size_text(report.quota_bytes),
+             report.history_bytes > report.live_bytes ? "history" : "live data"),
          .consequence = has_alarm ? "The NOSPACE alarm makes all members reject writes that add "
                                     "data. Reads and deletes still work."
                                   : "At the quota, all members will reject writes that add data.",
-         .advice = "Delete keys, or raise `-quota-bytes` on every member.",
-         .sample =
-             fmt::format("live_bytes={} quota_bytes={}", report.live_bytes, report.quota_bytes)},
+         .advice = quota_advice(report),
+         .sample = fmt::format("live_bytes={} history_bytes={} quota_bytes={}",
+                               report.live_bytes,
+                               report.history_bytes,
+                               report.quota_bytes)},
         percent);
+    if (!report.names.largest_prefix.empty()) {
+      finding.explanation += fmt::format(" The largest prefix is {}, with {}% of that.",
+                                         report.names.largest_prefix,
+                                         report.largest_prefix_percent);
+    }
     if (report.alarm == "manual") {
       finding.members = current_members();
       finding.explanation = "An operator raised the NOSPACE alarm.";
       finding.advice = "Clear the alarm with `etcdctl alarm disarm`.";
-    } else if (report.alarm == "strict") {
-      finding.advice =
-          "Compact the history or raise the quota on every member, then run `etcdctl alarm "
-          "disarm`.";
+    } else if (report.alarm == "strict" && percent < threshold::quota_percent) {
+      finding.explanation =
+          fmt::format("The NOSPACE alarm is active, although only {} of {} is in use.",
+                      size_text(used_bytes),
+                      size_text(report.quota_bytes));
+      finding.advice = "Clear the alarm with `etcdctl alarm disarm`.";
     }
   }
 
@@ -546,6 +842,7 @@ class RuleEvaluation {
   const std::vector<MemberReport>& reports_;
   std::int64_t now_us_;
   std::map<std::string, const MemberReport*> current_;  // By member ID.
+  BrokenLinks lossy_;
   std::vector<RuleMatch> matches_;
 };
 

@@ -36,6 +36,19 @@ inline constexpr std::int64_t quota_percent = 80;
 inline constexpr std::int64_t certificate_us = std::int64_t{30} * 86'400 * 1'000'000;
 inline constexpr std::int64_t elections = 3;
 inline constexpr std::int64_t clock_offset_us = 1'000'000;
+inline constexpr std::int64_t starved_seconds = 4;
+inline constexpr std::int64_t lossy_seconds = 6;
+// One black hole can also be a partition that has just ended.
+inline constexpr std::int64_t black_holes = 2;
+inline constexpr std::int64_t slow_periods = 3;
+inline constexpr std::int64_t busy_percent = 20;
+inline constexpr std::int64_t watch_stall_us = 10'000'000;
+inline constexpr std::int64_t empty_leases = 2000;
+inline constexpr std::int64_t lease_growth = 5000;
+// A disk will soon be full if the space above its reserve is less than the reserve or than this,
+inline constexpr std::int64_t disk_headroom_bytes = 32 << 20;
+// or lasts for less than this at the current rate.
+inline constexpr std::int64_t disk_full_in_seconds = 600;
 
 }  // namespace threshold
 

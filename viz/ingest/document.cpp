@@ -2,10 +2,10 @@
 
 #include "core/entry.hpp"
 #include "core/json_writer.hpp"
+#include "core/timestamp.hpp"
 #include "viz/ingest/json_splitter.hpp"
 #include "viz/ingest/native.hpp"
 #include "viz/json_value.hpp"
-#include "viz/timestamp.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
 #include <boost/json/serialize.hpp>

@@ -2,8 +2,8 @@
 
 #include "core/ascii.hpp"
 #include "core/json_writer.hpp"
+#include "core/timestamp.hpp"
 #include "viz/json_value.hpp"
-#include "viz/timestamp.hpp"
 
 #include <boost/json/array.hpp>
 

@@ -1,7 +1,7 @@
 #include "viz/logformat/log_time.hpp"
 
 #include "core/ascii.hpp"
-#include "viz/timestamp.hpp"
+#include "core/timestamp.hpp"
 
 #include <algorithm>
 #include <array>

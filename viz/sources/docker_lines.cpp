@@ -1,7 +1,7 @@
 #include "viz/sources/docker_lines.hpp"
 
 #include "core/entry.hpp"
-#include "viz/timestamp.hpp"
+#include "core/timestamp.hpp"
 
 #include <fmt/core.h>
 

@@ -1,9 +1,9 @@
 #include "viz/sources/tail_collector.hpp"
 
+#include "core/timestamp.hpp"
 #include "core/types.hpp"
 #include "viz/sources/tail_file.hpp"
 #include "viz/sources/time_merge.hpp"
-#include "viz/timestamp.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>

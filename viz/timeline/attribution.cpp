@@ -42,6 +42,7 @@ constexpr auto cause_effects = std::to_array<CauseEffects>({
     {.cause = CauseCode::network_partition},
     {.cause = CauseCode::lossy_link},
     {.cause = CauseCode::slow_disk, .stalls = true},
+    {.cause = CauseCode::cpu_starvation, .stalls = true},
 });
 
 // Evidence this close to the onset of an incident counts as simultaneous: probes and samples are

@@ -235,6 +235,14 @@ const char* describe_problem(diagnosis::CauseCode cause) {
       return "a DNS problem";
     case Code::sealed:
       return "been sealed";
+    case Code::disk_filling:
+      return "little disk space left";
+    case Code::cpu_starvation:
+      return "too little CPU time";
+    case Code::stalled_watcher:
+      return "a watcher that does not read";
+    case Code::lease_pileup:
+      return "leases that pile up";
     case Code::slow_disk:
       return "a slow disk";
     case Code::process_paused:

@@ -1,5 +1,6 @@
 #include "cmd/node/cluster/etcd_directory.hpp"
 
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/input_file.hpp"
 #include "cmd/node/cluster/etcd_replay.hpp"
 #include "cmd/node/cluster/open_store.hpp"
@@ -174,7 +175,7 @@ Contents read_contents(const Options& options, const std::string& database, bool
                         raft.members.size(),
                         raft.cluster_id,
                         data.revisions.current.value,
-                        format_bytes((data.live + data.history).memory),
+                        cli::format_bytes((data.live + data.history).memory),
                         raft.last_term.value,
                         raft.last_index.value),
                     .alarms = data.alarms};
@@ -252,18 +253,18 @@ std::vector<std::string> find_size_problems(const Options& options, kv::Cost siz
     problems.push_back(fmt::format(
         "the keys and their history need {} of memory, but {} ({}) has room for only {}; give the "
         "member more memory, or compact etcd",
-        format_bytes(size.memory),
+        cli::format_bytes(size.memory),
         options.memory_limit.source,
-        format_bytes(options.memory_limit.bytes),
-        format_bytes(options.quota_bytes)));
+        cli::format_bytes(options.memory_limit.bytes),
+        cli::format_bytes(options.quota_bytes)));
   }
   const std::uint64_t needed = size.encoded + size.encoded / 8 + options.replica.disk_reserve;
   if (const std::uint64_t free = free_disk_bytes(options.member_directory()); free < needed) {
     problems.push_back(
         fmt::format("graftd needs {} on the disk beside etcd's files, but only {} are free; free "
                     "some space, or compact and defragment etcd",
-                    format_bytes(needed),
-                    format_bytes(free)));
+                    cli::format_bytes(needed),
+                    cli::format_bytes(free)));
   }
   return problems;
 }

@@ -1,6 +1,7 @@
 #include "cmd/node/monitoring/health_reporter.hpp"
 
 #include "core/event/json_line.hpp"
+#include "core/json_writer.hpp"
 #include "viz/diagnosis/rules.hpp"
 
 #include <fmt/core.h>
@@ -9,6 +10,7 @@
 #include <chrono>
 #include <cmath>
 #include <cstddef>
+#include <limits>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -35,6 +37,67 @@ LatencyCounts advance_window(std::deque<LatencyCounts>& earlier, const LatencyCo
 std::optional<std::int64_t> lower_median(std::vector<std::int64_t> values) {
   std::ranges::sort(values);
   return values.empty() ? std::nullopt : std::optional(values[(values.size() - 1) / 2]);
+}
+
+std::int64_t to_metric(std::uint64_t value) {
+  return static_cast<std::int64_t>(std::min(value, json_safe_limit));
+}
+
+std::string describe_prefix(const std::optional<std::string>& prefix) {
+  return !prefix           ? ""
+         : prefix->empty() ? "all keys"
+                           : '"' + escape_controls(prefix->substr(0, 128)) + '"';
+}
+
+std::string describe_client(const net::LoadTable::Entry& entry) {
+  return entry.client ? entry.client->describe() : "";
+}
+
+void add_outliers(const net::Activity::Outliers& outliers, diagnosis::MemberReport& report) {
+  if (const auto& [requests, stages] = outliers.delays; requests > 0) {
+    report.slow_periods = outliers.delayed_periods;
+    report.slow_requests = to_metric(requests);
+    report.slow_mean_us = stages.total().count() / report.slow_requests;
+    report.slow_stage = stages.longest();
+  }
+  const auto period =
+      std::chrono::duration_cast<std::chrono::seconds>(net::Activity::period_length);
+  report.busy_percent = 100 * outliers.busiest.load.work / period;
+  report.busy_bytes_per_second = to_metric(outliers.busiest.load.bytes) / period.count();
+  report.names.busy_client = describe_client(outliers.busiest);
+  report.names.busy_prefix = describe_prefix(outliers.busiest.main_prefix());
+  report.watch_stall_us = outliers.most_stalled.load.watch_stall.count();
+  report.watch_lag = to_metric(outliers.most_stalled.load.watch_lag);
+  report.names.stalled_client = describe_client(outliers.most_stalled);
+  report.names.stalled_prefix = describe_prefix(outliers.most_stalled.main_prefix());
+  report.lease_grants = to_metric(outliers.most_leases.load.leases);
+  report.names.lease_client = describe_client(outliers.most_leases);
+}
+
+void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
+  const kv::QuotaStatus& quota = inputs.status.quota;
+  report.db_bytes = to_metric(quota.used_bytes());
+  report.is_quota_strict = quota.is_strict;
+  report.is_memory_scarcer = quota.is_memory_scarcer();
+  if (report.is_memory_scarcer) {
+    report.quota_bytes = to_metric(quota.memory_limit_bytes);
+    report.live_bytes = to_metric(quota.memory_bytes - quota.memory_history_bytes);
+    report.history_bytes = to_metric(quota.memory_history_bytes);
+  } else {
+    report.quota_bytes = to_metric(quota.limit_bytes);
+    report.live_bytes = to_metric(quota.live_bytes);
+    report.history_bytes = quota.is_strict ? to_metric(quota.history_bytes) : 0;
+  }
+  report.quota_member = inputs.status.quota_member.text;
+  if (quota.alarms.has(kv::AlarmType::no_space)) {
+    report.alarm = quota.is_strict                          ? "strict"
+                   : quota.alarms.has_persistent_no_space() ? "manual"
+                                                            : "automatic";
+  }
+  if (inputs.largest_prefix) {
+    report.largest_prefix_percent = to_metric(inputs.largest_prefix->percent);
+    report.names.largest_prefix = describe_prefix(inputs.largest_prefix->prefix);
+  }
 }
 
 void append_unsequenced_stat(const event::Event& event,
@@ -93,7 +156,6 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
   const kv::StatusResponse& status = inputs.status;
   const Instant now = inputs.now.mono;
   is_disk_full_ = status.disk_space == DiskSpace::none;
-  const bool is_memory_scarcer = status.quota.memory_percent() > status.quota.used_percent();
   diagnosis::MemberReport result{
       .id = status.id.text,
       .role = std::string(status.is_member && !status.is_voter ? "learner"
@@ -101,27 +163,61 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
       .time_us = inputs.now.wall.time_since_epoch().count(),
       .running_us = (now - running_since_).count(),
       .elections = count_elections(status, now),
-      .db_bytes = static_cast<std::int64_t>(status.quota.used_bytes()),
-      .live_bytes = static_cast<std::int64_t>(is_memory_scarcer ? status.quota.memory_bytes
-                                                                : status.quota.binding_bytes()),
-      .quota_bytes = static_cast<std::int64_t>(is_memory_scarcer ? status.quota.memory_limit_bytes
-                                                                 : status.quota.limit_bytes),
-      .quota_member = status.quota_member.text,
+      .leases = to_metric(status.leases),
+      .empty_leases = to_metric(status.empty_leases),
       .disk_full = status.disk_space != DiskSpace::enough};
-  if (status.quota.alarms.has(kv::AlarmType::no_space)) {
-    result.alarm = status.quota.is_strict                          ? "strict"
-                   : status.quota.alarms.has_persistent_no_space() ? "manual"
-                                                                   : "automatic";
-  }
   if (const Duration age = now - pause_ended_at_;
       pause_ > Duration::zero() && age.count() < diagnosis::pause_window_us) {
     result.pause_us = pause_.count();
     result.pause_age_us = age.count();
   }
+  add_quota(inputs, result);
+  add_outliers(inputs.outliers, result);
+  add_trends(inputs, result);
   add_latencies(inputs, result);
   add_peers(inputs, result);
   reported_at_ = now;
   return result;
+}
+
+void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& report) {
+  constexpr std::size_t samples_max = 61;
+  constexpr std::size_t fill_step = 5;  // The rate must hold in each of three such steps.
+  const kv::StatusResponse& status = inputs.status;
+  samples_.push_front(
+      {inputs.now.mono,
+       inputs.starved_time,
+       inputs.disk_free_bytes,
+       status.caught_up && !status.is_recovering ? std::optional(status.leases) : std::nullopt});
+  for (const auto& [peer, link] : inputs.links) {
+    samples_.front().losses[peer] = link.losses;
+  }
+  if (samples_.size() > samples_max) {
+    samples_.pop_back();
+  }
+  const auto starved_percent = [this](std::size_t from, std::size_t to) {
+    return 100 * (sample(to).starved_time - sample(from).starved_time) /
+           std::max(sample(to).time - sample(from).time, Duration(1));
+  };
+  report.starved_percent = starved_percent(diagnosis::starvation_window_seconds, 0);
+  for (std::size_t age = 0; age < diagnosis::starvation_window_seconds; ++age) {
+    report.starved_seconds +=
+        starved_percent(age + 1, age) >= diagnosis::starved_percent_min ? 1 : 0;
+  }
+  for (std::size_t age = 0; age < samples_.size() && sample(age).leases; ++age) {
+    report.lease_growth = report.leases - to_metric(*sample(age).leases);
+  }
+  if (!inputs.disk_free_bytes) {
+    return;
+  }
+  report.disk_free_bytes = to_metric(*inputs.disk_free_bytes);
+  std::int64_t rate = std::numeric_limits<std::int64_t>::max();
+  for (std::size_t age = 0; age < 3 * fill_step; age += fill_step) {
+    const std::int64_t used = to_metric(sample(age + fill_step).disk_free_bytes.value_or(0)) -
+                              to_metric(sample(age).disk_free_bytes.value_or(json_safe_limit));
+    rate = std::min(rate, used / std::int64_t{fill_step});
+  }
+  report.disk_fill_bytes_per_second = std::max<std::int64_t>(rate, 0);
 }
 
 void HealthReporter::add_latencies(const Inputs& inputs, diagnosis::MemberReport& report) {
@@ -157,6 +253,12 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
                                 .shut_down = link.shut_down,
                                 .rejected = link.rejected,
                                 .error = link.error};
+    const auto& earlier = sample(diagnosis::loss_window_seconds).losses;
+    const peers::LinkLosses before =
+        earlier.contains(member.id) ? earlier.at(member.id) : peers::LinkLosses{};
+    peer.lossy_seconds = link.losses.lossy_intervals - before.lossy_intervals;
+    peer.retransmissions = link.losses.retransmissions - before.retransmissions;
+    peer.black_holes = link.losses.black_holes - before.black_holes;
     if (link.last_reply) {
       clock_offsets.push_back(link.clock_offset.count());
       if (now - *link.last_reply < rtt_validity) {
@@ -164,13 +266,13 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
       }
     }
     if (inputs.status.role == RaftRole::leader) {
-      add_lag(inputs, member.match_index, peer);
+      add_lag(inputs, member, peer);
     }
     report.peers.push_back(std::move(peer));
   }
   std::erase_if(backlogs_, [&](const auto& backlog) {
     const diagnosis::PeerMetrics* peer = report.find_peer(backlog.first);
-    return peer == nullptr || !peer->lag || !peer->rtt_us;
+    return peer == nullptr || inputs.status.role != RaftRole::leader || !peer->rtt_us;
   });
   report.rtt_us = lower_median(round_trips);
   // Two of three clocks do not show which one is wrong.
@@ -179,7 +281,10 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
   }
 }
 
-void HealthReporter::add_lag(const Inputs& inputs, Index match, diagnosis::PeerMetrics& peer) {
+void HealthReporter::add_lag(const Inputs& inputs,
+                             const kv::MemberStatus& member,
+                             diagnosis::PeerMetrics& peer) {
+  const Index match = member.match_index;
   const Index commit = inputs.status.commit_index;
   Backlog& backlog = backlogs_[peer.id];
   if (backlog.size() < backlog_samples_max) {
@@ -188,7 +293,9 @@ void HealthReporter::add_lag(const Inputs& inputs, Index match, diagnosis::PeerM
   while (!backlog.empty() && backlog.front().second <= match) {
     backlog.pop_front();
   }
-  peer.lag = static_cast<std::int64_t>(commit.value - std::min(commit, match).value);
+  if (member.lag) {
+    peer.lag = to_metric(commit.value - std::min(commit, match).value);
+  }
   peer.lag_us = backlog.empty() ? 0 : (inputs.now.mono - backlog.front().first).count();
 }
 
@@ -206,14 +313,17 @@ std::int64_t HealthReporter::count_elections(const kv::StatusResponse& status, I
   return static_cast<std::int64_t>(elections_.size());
 }
 
-void PublishedReport::set(std::string json) {
+void PublishedReport::set(diagnosis::MemberReport report, bool is_open) {
   const std::scoped_lock lock(mutex_);
-  json_ = std::move(json);
+  is_open_ = is_open;
+  with_names_ = diagnosis::encode_report(report);
+  report.names = {};
+  without_names_ = diagnosis::encode_report(report);
 }
 
-std::string PublishedReport::get() const {
+std::string PublishedReport::get(bool with_names) const {
   const std::scoped_lock lock(mutex_);
-  return json_;
+  return with_names ? with_names_ : without_names_;
 }
 
 void append_event_with_report(const event::Event& event,
@@ -229,7 +339,7 @@ void append_event_with_report(const event::Event& event,
   } else {
     event::append_json_line(event, cluster_id, out);
   }
-  std::string fields = report.get();
+  std::string fields = report.for_events();
   if (!fields.empty() && out.size() - begin + fields.size() < event::line_bytes_max) {
     // The report, with a comma in place of its closing brace, replaces the opening brace of "d".
     constexpr std::string_view details_key = ",\"d\":";

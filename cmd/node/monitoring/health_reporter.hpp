@@ -1,13 +1,18 @@
 #pragma once
 
+#include "cmd/node/monitoring/largest_prefix.hpp"
 #include "cmd/node/monitoring/latency_counts.hpp"
 #include "core/event/event.hpp"
 #include "core/kv/request.hpp"
 #include "core/raft/message.hpp"
 #include "core/types.hpp"
+#include "net/activity.hpp"
 #include "net/peers/stats.hpp"
 #include "viz/diagnosis/member_report.hpp"
 
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -31,6 +36,10 @@ class HealthReporter {
     const kv::MembersResponse& members;
     const std::map<NodeId, peers::LinkHealth>& links;
     const LatencyCounts& requests;  // All client reads and writes since the node started.
+    Duration starved_time{};        // The total since then.
+    std::optional<std::uint64_t> disk_free_bytes{};
+    net::Activity::Outliers outliers{};
+    std::optional<LargestPrefix::Result> largest_prefix{};
   };
 
   explicit HealthReporter(Instant started_at)
@@ -48,16 +57,34 @@ class HealthReporter {
   // Inspects a received message for a leadership transfer, which does not count as an election.
   void on_message(const raft::Message& message);
 
-  // Returns the report without the version and the certificate dates. Call it once per second.
+  // Returns the report without the version, the settings and the certificate dates. Call it
+  // once per second.
   viz::diagnosis::MemberReport report(const Inputs& inputs);
 
  private:
   // The times at which the leader had committed indexes that a follower still lacks, oldest first.
   using Backlog = std::deque<std::pair<Instant, Index>>;
 
+  // The values at one report, from which later reports derive rates.
+  struct Sample {
+    Instant time;
+    Duration starved_time;
+    std::optional<std::uint64_t> disk_free_bytes;
+    std::optional<std::uint64_t> leases;  // nullopt while the member is catching up.
+    std::map<NodeId, peers::LinkLosses> losses{};
+  };
+
+  // Returns the sample of `age` reports ago, or the oldest one.
+  const Sample& sample(std::size_t age) const {
+    return samples_[std::min(age, samples_.size() - 1)];
+  }
+
+  void add_trends(const Inputs& inputs, viz::diagnosis::MemberReport& report);
   void add_latencies(const Inputs& inputs, viz::diagnosis::MemberReport& report);
   void add_peers(const Inputs& inputs, viz::diagnosis::MemberReport& report);
-  void add_lag(const Inputs& inputs, Index match, viz::diagnosis::PeerMetrics& peer);
+  void add_lag(const Inputs& inputs,
+               const kv::MemberStatus& member,
+               viz::diagnosis::PeerMetrics& peer);
   std::int64_t count_elections(const kv::StatusResponse& status, Instant now);
 
   Instant running_since_;
@@ -73,6 +100,7 @@ class HealthReporter {
   Term leader_term_;    // The latest term in which this node knew a leader.
   Term transfer_term_;  // The term that the latest leadership transfer started.
   std::deque<Instant> elections_;
+  std::deque<Sample> samples_;               // Of the last minute, the newest first.
   std::map<std::string, Backlog> backlogs_;  // By peer ID.
 };
 
@@ -80,13 +108,21 @@ class HealthReporter {
 // status requests and encode events. Thread-safe.
 class PublishedReport {
  public:
-  void set(std::string json);
-  // Returns the report, or an empty string before the first set().
-  std::string get() const;
+  // Publishes `report`. Events have its names only if `is_open`, which means that the node requires
+  // no credentials, because vizor's viewers need not be administrators.
+  void set(viz::diagnosis::MemberReport report, bool is_open);
+
+  // Returns the report with or without its names, or an empty string before the first set().
+  std::string get(bool with_names) const;
+
+  // Like get(), for a `node.stat` event.
+  std::string for_events() const { return get(is_open_); }
 
  private:
   mutable std::mutex mutex_;
-  std::string json_;
+  std::string with_names_;
+  std::string without_names_;
+  std::atomic<bool> is_open_ = false;
 };
 
 // Appends `event` to `out` like event::append_json_line(), and adds the fields of `report` to a

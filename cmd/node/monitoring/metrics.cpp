@@ -82,8 +82,9 @@ void add_members(metrics::TextWriter& out, const MetricsInput& input) {
   const bool is_leader = input.status.role == RaftRole::leader;
   const auto sample_each_peer = [&](auto value) {
     for (const kv::MemberStatus& member : members) {
-      if (is_leader && member.id != input.status.id) {
-        out.sample({{"peer", member.id.text}}, std::uint64_t{value(member)});
+      if (const std::optional<std::uint64_t> sample = value(member);
+          sample && is_leader && member.id != input.status.id) {
+        out.sample({{"peer", member.id.text}}, *sample);
       }
     }
   };
@@ -91,7 +92,8 @@ void add_members(metrics::TextWriter& out, const MetricsInput& input) {
             "1 if the peer has responded recently, otherwise 0. Reported by the leader only.");
   sample_each_peer([](const kv::MemberStatus& member) { return bool_to_sample(member.reachable); });
   out.gauge("graftd_peer_lag_entries",
-            "Log entries that the peer has not acknowledged. Reported by the leader only.");
+            "Log entries that the peer has not acknowledged. Reported by the leader only, once it "
+            "is known.");
   sample_each_peer([](const kv::MemberStatus& member) { return member.lag; });
 }
 
@@ -134,6 +136,7 @@ void add_requests(metrics::TextWriter& out, const MetricsInput& input) {
   for (const auto& [code, count] : requests.failures()) {
     out.sample({{"code", code}}, count);
   }
+  out.gauge("graftd_leases", "Leases in the store.", input.status.leases);
   out.histogram("graftd_log_sync_duration_seconds",
                 "Latency of Raft log writes, including fsync.",
                 input.log_write_latencies.snapshot());

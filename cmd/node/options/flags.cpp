@@ -462,6 +462,11 @@ std::vector<Row> operation_rows(Flags& flags, Options& options) {
        "how often to check whether -snapshot-threshold has been reached (default 2m)",
        by_variable,
        Setting::snapshot_interval},
+  };
+}
+
+std::vector<Row> logging_rows(Flags&, Options& options) {
+  return {
       {"log-level",
        parsed(options.log_level, "trace|debug|info|warn|error", parse_log_level),
        "minimum level of the log on standard error: trace, debug, info, warn or error (default "
@@ -471,6 +476,18 @@ std::vector<Row> operation_rows(Flags& flags, Options& options) {
        parsed(options.log_format, "text|json", parse_log_format),
        "text, or json for one object per line with one key per field (default text)",
        "--log-format"},
+      {"slow-request",
+       timeout(options.slow_request),
+       "log requests that take this long (default 300ms)",
+       "--warning-unary-request-duration"},
+      {"slow-apply",
+       timeout(options.slow_apply),
+       "log requests that wait this long for the state machine (default 100ms)",
+       "--warning-apply-duration"},
+      {"access-log",
+       boolean(options.access_log),
+       "log every request, without its values",
+       by_variable},
   };
 }
 
@@ -608,6 +625,7 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
                                certificate_rows,
                                access_rows,
                                operation_rows,
+                               logging_rows,
                                switch_rows,
                                limit_rows}) {
     std::ranges::move(make_rows(flags, options), std::back_inserter(table));

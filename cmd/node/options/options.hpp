@@ -168,6 +168,10 @@ struct Options {
   bool grpc_histograms = false;  // Export grpc_server_handling_seconds.
   logging::Level log_level = logging::Level::info;
   logging::Format log_format = logging::Format::text;
+  // A request is logged if it takes this long in all, or this long in the state machine.
+  Duration slow_request = std::chrono::milliseconds(300);
+  Duration slow_apply = std::chrono::milliseconds(100);
+  bool access_log = false;  // Log every request.
   std::string data_directory;
   // The flags --wal-dir and --enable-v2 of the etcd whose data is converted.
   std::string etcd_wal_directory;

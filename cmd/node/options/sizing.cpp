@@ -1,5 +1,6 @@
 #include "cmd/node/options/sizing.hpp"
 
+#include "cmd/cli/flag_values.hpp"
 #include "core/kv/quota.hpp"
 #include "core/replica/write_throttle.hpp"
 
@@ -80,10 +81,10 @@ std::string quota_warning(const Options& options) {
     return fmt::format(
         "the quota is {}, but {} ({}) has room for only {} of data, at which writes stop; give the "
         "member more memory if it must store more",
-        format_bytes(options.strict_quota_bytes),
+        cli::format_bytes(options.strict_quota_bytes),
         options.memory_limit.source,
-        format_bytes(options.memory_limit.bytes),
-        format_bytes(options.quota_bytes));
+        cli::format_bytes(options.memory_limit.bytes),
+        cli::format_bytes(options.quota_bytes));
   }
   const std::uint64_t fitting = largest_fitting_quota(options);
   if (options.quota_bytes <= fitting) {
@@ -92,20 +93,12 @@ std::string quota_warning(const Options& options) {
   return fmt::format(
       "the quota is {}, but {} ({}) has room for only {} of data; the node may run out of memory: "
       "give it more, or lower {} or {}",
-      format_bytes(options.quota_bytes),
+      cli::format_bytes(options.quota_bytes),
       options.memory_limit.source,
-      format_bytes(options.memory_limit.bytes),
-      format_bytes(fitting),
+      cli::format_bytes(options.memory_limit.bytes),
+      cli::format_bytes(fitting),
       options.name_of(Setting::quota_bytes),
       options.name_of(Setting::client_memory));
-}
-
-std::string format_bytes(std::uint64_t bytes) {
-  const auto mib = static_cast<double>(bytes) / one_mib;
-  return mib >= 1024     ? fmt::format("{:.4g}GiB", mib / 1024)
-         : mib >= 1      ? fmt::format("{:.4g}MiB", mib)
-         : bytes >= 1024 ? fmt::format("{:.4g}KiB", mib * 1024)
-                         : fmt::format("{}B", bytes);
 }
 
 }  // namespace graftd::node

@@ -25,7 +25,4 @@ void set_quota(Options& options, std::uint64_t bytes);
 // Returns a warning if a store that fills the quota may not fit in memory, or an empty string.
 std::string quota_warning(const Options& options);
 
-// Formats a size for messages, such as "88MiB" or "1.5GiB".
-std::string format_bytes(std::uint64_t bytes);
-
 }  // namespace graftd::node

@@ -347,7 +347,7 @@ std::string describe_body(const raft::ForwardRequest& request) {
 }
 
 std::string describe_body(const raft::ForwardReply& reply) {
-  return "forward reply: " + describe(decode_as<kv::Response>(reply));
+  return "forward reply: " + describe(decode_as<replica::ForwardedResponse>(reply).response);
 }
 
 }  // namespace

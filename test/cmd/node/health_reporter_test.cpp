@@ -62,14 +62,18 @@ TEST_CASE_FIXTURE(ReportingNode, "a leadership transfer does not count as an ele
 TEST_CASE_FIXTURE(ReportingNode, "lag grows only while the follower is reachable") {
   status.role = RaftRole::leader;
   status.commit_index = {9};
-  members.members.push_back({.id = {"b"}, .match_index = {4}});
+  members.members.push_back({.id = {"b"}, .match_index = {0}});
   peers::LinkHealth& link = links[NodeId{"b"}];
+  CHECK_FALSE(tick().peers.at(0).lag.has_value());
+  members.members[0].match_index = {4};
+  members.members[0].lag = 5;
   CHECK(tick().peers.at(0).lag.value() == 5);
   for (std::int64_t seconds = 0; seconds < 3; ++seconds) {
     link.last_reply = now;
     CHECK(tick().peers.at(0).lag_us == seconds * 1'000'000);
   }
   members.members[0].match_index = {9};
+  members.members[0].lag = 0;
   CHECK(tick().peers.at(0).lag_us == 0);
 }
 

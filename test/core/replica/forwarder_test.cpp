@@ -23,7 +23,7 @@ struct ForwarderFixture : MemberFixture {
   // Delivers the leader's reply to the request that was forwarded last.
   std::optional<PendingId> reply(kv::Response response, Index applied) {
     const raft::ForwardReply body{out.messages.back().id, applied};
-    return forwarder.on_reply(ctx, receive({2}, body), body, std::move(response));
+    return forwarder.on_reply(ctx, receive({2}, body), body, {std::move(response)});
   }
 
   Forwarder forwarder{identity.node, options, raft, state, pending, responder};

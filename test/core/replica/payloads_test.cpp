@@ -96,7 +96,7 @@ raft::MessageBody reencode(const MessagePayload& payload) {
       Overloaded{
           [](std::monostate) { return raft::MessageBody(); },
           [](const GuardedRequest& guarded) { return make_body(guarded.request, guarded.guard); },
-          [](const kv::Response& response) { return make_body(response); },
+          [](const ForwardedResponse& reply) { return make_body(reply.response); },
           [](const ChunkPayload& chunk) { return make_body(chunk); },
       },
       payload);

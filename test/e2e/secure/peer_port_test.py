@@ -36,13 +36,14 @@ def impersonate(node, context, claimed):
     requests = (b"\2\1" + encode_string("planted") + encode_string("x"), b"\x0d\7\1\0\0")
     for count, request in enumerate(requests, 1):
         frames += frame(FORWARD_REQUEST + incarnation + encode_varint(count) + b"\0\0" + encode_varint(status["term"]) +
-                        encode_varint(10_000_000) + encode_varint(len(request) + 1) + request + b"\0")
+                        encode_varint(10_000_000) + encode_varint(len(request) + 2) + request + b"\0\0")
     received = b""
     connection = socket.create_connection(("127.0.0.1", node.raft_port), 3)
     try:
         connection = context.wrap_socket(connection, server_hostname="127.0.0.1") if context else connection
         connection.sendall(frames)
-        while b"4711" not in received and (chunk := connection.recv(9999)):
+        deadline = time.monotonic() + 20  # Heartbeats keep an accepted connection open.
+        while b"4711" not in received and time.monotonic() < deadline and (chunk := connection.recv(9999)):
             received += chunk
     except OSError:
         pass

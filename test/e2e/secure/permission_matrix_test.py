@@ -36,6 +36,7 @@ ROLES = {"idle": set(), "reader": {"read"}, "writer": {"read", "write"}, "observ
 # The query string and body for routes that need valid input. Other PUT and POST routes get "{}".
 REQUESTS = {"POST /key": ("", '{"app/k":"1"}'), "GET /v1/kv": ("?prefix=app/", ""),
             "DELETE /v1/kv": ("?prefix=app/x", ""), "GET /v1/watch": ("?key=app/k", ""),
+            "GET /v1/history": ("?key=app/k", ""), "GET /v1/usage": ("?prefix=app/", ""),
             "POST /v1/txn": ("", '{"then":[{"put":"app/k","value":"1"}]}'),
             "POST /v1/leases": ("?ttl=1h", ""), "POST /v1/leases/{lease}/keepalive": ("", ""),
             "POST /v1/compact": ("?revision=99999", ""), "POST /v1/members/{id}/promote": ("", ""),

@@ -126,7 +126,7 @@ TEST_CASE("a hello with too old a version is rejected with a message that names 
   bytes[12] = 2;
   const auto decoded = decode_hello(bytes);
   REQUIRE(std::holds_alternative<HandshakeError>(decoded));
-  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 2 and 11 to 11") !=
+  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 2 and 12 to 12") !=
         std::string::npos);
 }
 

@@ -122,7 +122,7 @@ void Operator::settle() {
   run_until("the cluster accepts writes", [&] { return keys.size() > earlier.size(); });
   run_until("the cluster has every write that it has acknowledged", [&] {
     return leader() != nullptr && std::ranges::all_of(earlier, [&](const std::string& key) {
-             return leader()->node->replica().find(key) != nullptr;
+             return leader()->node->replica().store().find(key) != nullptr;
            });
   });
 }

@@ -102,6 +102,13 @@ TEST_CASE_FIXTURE(ThreeReports, "silence is a partition only while both sides ru
   CHECK(causes() == "");
 }
 
+TEST_CASE_FIXTURE(ThreeReports,
+                  "a member is unreachable only since any member last heard from it") {
+  a.peers[1].silent_us = 50 * one_second;
+  b.peers[1].silent_us = one_second;
+  CHECK(diagnose({a, b}).at(0).first_us == a.time_us - one_second);
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "a certificate problem is not blamed on the network") {
   c.cert_expires_us = c.time_us + 31 * 86'400 * one_second;
   CHECK(causes() == "");
@@ -200,6 +207,36 @@ TEST_CASE_FIXTURE(ThreeReports, "writes are failing only if a majority is unreac
   CHECK(diagnose({a}).at(0).consequence.starts_with("The cluster tolerates"));
   a.peers[0].silent_us = 5 * one_second;
   CHECK(diagnose({a}).at(0).consequence.starts_with("Writes are failing"));
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a starved member is not blamed on its disk or its network") {
+  a.starved_seconds = 9;
+  a.fsyncs = 10;
+  a.fsync_p50_us = a.fsync_p99_us = 380'000;
+  a.peers[0].rtt_us = a.peers[1].rtt_us = b.peers[0].rtt_us = c.peers[0].rtt_us = 380'000;
+  CHECK(causes() == "cpu-starvation a");
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a silent link is a black hole only if connections keep opening") {
+  a.peers[1].silent_us = c.peers[0].silent_us = 4 * one_second;
+  a.peers[1].black_holes = 1;
+  CHECK(causes() == "network-partition a c");
+  a.peers[1].black_holes = 2;
+  CHECK(causes() == "lossy-link a c");
+  CHECK(worst().explanation.find("MTU") != std::string::npos);
+  a.peers[1].error = "c:1: connection timeout";
+  CHECK(causes() == "network-partition a c");
+  a.peers[1] = {.id = "c", .silent_us = 4 * one_second, .error = "c:1: TLS handshake timeout"};
+  CHECK(causes() == "lossy-link a c");
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a disk that fills steadily is reported long before its reserve") {
+  b.disk_reserve_bytes = 64 << 20;
+  b.disk_free_bytes = std::int64_t{10} << 30;
+  b.disk_fill_bytes_per_second = 10 << 20;
+  CHECK(causes().empty());
+  b.disk_fill_bytes_per_second = 50 << 20;
+  CHECK(causes() == "disk-filling b");
 }
 
 }  // namespace graftd::viz::diagnosis

@@ -1,7 +1,7 @@
+#include "core/timestamp.hpp"
 #include "test/viz/fixture.hpp"
 #include "viz/eventlog/order.hpp"
 #include "viz/ingest/ingest.hpp"
-#include "viz/timestamp.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <doctest/doctest.h>
@@ -66,7 +66,7 @@ void check_event(const StoredEvent& event, const json::object& expect, const jso
     } else if (name == "ts_ns") {
       CHECK(event.time_ns == value.as_int64());
     } else if (name == "ts") {
-      CHECK(event.time_ns == viz::parse_timestamp(json_text(body.at("@timestamp"))));
+      CHECK(event.time_ns == parse_timestamp(json_text(body.at("@timestamp"))));
     } else if (name == "message") {
       CHECK(event.message == json_text(value));
     } else if (name == "kind") {

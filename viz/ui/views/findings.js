@@ -56,7 +56,8 @@ class FindingCard {
     const times = [...new Set([from, to].flatMap((at) => (at ? [dayTime(at, clock)] : [])))];
     setText(this.explanation,
       (state === "ended" ? "Ended: " : "") + sanitize(finding.explanation, TEXT_CHARS_MAX));
-    setText(this.facts, [state, cause, ongoing ? `since ${times[0]}` : times.join(" to "),
+    const since = finding.since ? dayTime(finding.since, clock) : times[0];
+    setText(this.facts, [state, cause, ongoing ? `since ${since}` : times.join(" to "),
       `${formatCount(count)}\u00a0${evidence ? "line" : "sample"}${count === 1 ? "" : "s"}`,
     ].filter(Boolean).join(" · "));
     setText(this.consequence, sanitize(finding.consequence, TEXT_CHARS_MAX));

@@ -7,7 +7,7 @@
 
 // Parsers for the dates, times and numeric timestamps that occur in logs and events.
 
-namespace graftd::viz {
+namespace graftd {
 
 // A clock time parsed from text such as "21:18:06.123", with the precision to which it was written.
 struct TimeOfDay {
@@ -46,4 +46,4 @@ std::optional<DateTime> consume_date_time(std::string_view& text);
 // unit: 10 digits are seconds, 13 milliseconds, 16 microseconds and 19 nanoseconds.
 std::optional<std::int64_t> parse_timestamp(std::string_view text);
 
-}  // namespace graftd::viz
+}  // namespace graftd

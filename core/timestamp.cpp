@@ -1,4 +1,4 @@
-#include "viz/timestamp.hpp"
+#include "core/timestamp.hpp"
 
 #include "core/ascii.hpp"
 
@@ -7,7 +7,7 @@
 #include <chrono>
 #include <limits>
 
-namespace graftd::viz {
+namespace graftd {
 namespace {
 
 constexpr std::int64_t ns_per_s = 1'000'000'000;
@@ -151,4 +151,4 @@ std::optional<std::int64_t> parse_timestamp(std::string_view text) {
   return parse_epoch_digits(text);
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd

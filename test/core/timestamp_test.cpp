@@ -1,4 +1,4 @@
-#include "viz/timestamp.hpp"
+#include "core/timestamp.hpp"
 
 #include <doctest/doctest.h>
 
@@ -7,7 +7,7 @@
 
 // Tests parse_timestamp().
 
-using namespace graftd::viz;
+using namespace graftd;
 
 TEST_CASE("the unit of a numeric timestamp is inferred from its number of digits") {
   CHECK(parse_timestamp("1648111501382558621") == 1648111501382558621);

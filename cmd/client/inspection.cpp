@@ -1,0 +1,330 @@
+#include "core/kv/inspection.hpp"
+
+#include "cmd/cli/flag_values.hpp"
+#include "cmd/cli/output.hpp"
+#include "cmd/cli/usage_error.hpp"
+#include "cmd/client/subcommands.hpp"
+#include "core/json_writer.hpp"
+#include "net/activity.hpp"
+#include "net/http/served_by_header.hpp"
+#include "net/rest/inspection.hpp"
+
+#include <boost/json.hpp>
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <ostream>
+#include <set>
+
+// The subcommands history, du and top.
+
+namespace graftd::client {
+namespace {
+
+namespace json = boost::json;
+
+// Returns the JSON object that a successful `response` holds, or an empty one.
+json::object parse_object(const http::Response* response) {
+  boost::system::error_code ec;
+  json::value body = response != nullptr && is_success(*response) ? json::parse(response->body, ec)
+                                                                  : json::value();
+  return body.is_object() ? std::move(body.get_object()) : json::object();
+}
+
+// Returns the objects in the array `name` of `body`.
+std::vector<json::object> objects_in(const json::object& body, std::string_view name) {
+  std::vector<json::object> objects;
+  if (const json::value* array = body.if_contains(name); array != nullptr && array->is_array()) {
+    for (const json::value& element : array->get_array()) {
+      objects.push_back(element.is_object() ? element.get_object() : json::object());
+    }
+  }
+  return objects;
+}
+
+std::string size_cell(const json::object& object, std::string_view name) {
+  return cli::format_bytes(number_field(object, name));
+}
+
+std::string time_cell(const json::object& object, std::string_view name) {
+  const double milliseconds = static_cast<double>(number_field(object, name)) / 1000;
+  return milliseconds < 1000 ? fmt::format("{:.0f}ms", milliseconds)
+                             : fmt::format("{:.1f}s", milliseconds / 1000);
+}
+
+net::ClientName client_of(const json::object& object) {
+  return {bytes_field(object, "user"),
+          bytes_field(object, "address"),
+          bytes_field(object, "user_agent")};
+}
+
+// ---- history ----
+
+cli::Row change_row(const json::object& change, bool with_key) {
+  constexpr std::size_t preview_bytes_max = 48;
+  const bool is_put = change.contains("size");
+  const std::string value = bytes_field(change, "value");
+  const std::string_view preview = truncate_utf8(value, preview_bytes_max);
+  cli::Row row = {cli::field_text(change, "revision"),
+                  cli::field_text(change, "time"),
+                  change.contains("lease_expired") ? "lease expired"
+                  : change.contains("address")     ? client_of(change).describe()
+                                                   : "-",
+                  cli::field_text(change, "type"),
+                  is_put ? size_cell(change, "size") : "-"};
+  row.push_back(with_key ? bytes_field(change, "key")
+                : change.contains("value_base64")
+                    ? "(binary)"
+                    : std::string(preview) + (preview.size() < value.size() ? "..." : ""));
+  return row;
+}
+
+// Returns the page that a node with `store` would return for `request`.
+cli::CallResult read_history_page(const kv::StateMachine& store, const kv::RangeRequest& request) {
+  kv::ChangesRead read(request, store.revisions());
+  kv::WorkBudget unlimited;
+  kv::ResultBudget budget;
+  read.advance(store, unlimited, budget);
+  const rest::RouteContext route{
+      .format = {.keys_only = request.keys_only}, .key = "", .sees_everything = true};
+  return http::json_response(200, rest::history_json(route, read.result()));
+}
+
+cli::CallResult fetch_history_page(Context& context, const kv::RangeRequest& request) {
+  const KeyQuery query{
+      .prefix = "",
+      .revision = request.revision == Revision{} ? "" : std::to_string(request.revision.value),
+      .local = context.options.local};
+  return context.cluster.call("GET",
+                              "/v1/history",
+                              fmt::format("{}={}&limit={}&skip={}{}{}",
+                                          context.options.prefix ? "prefix" : "key",
+                                          http::percent_encode(context.operands.front()),
+                                          request.limit,
+                                          request.skipped_changes,
+                                          request.keys_only ? "&keys" : "",
+                                          read_parameters(query)),
+                              "",
+                              cli::RequestKind::read);
+}
+
+// ---- top ----
+
+// Returns the client addresses of all members, or the endpoints if none of them lists the members.
+std::vector<HostPort> member_addresses(Context& context) {
+  const cli::CallResult result =
+      context.cluster.call("GET", "/v1/members", "level=local", "", cli::RequestKind::read);
+  std::vector<HostPort> addresses = context.cluster.endpoints();
+  for (const json::object& member :
+       objects_in(parse_object(std::get_if<http::Response>(&result)), "members")) {
+    if (const auto address = parse_endpoint(bytes_field(member, "http_address"));
+        std::holds_alternative<HostPort>(address)) {
+      addresses.push_back(std::get<HostPort>(address));
+    }
+  }
+  return addresses;
+}
+
+// Adds the rows of the table `name` in `body`, a response of one member, to `table`.
+void add_loads(const json::object& body, std::string_view name, net::LoadTable& table) {
+  for (const json::object& row : objects_in(body, name)) {
+    const net::Load load{.requests = number_field(row, "requests"),
+                         .bytes = number_field(row, "bytes"),
+                         .time = Duration(number_field(row, "time_us")),
+                         .leases = number_field(row, "leases"),
+                         .watches = number_field(row, "watches"),
+                         .watch_lag = number_field(row, "watch_lag"),
+                         .watch_stall = Duration(number_field(row, "watch_stall_us"))};
+    const std::string prefix = bytes_field(row, "prefix");
+    if (!row.contains("address")) {
+      table.add(prefix, load);
+      continue;
+    }
+    const auto client = std::make_shared<const net::ClientName>(client_of(row));
+    const bool has_prefix = row.contains("prefix") || row.contains("prefix_base64");
+    table.add(client->id,
+              load,
+              client,
+              has_prefix ? std::optional<std::string_view>(prefix) : std::nullopt);
+  }
+}
+
+std::string format_loads(const std::vector<json::object>& loads, bool of_clients) {
+  std::vector<cli::Row> rows = {
+      {of_clients ? "CLIENT" : "PREFIX", "REQUESTS", "BYTES", "TIME", "WATCHES", "LAG", "LEASES"}};
+  if (of_clients) {
+    rows.front().emplace_back("MAIN PREFIX");
+  }
+  for (const json::object& load : loads) {
+    std::string prefix = bytes_field(load, "prefix");
+    prefix = !prefix.empty() ? prefix : load.contains("prefix") ? "(all keys)" : "-";
+    rows.push_back({of_clients ? client_of(load).describe() : prefix,
+                    cli::field_text(load, "requests"),
+                    size_cell(load, "bytes"),
+                    time_cell(load, "time_us"),
+                    cli::field_text(load, "watches"),
+                    cli::field_text(load, "watch_lag"),
+                    cli::field_text(load, "leases")});
+    if (of_clients) {
+      rows.back().push_back(prefix);
+    }
+  }
+  return cli::format_table(std::move(rows));
+}
+
+std::string format_slow_requests(const std::vector<json::object>& requests) {
+  std::vector<cli::Row> rows = {
+      {"SLOW REQUEST AT", "MEMBER", "TOOK", "MOSTLY", "CLIENT", "METHOD", "KEY"}};
+  for (const json::object& request : requests) {
+    const std::string_view stage = std::ranges::max(stage_names, {}, [&](std::string_view name) {
+      return number_field(request, fmt::format("{}_us", name));
+    });
+    rows.push_back({cli::field_text(request, "time").substr(0, 19) + "Z",
+                    cli::field_text(request, "member"),
+                    time_cell(request, "took_us"),
+                    std::string(stage),
+                    client_of(request).describe(),
+                    bytes_field(request, "method"),
+                    bytes_field(request, "key")});
+  }
+  return requests.empty() ? "" : "\n" + cli::format_table(std::move(rows));
+}
+
+void print_top(Context& context, net::LoadTables tables, std::vector<json::object> slow_requests) {
+  const std::size_t limit = context.options.limit != 0 ? context.options.limit : 10;
+  const auto first_rows = [limit](std::vector<json::object> rows) {
+    rows.resize(std::min(rows.size(), limit));
+    return rows;
+  };
+  const json::object sum = json::parse(rest::top_json({std::move(tables)})).as_object();
+  const std::vector<json::object> clients = first_rows(objects_in(sum, "clients"));
+  const std::vector<json::object> prefixes = first_rows(objects_in(sum, "prefixes"));
+  std::ranges::sort(slow_requests, std::greater(), [](const json::object& request) {
+    return bytes_field(request, "time");
+  });
+  slow_requests = first_rows(std::move(slow_requests));
+  if (context.options.output == OutputFormat::json) {
+    context.streams.out << json::serialize(
+                               json::object{{"clients", json::value_from(clients)},
+                                            {"prefixes", json::value_from(prefixes)},
+                                            {"slow_requests", json::value_from(slow_requests)}})
+                        << "\n";
+  } else {
+    context.streams.out << format_loads(clients, true) << "\n"
+                        << format_loads(prefixes, false) << format_slow_requests(slow_requests);
+  }
+}
+
+}  // namespace
+
+int run_history(Context& context) {
+  constexpr std::uint64_t page_changes = 1000;
+  const Options& options = context.options;
+  expect_operands(
+      context, 1, "history takes one key, or with -prefix one prefix: history app/config");
+  const std::string& key = context.operands.front();
+  const bool is_json = options.output == OutputFormat::json;
+  const auto backup =
+      options.backup_file.empty() ? std::nullopt : std::optional(load_backup(options.backup_file));
+  kv::RangeRequest request{
+      .range = options.prefix ? kv::prefix_range(key) : kv::single_key_range(key),
+      .keys_only = options.prefix && !is_json};
+  std::vector<cli::Row> rows = {
+      {"REVISION", "TIME", "AUTHOR", "CHANGE", "SIZE", options.prefix ? "KEY" : "VALUE"}};
+  std::uint64_t count = 0;
+  do {
+    request.limit =
+        options.limit == 0 ? page_changes : std::min(page_changes, options.limit - count);
+    const cli::CallResult result =
+        backup ? read_history_page(*backup, request) : fetch_history_page(context, request);
+    json::object page = parse_object(std::get_if<http::Response>(&result));
+    if (page.empty()) {
+      context.streams.out << (rows.size() > 1 ? cli::format_table(rows) : "");
+      return report_failure(context, result);
+    }
+    for (const json::object& change : objects_in(page, "changes")) {
+      ++count;
+      is_json ? void(context.streams.out << json::serialize(change) << "\n")
+              : rows.push_back(change_row(change, options.prefix));
+    }
+    const json::object next = page["next"].is_object() ? page["next"].get_object() : json::object();
+    request.revision = {number_field(next, "revision")};
+    request.skipped_changes = number_field(next, "skip");
+  } while (request.revision != Revision{} && (options.limit == 0 || count < options.limit));
+  if (count == 0) {
+    context.streams.err << "graftd client: the history has no change to \"" << escape_controls(key)
+                        << "\"; older changes may be in a backup (-from FILE)\n";
+    return exit_failure;
+  }
+  context.streams.out << (is_json ? "" : cli::format_table(std::move(rows)));
+  return 0;
+}
+
+int run_du(Context& context) {
+  if (context.operands.size() > 1) {
+    throw cli::UsageError("du takes at most one key prefix: du /registry/");
+  }
+  const std::string query =
+      fmt::format("prefix={}&limit={}{}",
+                  http::percent_encode(context.operands.empty() ? "" : context.operands.front()),
+                  context.options.limit != 0 ? context.options.limit : 30,
+                  context.options.local ? "&level=local" : "");
+  return report_read(
+      context,
+      context.cluster.call("GET", "/v1/usage", query, "", cli::RequestKind::read),
+      [](const json::value& body) {
+        const json::object total = body.is_object() ? body.get_object() : json::object();
+        std::vector<cli::Row> rows = {{"KEYS", "LIVE", "HISTORY", "PREFIX"}};
+        const auto add_row = [&](const json::object& usage, std::string name) {
+          rows.push_back({cli::field_text(usage, "keys"),
+                          size_cell(usage, "live_bytes"),
+                          size_cell(usage, "history_bytes"),
+                          std::move(name)});
+        };
+        for (const json::object& segment : objects_in(total, "segments")) {
+          add_row(segment, bytes_field(segment, "prefix"));
+        }
+        const std::uint64_t segments = number_field(total, "segment_count");
+        add_row(total,
+                segments < rows.size() ? "total" : fmt::format("total of {} segments", segments));
+        return cli::format_table(std::move(rows));
+      });
+}
+
+// A member can be both an endpoint and in the member list, under different addresses.
+int run_top(Context& context) {
+  expect_operands(context, 0, "top takes no operands; -limit sets the number of rows");
+  const std::vector<HostPort> addresses = member_addresses(context);
+  const std::vector<cli::HttpResult> results = context.cluster.get_from_each(
+      addresses, "/v1/top", std::min<Duration>(context.options.timeout, std::chrono::seconds(2)));
+  net::LoadTables tables;
+  std::vector<json::object> slow_requests;
+  std::set<std::string> members;
+  std::set<std::string> failures;
+  bool is_denied = false;
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    const bool has_responded = results[i].has_value() && http::is_from_node(*results[i]);
+    const json::object body = parse_object(has_responded ? &*results[i] : nullptr);
+    if (body.empty()) {
+      failures.insert(cli::describe_failure(addresses[i], results[i]));
+      is_denied = is_denied || (has_responded && results[i]->status / 100 == 4);
+    } else if (const std::string member = header_or_empty(*results[i], http::served_by_header);
+               members.insert(member).second) {
+      add_loads(body, "clients", tables.clients);
+      add_loads(body, "prefixes", tables.prefixes);
+      for (json::object& request : objects_in(body, "slow_requests")) {
+        slow_requests.emplace_back(std::move(request))["member"] = member;
+      }
+    }
+  }
+  if (!members.empty()) {
+    print_top(context, std::move(tables), std::move(slow_requests));
+  }
+  for (const std::string& failure : failures) {
+    context.streams.err << "graftd client: " << failure << "\n";
+  }
+  return failures.empty() ? 0 : members.empty() && !is_denied ? exit_unavailable : exit_failure;
+}
+
+}  // namespace graftd::client

@@ -1,0 +1,53 @@
+#include "cmd/node/monitoring/request_log.hpp"
+
+#include "cmd/logging/log.hpp"
+#include "net/grpc/call_stats.hpp"
+
+#include <fmt/core.h>
+
+#include <chrono>
+#include <string>
+
+namespace graftd::node {
+
+namespace {
+
+logging::Fields request_fields(const net::RequestRecord& record) {
+  const auto milliseconds = [](Duration time) {
+    return fmt::format("{:.1f}ms", std::chrono::duration<double, std::milli>(time).count());
+  };
+  const bool is_grpc = record.status < grpc::status_code_names.size();
+  logging::Fields fields = {{"method", record.method},
+                            {"key", record.key},
+                            {"range_end", record.range_end},
+                            {"user", record.client->user},
+                            {"client", record.client->address},
+                            {"agent", record.client->user_agent},
+                            {"status",
+                             is_grpc ? std::string(grpc::status_code_names.at(record.status))
+                                     : std::to_string(record.status)},
+                            {"request_bytes", record.request_bytes},
+                            {"response_bytes", record.response_bytes},
+                            {"took", milliseconds(record.stages.total())}};
+  for (std::size_t stage = 0; stage < stage_names.size() && !record.is_stream; ++stage) {
+    fields.emplace_back(std::string(stage_names.at(stage)),
+                        milliseconds(record.stages.times.at(stage)));
+  }
+  return fields;
+}
+
+}  // namespace
+
+void log_slow_request(const net::RequestRecord& record, std::uint64_t suppressed) {
+  logging::Fields fields = request_fields(record);
+  if (suppressed > 0) {
+    fields.emplace_back("suppressed", suppressed);
+  }
+  logging::log_warning("slow request", fields);
+}
+
+void log_access(const net::RequestRecord& record) {
+  logging::log_unfiltered("request", request_fields(record));
+}
+
+}  // namespace graftd::node

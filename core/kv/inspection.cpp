@@ -1,0 +1,201 @@
+#include "core/kv/inspection.hpp"
+
+#include "core/ascii.hpp"
+#include "core/time_format.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace graftd::kv {
+
+namespace {
+
+// Longer segments are cut, which bounds the size of a result.
+constexpr std::size_t segment_bytes_max = 256;
+
+std::uint64_t counted_bytes(const StateMachine& store, Cost cost) {
+  return store.quota().status().is_strict ? cost.encoded : cost.memory;
+}
+
+}  // namespace
+
+std::variant<Revision, Error> find_revision_at(const StateMachine& store, WallInstant time) {
+  const auto [current, compacted] = store.revisions();
+  const Stamps& stamps = store.history().stamps();
+  const Revision found = std::min(stamps.newest_until(time).value_or(Revision{1}), current);
+  const bool is_initial = found == Revision{1} && (found == current || stamps.of({2}).is_known());
+  if (found >= compacted && (stamps.of(found).is_known() || is_initial)) {
+    return found;
+  }
+  Revision oldest = std::max(found, compacted);
+  oldest = stamps.of(oldest).is_known() ? oldest : oldest.next();
+  const Stamp& stamp = stamps.of(oldest);
+  return Error{ErrorCode::compacted,
+               "the history does not go back to " + format_rfc3339_us(time) +
+                   (stamp.is_known()
+                        ? " (oldest time: " + format_rfc3339_us(stamp.time) + ", revision " +
+                              std::to_string(oldest.value) + "); use a later time or a backup"
+                        : " (it has no times since a restore or an import); use a revision or a "
+                          "backup")};
+}
+
+ChangesRead::ChangesRead(const RangeRequest& request, const Revisions& revisions)
+    : request_(&request),
+      oldest_(std::max(revisions.compacted, Revision{1})),
+      next_(request.revision == Revision{} ? revisions.current : request.revision),
+      skipped_(request.skipped_changes),
+      oldest_version_(request.range, {oldest_}) {}
+
+bool ChangesRead::add(WatchEvent event, ResultBudget& budget) {
+  if (budget.bytes == 0 || (request_->limit != 0 && result_.events.size() >= request_->limit)) {
+    result_.next_revision = std::max(next_, oldest_);
+    result_.skipped_changes = skipped_;
+    return false;
+  }
+  // The size includes the author, and the value unless the caller discards it.
+  const std::size_t value_bytes =
+      event.current && !request_->keys_only ? event.current->value.size() : 0;
+  budget.bytes -=
+      std::min(budget.bytes,
+               approximate_key_bytes(event.key.size(), value_bytes) + 2 * Author::field_bytes_max);
+  result_.events.push_back(std::move(event));
+  return true;
+}
+
+bool ChangesRead::advance(const StateMachine& store, WorkBudget& work, ResultBudget& budget) {
+  const History& history = store.history();
+  const KeyRange& range = request_->range;
+  const bool is_single = is_one_key(range);
+  while (next_ >= oldest_) {
+    if (work.is_spent()) {
+      return false;
+    }
+    const auto [begin, end] = history.changes_in(next_, range.from, range.to);
+    for (; skipped_ < end - begin && !work.is_spent(); ++skipped_) {
+      work.charge_lookup();
+      const std::size_t index = is_single ? end - 1 - skipped_ : begin + skipped_;
+      if (!add(store.make_watch_event(index, false), budget)) {
+        return true;
+      }
+    }
+    if (skipped_ < end - begin) {
+      return false;
+    }
+    work.charge_scans(2);
+    // The changes of a single key are linked, so the revisions between them can be skipped.
+    const Revision previous =
+        !is_single    ? next_
+        : begin < end ? history.changes()[begin].previous_revision
+                      : history.last_change_revision(range.from, store.keys().find(range.from));
+    next_ = std::min(next_.prev(), previous);
+    skipped_ = 0;
+  }
+  return !is_single ||
+         oldest_version_.advance(store, work, [&](std::string_view key, const VersionedValue& old) {
+           return old.mod_revision < oldest_ &&
+                  add({std::string(key), old.mod_revision, old, {}}, budget);
+         });
+}
+
+UsageRead::UsageRead(KeyRange range, Revision current, Options options)
+    : unread_(std::move(range)), revision_(current), options_(options) {
+  // A client's range of all keys starts after the empty key.
+  const bool is_all = !unread_.to && unread_.from <= std::string_view("\0", 1);
+  result_.total.prefix = is_all ? "" : unread_.from;
+}
+
+// A key with changes in the history either exists or has a tombstone, so this merges both lists.
+bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudget& /*unused*/) {
+  const auto& tombstones = store.history().tombstones();
+  auto tombstone =
+      options_.counts_history ? tombstones.lower_bound(unread_.from) : tombstones.end();
+  for (auto cursor = store.keys().lower_bound(unread_.from);;) {
+    const KeyMap::Item* item = cursor.item();
+    const bool is_deleted =
+        tombstone != tombstones.end() && (item == nullptr || tombstone->first < item->key);
+    const std::string* key = is_deleted        ? &tombstone->first
+                             : item != nullptr ? &item->key
+                                               : nullptr;
+    if (key == nullptr || !unread_.contains(*key)) {
+      break;
+    }
+    if (!std::exchange(is_key_started_, false) || *key != unread_.from) {
+      start_key(store, *key, is_deleted ? nullptr : &item->versioned);
+      work.charge_scans(3 + key->size() / 512);
+    }
+    if (!add_history(store, *key, work)) {
+      unread_.from = *key;
+      is_key_started_ = true;
+      return false;
+    }
+    is_deleted ? void(++tombstone) : cursor.advance();
+  }
+  end_segment();
+  keep_largest();
+  return true;
+}
+
+void UsageRead::start_key(const StateMachine& store,
+                          std::string_view key,
+                          const VersionedValue* current) {
+  const std::size_t start = result_.total.prefix.size();
+  std::string_view prefix = key.substr(0, start + segment_bytes_max);
+  if (const std::size_t slash = prefix.find('/', start + 1); slash != std::string_view::npos) {
+    prefix = prefix.substr(0, slash + 1);
+  } else if (options_.groups_names) {
+    const std::size_t end = prefix.find_first_of("-_:.0123456789", start + 1);
+    prefix = end == std::string_view::npos
+                 ? prefix
+                 : prefix.substr(0, is_digit(prefix[end]) ? end : end + 1);
+  }
+  if (prefix != segment_.prefix) {
+    end_segment();
+    segment_.prefix = prefix;
+  }
+  if (current != nullptr) {
+    ++segment_.keys;
+    segment_.live_bytes += counted_bytes(
+        store, Quota::key_cost(key.size(), current->value.size(), current->metadata.lease));
+  }
+  next_change_ =
+      options_.counts_history ? store.history().last_change_revision(key, current) : Revision{};
+}
+
+bool UsageRead::add_history(const StateMachine& store, std::string_view key, WorkBudget& work) {
+  const History& history = store.history();
+  while (next_change_ > history.compacted() && !work.is_spent()) {
+    work.charge_lookup();
+    std::size_t index = history.index_of(next_change_, key);
+    next_change_ = history.changes()[index].previous_revision;
+    do {
+      const KeyChange& change = history.changes()[index];
+      const auto old_bytes =
+          change.old_value ? std::optional(change.old_value->value.size()) : std::nullopt;
+      segment_.history_bytes +=
+          counted_bytes(store, Quota::change_cost(key.size(), old_bytes, change.deleted));
+    } while (history.has_repeat_change(index++));
+  }
+  return !work.is_spent();
+}
+
+void UsageRead::end_segment() {
+  if (segment_.bytes() == 0) {
+    return;
+  }
+  ++result_.segments;
+  result_.total.keys += segment_.keys;
+  result_.total.live_bytes += segment_.live_bytes;
+  result_.total.history_bytes += segment_.history_bytes;
+  result_.largest.push_back(std::exchange(segment_, {}));
+  if (result_.largest.size() > 2 * options_.limit) {
+    keep_largest();
+  }
+}
+
+void UsageRead::keep_largest() {
+  std::ranges::stable_sort(result_.largest, std::greater(), &PrefixUsage::bytes);
+  result_.largest.resize(std::min<std::size_t>(result_.largest.size(), options_.limit));
+}
+
+}  // namespace graftd::kv

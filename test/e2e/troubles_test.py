@@ -1,0 +1,244 @@
+"""Injects everyday troubles into three members, and checks what `graftd client status`, `top` and the logs say."""
+
+import contextlib
+import functools
+import http.client
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import time
+import unittest
+
+import harness
+from dropin.etcd_cluster import EtcdCluster
+from harness import Cluster, SmallDisk, chaos, request, run_client, serial, wait_until
+
+DETECTION_S = 30
+AGENT = {"User-Agent": "culprit/1.0"}
+CULPRIT = "127.0.0.1 (culprit/1.0)"
+
+
+def in_own_network(test):
+    """Runs `test` in a child process with a new network namespace, whose loopback has an MTU of 1500."""
+    @functools.wraps(test)
+    def wrapper(self):
+        if os.environ.get("GRAFTD_E2E_OWN_NETWORK"):
+            subprocess.run(["ip", "link", "set", "lo", "mtu", "1500", "up"], check=True)
+            return test(self)
+        if not shutil.which("nft") or subprocess.run(["unshare", "-n", "nft", "list", "tables"], check=False).returncode:
+            self.skipTest("needs nft, and permission to create a network namespace")
+        child = subprocess.run(["unshare", "-n", sys.executable, os.path.join(os.path.dirname(__file__), "run.py"), self.id()],
+                               env={**os.environ, "GRAFTD_E2E_OWN_NETWORK": "1"}, capture_output=True, text=True, check=False)
+        return self.assertEqual(child.returncode, 0, child.stdout + child.stderr)
+    return wrapper
+
+
+def drop_packets(ports, condition):
+    rules = "".join(f"tcp {side} {{{','.join(map(str, ports))}}} {condition} drop\n" for side in ("dport", "sport"))
+    subprocess.run(["nft", "-f", "-"], text=True, check=True,
+                   input=f"table inet t {{\nchain c {{\ntype filter hook input priority 0;\n{rules}}}\n}}\n")
+
+
+class TroubleCase(unittest.TestCase):
+    def start(self, cluster=None):
+        self.cluster = self.enterContext(cluster or Cluster(3))
+        self.leader = self.cluster.start().wait_leader()
+        self.follower = next(node for node in self.cluster.nodes if node is not self.leader)
+
+    def repeat(self, action, pause_s=0.05):
+        """Calls `action` on a thread until the test ends."""
+        stopped = threading.Event()
+
+        def run():
+            while not stopped.wait(pause_s):
+                with contextlib.suppress(OSError, http.client.HTTPException):
+                    action()
+        thread = threading.Thread(target=run)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(stopped.set)
+
+    def findings(self):
+        entries = json.loads(self.cluster.client("status", "-o", "json", "-timeout", "3s").stdout)
+        return {finding["cause"]: finding for entry in entries for finding in entry["findings"]}
+
+    def expect(self, cause, node, *texts):
+        """Waits for a finding with `cause` about `node` that has all `texts`, and returns all findings of that time."""
+        seen = {}
+
+        def is_found():
+            seen.clear()
+            seen.update(self.findings())
+            finding = seen.get(cause)
+            return finding and node.id in finding["members"] and all(text in finding["explanation"] for text in texts)
+        with self.subTest(seen=seen):
+            wait_until(f"{cause} on {node}", is_found, DETECTION_S, 0.5)
+        return seen
+
+
+class Troubles(TroubleCase):
+    def test_slow_requests_name_the_disk_even_on_a_follower(self):
+        cluster = Cluster(3)
+        delay = pathlib.Path(cluster.directory, "delay")
+        for node in cluster.nodes:
+            node.environment = harness.slow_disk(cluster.directory, str(delay))
+        self.start(cluster)
+        delay.write_text("350", encoding="ascii")
+        self.repeat(lambda: self.follower.request("PUT", "/v1/kv/app/slow", "secret-value", headers=AGENT))
+        self.expect("slow-requests", self.follower, "stage disk")
+        self.assertRegex(self.follower.stderr(),
+                         r'slow request method="PUT /v1/kv/app/slow" key=app/slow client=127.0.0.1 agent=culprit/1.0 '
+                         r"status=200 request_bytes=\d+ response_bytes=0 took=\S+ queue=\S+ disk=\d{3}\.\dms quorum=")
+        self.assertNotIn("secret-value", self.follower.stderr())
+        self.assertRegex(self.cluster.client("top").stdout.decode(), f"{self.follower.id} .* disk .*app/slow")
+
+    def test_slow_requests_name_the_quorum(self):
+        self.start()
+        chaos(self.leader, "delay", "200ms").check_returncode()
+        self.repeat(lambda: self.leader.put("a", "1"))
+        self.expect("slow-requests", self.leader, "stage quorum")
+
+    def test_a_leader_that_is_starved_in_short_slices(self):
+        self.start()
+
+        def throttle():
+            self.leader.process.send_signal(signal.SIGSTOP)
+            time.sleep(0.09)
+            self.leader.process.send_signal(signal.SIGCONT)
+        self.repeat(throttle, 0.01)
+        self.repeat(lambda: self.follower.put("a", "1"))
+        findings = self.expect("cpu-starvation", self.leader, "starved of CPU")
+        self.assertFalse({"network-partition", "lossy-link", "peer-unreachable"} & set(findings), findings)
+
+    def test_a_client_that_lists_in_a_loop_is_named_only_to_administrators(self):
+        self.start(Cluster(3, secure=True))
+        self.cluster.client("user", "set", "admin", "admin").check_returncode()
+        observer = self.cluster.client("token", "new", "nagios", "-role", "observe").stdout.decode().strip()
+        for number in range(30):
+            self.leader.put(f"/inventory/item-{number}", "x" * 100_000)
+        self.repeat(lambda: self.follower.request("GET", "/v1/kv?prefix=/inventory/", headers=AGENT), 0.02)
+        self.expect("expensive-client", self.follower, "admin at " + CULPRIT, '"/inventory/"')
+        top = json.loads(self.leader.client("top", "-o", "json").stdout)
+        self.assertEqual([top["clients"][0][name] for name in ("user", "user_agent", "prefix")],
+                         ["admin", "culprit/1.0", "/inventory/"])
+        self.assertEqual(top["prefixes"][0]["prefix"], "/inventory/")
+        status = run_client("-endpoints", self.cluster.endpoints(), *self.cluster.credentials("anybody"), "status",
+                            "-o", "json", environment={"GRAFTD_TOKEN": observer}).stdout.decode()
+        self.assertIn("expensive-client", status)
+        self.assertNotRegex(status, "inventory|culprit")
+
+    def test_a_watcher_that_has_stopped_reading(self):
+        self.start()
+        watcher = self.enterContext(socket.create_connection(("127.0.0.1", self.follower.http_port)))
+        watcher.sendall(b"GET /v1/watch?prefix=/feed/ HTTP/1.1\r\nHost: localhost\r\nUser-Agent: culprit/1.0\r\n\r\n")
+        watcher.recv(100)
+        self.repeat(lambda: self.leader.put("/feed/a", "x" * 50_000))
+        self.expect("stalled-watcher", self.follower, CULPRIT, '"/feed/"')
+        top = json.loads(self.cluster.client("top", "-o", "json").stdout)
+        client = next(client for client in top["clients"] if client["user_agent"] == "culprit/1.0")
+        self.assertEqual(client["watches"], 1)
+        self.assertGreater(client["watch_lag"], 10)
+
+    def test_leases_that_pile_up(self):
+        self.start()
+        for _ in range(4):
+            connection = self.enterContext(contextlib.closing(harness.http_connection(self.follower.http_port, 8, None)))
+            self.repeat(lambda connection=connection: (connection.request("POST", "/v1/leases?ttl=1h", headers=AGENT),
+                                                       connection.getresponse().read()), 0.002)
+        self.expect("lease-pileup", self.follower, CULPRIT)
+
+    def test_a_disk_that_will_soon_be_full(self):
+        cluster = Cluster(3, ["-disk-reserve", "8MiB"])
+        disk = self.enterContext(SmallDisk(cluster.nodes[2].directory))
+        self.start(cluster)
+        self.assertNotIn("disk-filling", self.findings())
+        disk.fill(free_bytes=14 << 20)
+        self.expect("disk-filling", cluster.nodes[2], "will soon be full")
+
+    @in_own_network
+    def test_packet_loss(self):
+        self.start()
+        drop_packets([self.follower.raft_port], "numgen random mod 100 < 15")
+        self.repeat(lambda: self.leader.put("a", "1"))
+        self.expect("lossy-link", self.follower, "loses packets")
+
+    @in_own_network
+    def test_an_mtu_black_hole(self):
+        self.start(Cluster(3, secure=True))
+        drop_packets([self.follower.raft_port], "meta length > 1400")
+        self.repeat(lambda: self.leader.put("a", "x" * 4000), 0.2)
+        self.assertNotIn("network-partition", self.expect("lossy-link", self.follower, "MTU"))
+
+
+@serial
+class Healthy(TroubleCase):
+    def test_a_load_like_kubernetes_with_a_rolling_restart_has_no_finding(self):
+        self.start()
+        for number in range(10):
+            self.leader.request("POST", "/key", json.dumps(
+                {f"/registry/pods/default/{number}-{index}": "x" * 2000 for index in range(100)}))
+
+        def watch(node):
+            with contextlib.closing(harness.http_connection(node.http_port, 8, None)) as connection:
+                connection.request("GET", "/v1/watch?prefix=/registry/")
+                response, end = connection.getresponse(), time.monotonic() + 3
+                while time.monotonic() < end and response.read1():
+                    pass
+        for node in self.cluster.nodes:
+            self.repeat(lambda node=node: node.put(f"/registry/leases/{node.id}", "x" * 500), 0.02)
+            self.repeat(lambda node=node: node.request("PUT", f"/v1/kv/registry/events/{time.time()}?ttl=1m", "x"), 0.1)
+            self.repeat(lambda node=node: node.request("GET", "/v1/kv?prefix=/registry/pods/&limit=500"), 0.5)
+            self.repeat(functools.partial(watch, node))
+        for node in self.cluster.nodes:
+            node.terminate()
+            node.start()
+            end = time.monotonic() + 7
+            while time.monotonic() < end:
+                self.assertEqual(self.findings(), {})
+                time.sleep(0.5)
+
+
+class RequestLogs(unittest.TestCase):
+    def test_the_access_log_has_every_request_and_no_value(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.members[0]
+            member.environment["GRAFTD_ACCESS_LOG"] = "true"
+            cluster.start()
+            member.output("put", "app/a", "secret-value")
+            member.output("get", "--prefix", "app/")
+            request(member.client_port, "POST", "/v3/kv/deleterange", '{"key":"YXBwL2E="}')
+            request(member.client_port, "GET", "/v1/kv/app/a")
+            request(member.client_port, "POST", "/v3/kv/txn", json.dumps({
+                "compare": [{"key": "bG9jaw==", "target": "VERSION", "version": 0}],
+                "success": [{"request_range": {"key": "YXBwLw==", "range_end": "YXBwMA=="}}]}))
+
+            def logged():
+                lines = [line for line in map(json.loads, member.log().splitlines()) if "app/" in line.get("key", "")]
+                return lines if len(lines) == 5 else None
+            lines = wait_until("five lines", logged)
+            self.assertCountEqual([(line["msg"], line["method"], line.get("range_end"), line["status"]) for line in lines],
+                                  [("request", "/etcdserverpb.KV/Put", None, "OK"),
+                                   ("request", "/etcdserverpb.KV/Range", "app0", "OK"),
+                                   ("request", "/etcdserverpb.KV/DeleteRange", None, "200"),
+                                   ("request", "/etcdserverpb.KV/Txn", "app0", "200"),
+                                   ("request", "GET /v1/kv/app/a", None, "404")])
+            self.assertRegex(lines[0]["agent"], "^grpc-go/")
+            self.assertNotIn("secret-value", member.log())
+
+    def test_the_slow_request_log_honors_the_flag_of_etcd_and_is_rate_limited(self):
+        with EtcdCluster(1, ["--warning-unary-request-duration=1us"]) as cluster:
+            member = cluster.start().members[0]
+            started = time.monotonic()
+            for number in range(300):
+                request(member.client_port, "GET", f"/v1/kv/{number}", headers=AGENT)
+            periods = (time.monotonic() - started) // 4 + 2
+            self.assertIn(len(re.findall("slow request.*culprit", member.log())), range(1, int(10 * periods) + 1))
+            wait_until("the number of suppressed lines", lambda: request(member.client_port, "GET", "/v1/kv/a") and
+                       '"suppressed":' in member.log(), interval_s=0.2)
