@@ -49,7 +49,7 @@ std::string format_milliseconds(Duration duration) {
 std::string_view name_of(event::TraceLevel trace) {
   switch (trace) {
     case event::TraceLevel::off:
-    case event::TraceLevel::operator_log:
+    case event::TraceLevel::summary:
       return "off";
     case event::TraceLevel::core:
       return "core";
@@ -80,6 +80,13 @@ rest::NodeInfo make_node_info(const Options& options) {
                        {"chaos", options.chaos ? "on" : "off"},
                        {"vizor", net::strip_userinfo(options.vizor_url)}},
           .raft_address = to_string(options.raft_advertised)};
+}
+
+http::Response render_events(sinks::RecentEvents::Page page) {
+  return {.status = 200,
+          .headers = {{"Content-Type", "application/x-ndjson"},
+                      {"X-Graftd-Position", std::to_string(page.position)}},
+          .body = std::move(page.lines)};
 }
 
 WallInstant wall_now() {
@@ -399,9 +406,12 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   if (call.route.kind == rest::RouteKind::auth) {
     return rest::handle_auth_call(std::move(call), auth_context, respond);
   }
-  if (call.route.kind == rest::RouteKind::top) {
+  if (call.route.kind == rest::RouteKind::top || call.route.kind == rest::RouteKind::events) {
     http::Response response =
-        http::json_response(200, rest::top_json(account->budget().activity().summarize()));
+        call.route.kind == rest::RouteKind::top
+            ? http::json_response(200, rest::top_json(account->budget().activity().summarize()))
+            : render_events(callbacks_.recent_events->read(
+                  call.route.format.after_event, !authorizer_.service().requires_credentials()));
     response.route = call.route.id;
     return respond(std::move(response));
   }

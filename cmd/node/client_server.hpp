@@ -13,6 +13,7 @@
 #include "net/rest/responses.hpp"
 #include "net/rest/routes.hpp"
 #include "net/service/request_scheduler.hpp"
+#include "net/sinks/recent_events.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -102,6 +103,7 @@ struct HttpCallbacks {
   // Returns the latest health report as a JSON object, with or without the names of clients and
   // keys, or an empty string. Must be thread-safe.
   std::function<std::string(bool with_names)> health = [](bool) { return std::string(); };
+  const sinks::RecentEvents* recent_events = nullptr;  // Must outlive the server.
 };
 
 // Returns the limits on key size, value size and operations per request that the HTTP API enforces

@@ -137,6 +137,9 @@ event::NodeStart make_start_event(const Options& options) {
 
 sinks::Options make_event_stream_options(const Options& options) {
   sinks::Options stream;
+  if (options.replica.trace <= event::TraceLevel::summary) {
+    return stream;
+  }
   const bool to_stdout = options.events_file == "-";
   stream.descriptor = to_stdout ? STDOUT_FILENO : -1;
   stream.file = to_stdout ? "" : options.events_file;

@@ -207,6 +207,7 @@ HttpCallbacks Process::Impl::http_callbacks() {
     return node_ ? node_->estimate_response_bytes(request) : 0;
   };
   callbacks.member = liveness_.member;
+  callbacks.recent_events = &liveness_.recent_events;
   callbacks.health = [this](bool with_names) { return liveness_.report.get(with_names); };
   if (options_.chaos) {
     callbacks.chaos = [this](const http::Request& request, const http::Responder& respond) {

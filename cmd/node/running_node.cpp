@@ -112,7 +112,10 @@ RunningNode::RunningNode(const Options& options,
           make_event_stream_options(options_),
           [cluster_id = identity_.cluster.text, &liveness](const event::Event& event,
                                                            std::string& out) {
+            const std::size_t begin = out.size();
+            const bool is_open = liveness.report.is_open();
             append_event_with_report(event, cluster_id, liveness.report, out);
+            liveness.recent_events.add(event, std::string_view(out).substr(begin), is_open);
           },
           [this](const event::TraceGap& gap) { asio::post(loop_, [this, gap] { emit(gap); }); }),
       peers_(loop,
@@ -228,9 +231,7 @@ replica::Callbacks RunningNode::replica_callbacks() {
           [this](std::vector<event::Event> events) {
             operator_log_.on_events(events);
             events_sent_until_ = events.back().time.mono;
-            if (options_.replica.trace > event::TraceLevel::operator_log) {
-              events_.push(std::move(events));
-            }
+            events_.push(std::move(events));
           },
       .schedule_flush =
           [this] {
@@ -369,17 +370,17 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   report.version = GRAFTD_VERSION;
   report.uses_etcd_flags = options_.policy.uses_etcd_flags;
   report_certificate_expiry(options_, report);
-  liveness_.report.set(report, !client_server_.auth_service().requires_credentials());
+  liveness_.report.set(report,
+                       !client_server_.auth_service().requires_credentials() &&
+                           !options_.requires_client_certificate());
   event::NodeStat stat = stats_.sample();
   if (Duration(report.fsync_pending_us) < StatsCollector::interval) {
     emit(stat);
   }
-  if (options_.replica.trace > event::TraceLevel::operator_log) {
-    stat.commit = status.commit_index;
-    stat.last = status.last_index;
-    stat.applied = status.applied_index;
-    bypass_slow_disk(std::move(stat), now.mono);
-  }
+  stat.commit = status.commit_index;
+  stat.last = status.last_index;
+  stat.applied = status.applied_index;
+  bypass_slow_disk(std::move(stat), now.mono);
 }
 
 // The replica's events wait for their log write, which would make a node with a slow disk look

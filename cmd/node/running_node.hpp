@@ -30,6 +30,7 @@
 #include "core/replica/replica_loop.hpp"
 #include "net/lazy_timer.hpp"
 #include "net/peers/network_thread.hpp"
+#include "net/sinks/recent_events.hpp"
 #include "net/sinks/stream.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -49,6 +50,7 @@ struct Liveness {
   std::atomic<Instant> last_tick = instant_now();  // Updated about once a second.
   std::atomic<replica::LeaderContact> leader_contact = replica::LeaderContact::absent;
   PublishedReport report;
+  sinks::RecentEvents recent_events;
   std::shared_ptr<etcd::LocalMemberState> member = std::make_shared<etcd::LocalMemberState>();
 };
 

@@ -77,8 +77,12 @@ void write_fields(FieldWriter& out, const TraceGap& event) {
   out.number("from", event.from).number("to", event.to).text("why", event.reason);
 }
 
+// An audit record can name a key, which those who may pull the summary must not learn.
 Descriptor describe(const LogLine& event) {
-  return {"log", event.module, event.level, TraceLevel::operator_log};
+  return {"log",
+          event.module,
+          event.level,
+          event.module == "audit" ? TraceLevel::core : TraceLevel::summary};
 }
 
 void write_fields(FieldWriter& out, const LogLine& event) {
@@ -89,7 +93,7 @@ Descriptor describe(const TimerFire& event) {
   return {"timer.fire",
           "raft",
           "debug",
-          event.timer == "heartbeat" ? TraceLevel::full : TraceLevel::core};
+          event.timer == "heartbeat" ? TraceLevel::full : TraceLevel::summary};
 }
 
 void write_fields(FieldWriter& out, const TimerFire& event) {
@@ -102,9 +106,7 @@ void write_fields(FieldWriter& out, const TermChange& event) {
   out.term("from", event.from).term("to", event.to).text("why", event.reason);
 }
 
-Descriptor describe(const RoleChange&) {
-  return {"role.change", "raft", "info", TraceLevel::operator_log};
-}
+Descriptor describe(const RoleChange&) { return {"role.change", "raft", "info"}; }
 
 void write_fields(FieldWriter& out, const RoleChange& event) {
   out.text("from", event.from).text("to", event.to).text("why", event.reason);
@@ -115,9 +117,7 @@ void write_fields(FieldWriter& out, const RoleChange& event) {
   out.index("config_index", event.configuration_index);
 }
 
-Descriptor describe(const LeaderSeen&) {
-  return {"leader.seen", "raft", "info", TraceLevel::operator_log};
-}
+Descriptor describe(const LeaderSeen&) { return {"leader.seen", "raft", "info"}; }
 
 void write_fields(FieldWriter& out, const LeaderSeen& event) { out.node("leader", event.leader); }
 
@@ -129,7 +129,9 @@ void write_fields(FieldWriter& out, const Vote& event) {
   out.index("cand_last", event.candidate_last).term("cand_last_term", event.candidate_last_term);
 }
 
-Descriptor describe(const HardStatePersist&) { return {"hs.persist", "store", "debug"}; }
+Descriptor describe(const HardStatePersist&) {
+  return {"hs.persist", "store", "debug", TraceLevel::core};
+}
 
 void write_fields(FieldWriter& out, const HardStatePersist& event) {
   out.term("term", event.term);
@@ -148,9 +150,7 @@ void write_fields(FieldWriter& out, const QuorumCheck& event) {
   out.flag("ok", event.ok).nodes("acks", event.acks);
 }
 
-Descriptor describe(const LeadershipTransfer&) {
-  return {"transfer", "raft", "info", TraceLevel::operator_log};
-}
+Descriptor describe(const LeadershipTransfer&) { return {"transfer", "raft", "info"}; }
 
 void write_fields(FieldWriter& out, const LeadershipTransfer& event) {
   out.node("to", event.to).text("phase", event.phase);
@@ -243,7 +243,7 @@ void write_fields(FieldWriter& out, const LogTruncate& event) {
       .log_hash("new_tip", event.new_last);
 }
 
-Descriptor describe(const LogCompact&) { return {"log.compact", "snap", "info"}; }
+Descriptor describe(const LogCompact&) { return {"log.compact", "snap", "info", TraceLevel::core}; }
 
 void write_fields(FieldWriter& out, const LogCompact& event) {
   out.index("to", event.to).index("snap_index", event.snapshot_index);
@@ -254,13 +254,15 @@ void write_snapshot(FieldWriter& out, const Position& position, Digest state_has
   out.log_hash("tip", position).state_hash("sm", position.index, state_hash);
 }
 
-Descriptor describe(const SnapshotBegin&) { return {"snap.begin", "snap", "info"}; }
+Descriptor describe(const SnapshotBegin&) {
+  return {"snap.begin", "snap", "info", TraceLevel::core};
+}
 
 void write_fields(FieldWriter& out, const SnapshotBegin& event) {
   write_snapshot(out, event.position, event.state_hash);
 }
 
-Descriptor describe(const SnapshotEnd&) { return {"snap.end", "snap", "info"}; }
+Descriptor describe(const SnapshotEnd&) { return {"snap.end", "snap", "info", TraceLevel::core}; }
 
 void write_fields(FieldWriter& out, const SnapshotEnd& event) {
   write_snapshot(out, event.position, event.state_hash);
@@ -292,7 +294,7 @@ void write_fields(FieldWriter& out, const Progress& event) {
   out.text("state", event.state).number("inflight", event.inflight);
 }
 
-Descriptor describe(const Commit&) { return {"commit", "raft", "info"}; }
+Descriptor describe(const Commit&) { return {"commit", "raft", "info", TraceLevel::core}; }
 
 void write_fields(FieldWriter& out, const Commit& event) {
   out.index("from", event.from).index("to", event.to).log_hash("h", event.to, event.log_hash);
@@ -343,9 +345,7 @@ void write_fields(FieldWriter& out, const TxnApply& event) {
   }
 }
 
-Descriptor describe(const ConfigurationChange&) {
-  return {"config.change", "raft", "info", TraceLevel::operator_log};
-}
+Descriptor describe(const ConfigurationChange&) { return {"config.change", "raft", "info"}; }
 
 void write_fields(FieldWriter& out, const ConfigurationChange& event) {
   out.index("index", event.index).text("kind", event.kind).text("phase", event.phase);

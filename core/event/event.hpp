@@ -397,7 +397,7 @@ struct Descriptor {
   std::string_view type;    // For example "role.change" or "msg.send".
   std::string_view module;  // The emitting component: raft, store, snap, net, http, node or chaos.
   std::string_view level;   // The severity: debug, info, warn or error.
-  TraceLevel trace_level = TraceLevel::core;  // The lowest trace level that records the event.
+  TraceLevel trace_level = TraceLevel::summary;  // The lowest trace level that records the event.
 };
 
 // Returns the type name, module, severity and trace level of an event with this body. For a

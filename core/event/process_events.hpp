@@ -15,11 +15,11 @@
 namespace graftd::event {
 
 // Selects which events a node records. Each level includes the levels before it.
-//   off           no events
-//   operator_log  the events that the operator log needs: leaders, membership and log lines
-//   core          also terms, votes, commits, snapshots, faults and process events
-//   full          also every message, log entry and client request
-enum class TraceLevel : std::uint8_t { off, operator_log, core, full };
+//   off      no events
+//   summary  the events that do not grow with the load: elections, membership, faults, the process
+//   core     also commits and local snapshots
+//   full     also every message, log entry and client request
+enum class TraceLevel : std::uint8_t { off, summary, core, full };
 
 // A named numeric setting reported in NodeStart, such as "hb", the heartbeat interval in
 // microseconds.

@@ -44,13 +44,16 @@ ChangesRead::ChangesRead(const RangeRequest& request, const Revisions& revisions
     : request_(&request),
       oldest_(std::max(revisions.compacted, Revision{1})),
       next_(request.revision == Revision{} ? revisions.current : request.revision),
-      skipped_(request.skipped_changes),
+      skipped_(request.skipped),
       oldest_version_(request.range, {oldest_}) {}
 
 bool ChangesRead::add(WatchEvent event, ResultBudget& budget) {
+  if (event.current && request_->mode == RangeMode::deletions) {
+    return true;
+  }
   if (budget.bytes == 0 || (request_->limit != 0 && result_.events.size() >= request_->limit)) {
     result_.next_revision = std::max(next_, oldest_);
-    result_.skipped_changes = skipped_;
+    result_.skipped = skipped_;
     return false;
   }
   // The size includes the author, and the value unless the caller discards it.
@@ -117,7 +120,7 @@ bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
     const std::string* key = is_deleted        ? &tombstone->first
                              : item != nullptr ? &item->key
                                                : nullptr;
-    if (key == nullptr || !unread_.contains(*key)) {
+    if (key == nullptr || !unread_.contains(*key) || (is_page_full() && segment_.bytes() > 0)) {
       break;
     }
     if (!std::exchange(is_key_started_, false) || *key != unread_.from) {
@@ -132,7 +135,9 @@ bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
     is_deleted ? void(++tombstone) : cursor.advance();
   }
   end_segment();
-  keep_largest();
+  if (!options_.skipped) {
+    keep_largest();
+  }
   return true;
 }
 
@@ -187,7 +192,10 @@ void UsageRead::end_segment() {
   result_.total.keys += segment_.keys;
   result_.total.live_bytes += segment_.live_bytes;
   result_.total.history_bytes += segment_.history_bytes;
-  result_.largest.push_back(std::exchange(segment_, {}));
+  PrefixUsage segment = std::exchange(segment_, {});
+  if (result_.segments > options_.skipped.value_or(0) && !is_page_full()) {
+    result_.largest.push_back(std::move(segment));
+  }
   if (result_.largest.size() > 2 * options_.limit) {
     keep_largest();
   }

@@ -58,6 +58,9 @@ class UsageRead {
     // A last segment ends after its first separator or before its first digit, so that keys such
     // as "session-7" add up.
     bool groups_names = false;
+    // If set, the result has the segments that follow this many in key order. The read ends within
+    // the segment after them, and so do the totals.
+    std::optional<std::uint64_t> skipped{};
   };
 
   // `range` is the range of a prefix.
@@ -77,6 +80,8 @@ class UsageRead {
   bool add_history(const StateMachine& store, std::string_view key, WorkBudget& work);
   void end_segment();
   void keep_largest();
+
+  bool is_page_full() const { return options_.skipped && result_.largest.size() == options_.limit; }
 
   KeyRange unread_;
   Revision revision_;

@@ -89,7 +89,7 @@ struct RangeRequest {
   std::optional<ReadPoint> continue_at{};
   // If set instead of `revision`, reads the revision that the store had at this time.
   std::optional<WallInstant> at_time{};
-  std::uint64_t skipped_changes = 0;  // For a further page of RangeMode::changes; see Changes.
+  std::uint64_t skipped = 0;  // For a further page of changes (see Changes) or of segments.
 };
 
 // Executes a transaction. The response is a TxnResponse, whichever branch ran, or an Error if the
@@ -305,7 +305,7 @@ struct Changes {
   std::vector<WatchEvent> events;  // The newest revision first.
   // If not 0, the list continues at this revision, after this many of its changes.
   Revision next_revision{};
-  std::uint64_t skipped_changes = 0;
+  std::uint64_t skipped = 0;
 };
 
 // What the keys with one prefix count toward the quota.
@@ -321,7 +321,7 @@ struct PrefixUsage {
 // The result of RangeMode::usage.
 struct Usage {
   PrefixUsage total{};
-  std::vector<PrefixUsage> largest{};  // The largest segments, in descending order.
+  std::vector<PrefixUsage> largest{};  // The largest segments first, or a page in key order.
   std::uint64_t segments = 0;          // The number of all segments.
 };
 
@@ -331,7 +331,8 @@ struct RangeResponse {
   Revision revision;            // The revision at which the keys were read.
   Revision current_revision{};  // The revision of the store that served the read.
   ExportedHash hash{};          // The result of RangeMode::hash.
-  std::variant<std::monostate, Changes, Usage> inspection{};  // The result of the last two modes.
+  std::variant<std::monostate, Changes, Usage>
+      inspection{};  // The result of the modes after `hash`.
 };
 
 // The response to a TxnRequest that was executed, whether its comparisons succeeded or not.

@@ -75,7 +75,9 @@ enum class RangeMode : std::uint8_t {
   count,           // Only that number.
   hash,            // A hash of the pairs.
   changes,         // The puts and deletes in the history; see ChangesRead.
+  deletions,       // Only the deletes.
   usage,           // The size of the data by path segment; see UsageRead.
+  usage_by_name,   // The same for one page of the segments, in key order.
 };
 
 // An operation that reads or counts the keys in a range. In a transaction, a read at revision 0

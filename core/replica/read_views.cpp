@@ -66,10 +66,13 @@ void ReadViews::start_range(StepContext& ctx, PendingId pending_id, const HashKe
             revisions.current,
             state_.index(),
             hash_key};
-  if (range.mode == kv::RangeMode::changes) {
+  if (range.mode == kv::RangeMode::changes || range.mode == kv::RangeMode::deletions) {
     view.read = kv::ChangesRead(range, revisions);
   } else if (range.mode == kv::RangeMode::usage) {
     view.read = kv::UsageRead(range.range, revisions.current, {.limit = range.limit});
+  } else if (range.mode == kv::RangeMode::usage_by_name) {
+    view.read = kv::UsageRead(
+        range.range, revisions.current, {.limit = range.limit, .skipped = range.skipped});
   }
   open(ctx, std::move(view));
 }

@@ -22,6 +22,10 @@ ParseResult parse_inspection(const RouteRequest& input, kv::RangeRequest request
   if (auto error = parse_read_options(input, request)) {
     return *std::move(error);
   }
+  if (const std::string* skip = find_parameter(input, "skip");
+      skip != nullptr && !parse_number(*skip, request.skipped, 0)) {
+    return http::bad_request("skip must be a number, 0 or more");
+  }
   request.limit = std::min(request.limit, inspection_limit_max);
   return with_consistency(input, std::move(request));
 }
@@ -117,12 +121,8 @@ ParseResult parse_history(const RouteRequest& input) {
   }
   kv::RangeRequest request{
       .range = key != nullptr ? kv::single_key_range(*key) : kv::prefix_range(*prefix),
-      .mode = kv::RangeMode::changes};
-  if (const std::string* skip = find_parameter(input, "skip");
-      skip != nullptr && !parse_number(*skip, request.skipped_changes, 0)) {
-    return http::bad_request(
-        "skip must be a number, as in the field \"next\" of the previous page");
-  }
+      .mode = find_parameter(input, "deletes") == nullptr ? kv::RangeMode::changes
+                                                          : kv::RangeMode::deletions};
   return parse_inspection(input, std::move(request));
 }
 
@@ -130,7 +130,9 @@ ParseResult parse_usage(const RouteRequest& input) {
   const std::string* prefix = find_parameter(input, "prefix");
   return parse_inspection(
       input,
-      {.range = kv::prefix_range(prefix == nullptr ? "" : *prefix), .mode = kv::RangeMode::usage});
+      {.range = kv::prefix_range(prefix == nullptr ? "" : *prefix),
+       .mode = find_parameter(input, "skip") == nullptr ? kv::RangeMode::usage
+                                                        : kv::RangeMode::usage_by_name});
 }
 
 std::string history_json(const RouteContext& route, const kv::Changes& changes) {
@@ -139,9 +141,8 @@ std::string history_json(const RouteContext& route, const kv::Changes& changes) 
       out, changes.events, [&](const kv::WatchEvent& event) { append_change(out, route, event); });
   out += ']';
   if (changes.next_revision != Revision{}) {
-    out += fmt::format(R"(,"next":{{"revision":{},"skip":{}}})",
-                       changes.next_revision.value,
-                       changes.skipped_changes);
+    out += fmt::format(
+        R"(,"next":{{"revision":{},"skip":{}}})", changes.next_revision.value, changes.skipped);
   }
   return out + "}";
 }

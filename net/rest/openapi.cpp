@@ -77,6 +77,7 @@ constexpr std::array route_docs = {
         "/v1/top",
         "/v1/top",
         "Show this node's heaviest clients and prefixes of the last minute, and its slow requests"},
+    RouteDoc{"GET", "/v1/events", "/v1/events", "List this node's recent important events"},
     RouteDoc{"POST", "/v1/compact", "/v1/compact", "Compact the history before a revision"},
     RouteDoc{"GET",
              "/v1/snapshot",
@@ -170,7 +171,9 @@ constexpr std::array query_parameters = {
         "level", "string", "linearizable (the default), or local for a possibly stale read"},
     ParameterDoc{"revision", "integer", "the revision to read at, or to compact up to"},
     ParameterDoc{"at", "string", "read the store as it was at this time, in RFC 3339"},
-    ParameterDoc{"skip", "integer", "the number of changes of `revision` to leave out"},
+    ParameterDoc{"deletes", "boolean", "leave out the puts"},
+    ParameterDoc{
+        "skip", "integer", "the number of changes of `revision`, or of segments, to leave out"},
     ParameterDoc{"json", "boolean", "return the key with its metadata as JSON"},
     ParameterDoc{"ttl", "string", "time to live of the lease, such as 30s"},
     ParameterDoc{"lease", "integer", "attach the key to this lease"},

@@ -36,6 +36,14 @@ ParseResult parse_status(const RouteRequest& input) {
   return status;
 }
 
+ParseResult parse_events(const RouteRequest& input) {
+  const std::string* after = find_parameter(input, "after");
+  if (after != nullptr && !parse_number(*after, input.format.after_event, 0)) {
+    return http::bad_request("after must be the X-Graftd-Position of the previous response, or 0");
+  }
+  return std::monostate{};
+}
+
 ParseResult parse_member_list(const RouteRequest& input) {
   return with_consistency(input, kv::MembersRequest{});
 }
@@ -160,14 +168,20 @@ constexpr std::array routes = {
           auth::RequiredPermission::keys,
           RouteKind::history,
           parse_history,
-          "key prefix limit keys revision skip level"},
+          "key prefix limit keys deletes revision skip level"},
     Route{"GET",
           "/v1/usage",
           auth::RequiredPermission::keys,
           RouteKind::usage,
           parse_usage,
-          "prefix limit level"},
+          "prefix limit skip level"},
     Route{"GET", "/v1/top", auth::RequiredPermission::admin, RouteKind::top, parse_nothing},
+    Route{"GET",
+          "/v1/events",
+          auth::RequiredPermission::observe,
+          RouteKind::events,
+          parse_events,
+          "after"},
     Route{"POST", "/v1/txn", auth::RequiredPermission::keys, RouteKind::txn, parse_txn_request},
     Route{"POST",
           "/v1/compact",

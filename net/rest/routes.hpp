@@ -97,6 +97,7 @@ enum class RouteKind : std::uint8_t {
   join,
   status,
   top,
+  events,
   members,
   add_member,
   remove_member,
@@ -119,6 +120,7 @@ struct ResponseFormat {
   bool conditional = false;  // Render a transaction as a single-key write, with 412 if it fails.
   bool count_only = false;   // Return only the number of keys in a range.
   bool prev_kv = false;      // Return the key's previous state from a put.
+  std::uint64_t after_event = 0;  // The position after which GET /v1/events starts.
   // The longest time that an idle watch goes without a progress notification.
   Duration progress_interval = std::chrono::seconds(10);
 };

@@ -123,6 +123,9 @@ int verify_member(int preverify_ok, X509_STORE_CTX* verify_context) {
 std::string describe_peer_alert(const Files& files, Role role) {
   const int alert = ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET;
   if (!files.empty()) {
+    if (alert == SSL_AD_CERTIFICATE_REQUIRED) {
+      return "the remote side requires a client certificate, but none was presented";
+    }
     const bool is_about_certificate =
         alert == SSL_AD_UNKNOWN_CA ||
         (alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_CERTIFICATE_UNKNOWN);

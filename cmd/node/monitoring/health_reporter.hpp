@@ -115,6 +115,8 @@ class PublishedReport {
   // Returns the report with or without its names, or an empty string before the first set().
   std::string get(bool with_names) const;
 
+  bool is_open() const { return is_open_; }
+
   // Like get(), for a `node.stat` event.
   std::string for_events() const { return get(is_open_); }
 

@@ -122,7 +122,7 @@ std::string parse_vizor_url(const std::string& name, const std::string& text) {
 event::TraceLevel parse_trace(const std::string& name, const std::string& text) {
   using enum event::TraceLevel;
   return cli::parse_choice<event::TraceLevel>(
-      name, text, {{"off", operator_log}, {"core", core}, {"full", full}});
+      name, text, {{"off", summary}, {"core", core}, {"full", full}});
 }
 
 logging::Level parse_log_level(const std::string& name, const std::string& text) {
@@ -685,8 +685,8 @@ void set_trace(const Flags& flags, Options& options) {
     options.replica.trace = flags.trace.value_or(options.replica.trace);
     return;
   }
-  options.replica.trace = event::TraceLevel::operator_log;
-  if (flags.trace > event::TraceLevel::operator_log) {
+  options.replica.trace = event::TraceLevel::summary;
+  if (flags.trace > event::TraceLevel::summary) {
     options.warnings.push_back(
         fmt::format("{} has no effect without a destination for events: set {} to a URL such as "
                     "http://host:8090, or {} to a file or -",

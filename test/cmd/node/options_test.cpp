@@ -52,7 +52,7 @@ TEST_CASE("an id and a directory are enough") {
   CHECK(options.http_advertised == HostPort{options.raft_advertised.host, 11000});
   CHECK(options.join.empty());
   CHECK(options.join_timeout == 20s);
-  CHECK(options.replica.trace == event::TraceLevel::operator_log);
+  CHECK(options.replica.trace == event::TraceLevel::summary);
   CHECK(options.replica.election_timeout == 500ms);
   CHECK_FALSE(options.chaos);
 }
@@ -150,7 +150,7 @@ TEST_CASE("the slow-motion preset sets long timeouts and full tracing; flags ove
       base_args_with({"-preset=slow-motion", "-heartbeat=1s", "-trace=off", "-events=-"}));
   CHECK(options.replica.election_timeout == 5s);
   CHECK(options.replica.heartbeat_interval == 1s);
-  CHECK(options.replica.trace == event::TraceLevel::operator_log);
+  CHECK(options.replica.trace == event::TraceLevel::summary);
 }
 
 TEST_CASE("events are traced only if they have a destination") {
@@ -159,7 +159,7 @@ TEST_CASE("events are traced only if they have a destination") {
         event::TraceLevel::core);
   CHECK(parse_args(base_args_with({}), {{"GRAFTD_EVENTS", "file"}}).events_file == "file");
   const Options without_sink = parse_args(base_args_with({"-trace", "full"}));
-  CHECK(without_sink.replica.trace == event::TraceLevel::operator_log);
+  CHECK(without_sink.replica.trace == event::TraceLevel::summary);
   REQUIRE(without_sink.warnings.size() == 1);
   CHECK(without_sink.warnings.front().find("set -vizor to a URL such as http://host:8090") !=
         std::string::npos);

@@ -61,15 +61,17 @@ struct StampedStore {
     return std::move(read.result());
   }
 
-  std::vector<WatchEvent> list_changes(const KeyRange& range, std::uint64_t limit) const {
+  std::vector<WatchEvent> list_changes(const KeyRange& range,
+                                       std::uint64_t limit,
+                                       RangeMode mode = RangeMode::changes) const {
     std::vector<WatchEvent> events;
-    RangeRequest request{.range = range, .limit = limit};
+    RangeRequest request{.range = range, .limit = limit, .mode = mode};
     do {
       const Changes page = finish(ChangesRead(request, store.revisions()), limit);
       REQUIRE(page.events.size() <= limit);
       events.insert(events.end(), page.events.begin(), page.events.end());
       request.revision = page.next_revision;
-      request.skipped_changes = page.skipped_changes;
+      request.skipped = page.skipped;
     } while (request.revision != Revision{});
     return events;
   }
@@ -137,6 +139,9 @@ TEST_CASE("the changes in pages and slices of any size are those of a watch, new
         const std::vector<WatchEvent> listed = stamped.list_changes(range, limit);
         CHECK(std::ranges::is_permutation(listed, expected));
         CHECK(std::ranges::is_sorted(listed, std::greater(), &WatchEvent::revision));
+        std::vector<WatchEvent> deletes = listed;
+        std::erase_if(deletes, [](const WatchEvent& event) { return event.current.has_value(); });
+        CHECK(stamped.list_changes(range, limit, RangeMode::deletions) == deletes);
       }
     }
   }
@@ -156,6 +161,16 @@ TEST_CASE("the usage in slices of any size adds up to that of the quota") {
       const Usage two = stamped.finish(UsageRead(prefix_range(""), {}, {.limit = 2}), slice);
       CHECK(two.segments == all.largest.size());
       CHECK(two.largest.at(1).bytes() == all.largest.at(1).bytes());
+      std::vector<PrefixUsage> sorted = all.largest;
+      std::ranges::sort(sorted, {}, &PrefixUsage::prefix);
+      for (std::uint64_t skipped = 0; skipped < sorted.size(); ++skipped) {
+        const Usage page = stamped.finish(
+            UsageRead(prefix_range(""), {}, {.limit = 1, .skipped = skipped}), slice);
+        REQUIRE(page.largest.size() == 1);
+        CHECK(page.largest[0].prefix == sorted[skipped].prefix);
+        CHECK(page.largest[0].bytes() == sorted[skipped].bytes());
+        CHECK((page.segments > skipped + 1) == (skipped + 1 < sorted.size()));
+      }
       for (const PrefixUsage& segment : all.largest) {
         if (segment.prefix.size() > 1 && segment.prefix.ends_with('/')) {
           CHECK(stamped.finish(UsageRead(prefix_range(segment.prefix), {}, {.limit = 1}), slice)

@@ -411,7 +411,7 @@ void World::run_replica(Machine& machine) {
   advance_generation(machine);
   replica::Options options;
   options.seed = rng.next();
-  options.trace = event::TraceLevel::operator_log;
+  options.trace = event::TraceLevel::summary;
   machine.node->recover(machine.cluster);
   machine.node->start(machine.cluster, options);
   dial_members(machine);

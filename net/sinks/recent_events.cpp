@@ -1,0 +1,60 @@
+#include "net/sinks/recent_events.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace graftd::sinks {
+
+namespace {
+
+constexpr std::size_t election_events_max = 64;
+
+bool is_about_election(const event::Body& body) {
+  return std::holds_alternative<event::TimerFire>(body) ||
+         std::holds_alternative<event::Vote>(body) ||
+         std::holds_alternative<event::RoleChange>(body);
+}
+
+}  // namespace
+
+void RecentEvents::add(const event::Event& event, std::string_view line, bool is_open) {
+  if (event::describe(event.body).trace_level > event::TraceLevel::summary) {
+    return;
+  }
+  std::string text = std::string(line.substr(0, line.rfind('}'))) + ",\"excerpt\":true}\n";
+  text.shrink_to_fit();
+  const std::scoped_lock lock(mutex_);
+  if (event.term > term_) {
+    term_ = event.term;
+    election_events_ = 0;
+  }
+  const bool is_routine =
+      std::holds_alternative<event::NodeStat>(event.body) ||
+      (is_about_election(event.body) && ++election_events_ > election_events_max);
+  Ring& ring = is_routine ? routine_ : events_;
+  position_ = std::max(position_, event.incarnation.value) + 1;
+  open_until_ = is_open ? position_ : open_until_;
+  ring.bytes += text.size();
+  ring.lines.push_back({position_, std::move(text)});
+  for (; ring.bytes > ring.bytes_max; ring.lines.pop_front()) {
+    ring.bytes -= ring.lines.front().text.size();
+  }
+}
+
+RecentEvents::Page RecentEvents::read(std::uint64_t position, bool is_open) const {
+  const std::scoped_lock lock(mutex_);
+  position = position <= position_ ? position : 0;
+  auto event = std::ranges::upper_bound(events_.lines, position, {}, &Line::position);
+  auto routine = std::ranges::upper_bound(
+      routine_.lines, is_open ? position : std::max(position, open_until_), {}, &Line::position);
+  Page page{.position = position_};
+  while (event != events_.lines.end() || routine != routine_.lines.end()) {
+    const bool is_event_next =
+        routine == routine_.lines.end() ||
+        (event != events_.lines.end() && event->position < routine->position);
+    page.lines += (is_event_next ? event++ : routine++)->text;
+  }
+  return page;
+}
+
+}  // namespace graftd::sinks
