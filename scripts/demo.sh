@@ -164,7 +164,7 @@ graftd=$build/graftd
 [ -x "$graftd" ] || fail "$graftd not found; build it first"
 
 started=$(now_ms)
-start vizor vizor serve -addr "127.0.0.1:$vizor_port"
+start vizor vizor serve -addr "127.0.0.1:$vizor_port" -allow-writes
 wait_until 'the web UI' http_get "$vizor_port" /
 for i in 0 1 2; do
   join=()

@@ -58,7 +58,7 @@ ExitCode run_subcommand(const Options& options, Host& host, const Output& output
 
 int run_with_host(const Options& options, const cli::Invocation& invocation, Host& host) {
   cli::set_process_credentials(
-      {.certificates = cli::load_client_certificates(options.credentials.certs, "graftd chaos"),
+      {.certificates = cli::load_client_certificates(options.credentials, "graftd chaos"),
        .token = cli::resolve_token(options.credentials, invocation.environment("GRAFTD_TOKEN"))});
   const Output output{
       .out = invocation.streams.out, .err = invocation.streams.err, .json = options.json};

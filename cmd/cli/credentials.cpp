@@ -9,10 +9,14 @@
 #include <algorithm>
 #include <iostream>
 #include <mutex>
+#include <termios.h>
+#include <unistd.h>
 #include <utility>
 
 namespace graftd::cli {
 namespace {
+
+constexpr std::string_view etcdctl_prefix = "ETCDCTL_";
 
 struct SharedCredentials {
   std::mutex mutex;
@@ -42,6 +46,76 @@ void declare_credential_flags(Command& command, CredentialFlags& flags) {
   command.option("token-file", flags.token_file, token_file_help)->type_name("FILE");
 }
 
+// These flags have no GRAFTD_* variables, because `watch` and `lock` set GRAFTD_KEY for a command.
+void declare_etcdctl_flags(Command& command, CredentialFlags& flags) {
+  const auto declare =
+      [&](const char* name, std::string& target, const char* type, const char* help) {
+        command
+            .option(name,
+                    target,
+                    fmt::format("{} (or {})", help, env_var_for_flag(name, etcdctl_prefix)))
+            ->type_name(type)
+            ->envname("");
+      };
+  declare("cacert", flags.cacert, "FILE", "use TLS, and verify the nodes with this CA");
+  declare("cert", flags.cert, "FILE", "present this client certificate");
+  declare("key", flags.key, "FILE", "the private key of -cert");
+  declare("user", flags.user, "NAME[:PASSWORD]", "log in as this user");
+  declare("password", flags.password, "PASSWORD", "the password of -user, instead of a prompt");
+}
+
+void resolve_etcdctl_flags(CredentialFlags& flags,
+                           std::string& endpoints,
+                           const Environment& environment) {
+  const auto fall_back = [&](std::string& value, std::string_view flag) {
+    value =
+        value.empty() ? environment(env_var_for_flag(flag, etcdctl_prefix)).value_or("") : value;
+  };
+  fall_back(endpoints, "endpoints");
+  if (flags.certs.empty()) {
+    fall_back(flags.cacert, "cacert");
+    fall_back(flags.cert, "cert");
+    fall_back(flags.key, "key");
+  } else if (!(flags.cacert + flags.cert + flags.key).empty()) {
+    throw UsageError("-certs cannot be combined with -cacert, -cert or -key");
+  }
+  if (flags.token.empty() && flags.token_file.empty()) {
+    fall_back(flags.user, "user");
+    fall_back(flags.password, "password");
+  }
+  if (endpoints.starts_with("http://")) {
+    flags.cacert = flags.cert = flags.key = "";
+  }
+  if (flags.cert.empty() != flags.key.empty() || (!flags.cert.empty() && flags.cacert.empty())) {
+    throw UsageError("a client certificate requires all of -cert, -key and -cacert");
+  }
+  if (const std::size_t colon = flags.user.find(':');
+      colon != std::string::npos && flags.password.empty()) {
+    flags.password = flags.user.substr(colon + 1);
+    flags.user.resize(colon);
+  }
+  if (endpoints.empty() && !(flags.cacert + flags.user).empty() && flags.certs.empty()) {
+    endpoints = "127.0.0.1:2379";
+  }
+}
+
+std::string read_password(const Streams& streams, const std::string& user) {
+  termios saved{};
+  const bool is_terminal = !streams.in_is_redirected && ::tcgetattr(STDIN_FILENO, &saved) == 0;
+  if (is_terminal) {
+    termios no_echo = saved;
+    no_echo.c_lflag = (no_echo.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
+    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo);
+    streams.err << "Password for " << user << ": " << std::flush;
+  }
+  std::string password;
+  std::getline(streams.in, password);
+  if (is_terminal) {
+    ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
+  }
+  return password;
+}
+
 std::string resolve_token(const CredentialFlags& flags,
                           const std::optional<std::string>& env_token) {
   const std::string token = flags.token.empty() ? env_token.value_or("") : flags.token;
@@ -56,13 +130,15 @@ std::string resolve_token(const CredentialFlags& flags,
   return checked_token("-token-file", *text);
 }
 
-std::shared_ptr<tls::Certificates> load_client_certificates(const std::string& directory,
+std::shared_ptr<tls::Certificates> load_client_certificates(const CredentialFlags& flags,
                                                             const std::string& log_prefix) {
-  if (directory.empty()) {
+  if (!flags.uses_tls()) {
     return nullptr;
   }
   return std::make_shared<tls::Certificates>(tls::CertificatesOptions{
-      .directory = directory, .log_warning = [log_prefix](const std::string& warning) {
+      .directory = flags.certs,
+      .files = {.certificate = flags.cert, .key = flags.key, .ca = flags.cacert},
+      .log_warning = [log_prefix](const std::string& warning) {
         std::cerr << fmt::format("{}: {}\n", log_prefix, warning);
       }});
 }
@@ -72,6 +148,15 @@ void require_certs_for(std::string_view flag, std::string_view text, const std::
     throw UsageError(
         std::string(flag) +
         ": https:// requires TLS; add -certs DIR, where DIR/ca.crt is the CA to trust");
+  }
+}
+
+void require_tls_for(std::string_view flag, std::string_view text, const CredentialFlags& flags) {
+  if (!flags.uses_tls() && text.find("https://") != std::string_view::npos) {
+    throw UsageError(
+        std::string(flag) +
+        ": https:// requires TLS; add -certs DIR, where DIR/ca.crt is the CA to trust, "
+        "or -cacert FILE");
   }
 }
 

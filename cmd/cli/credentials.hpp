@@ -1,5 +1,7 @@
 #pragma once
 
+#include "cmd/cli/environment.hpp"
+#include "cmd/cli/streams.hpp"
 #include "net/http/client.hpp"
 
 #include <memory>
@@ -13,11 +15,19 @@ namespace graftd::cli {
 
 class Command;
 
-// The values of the flags -certs, -token and -token-file. A field is empty if its flag is not set.
+// The values of the flags for credentials. A field is empty if its flag is not set.
 struct CredentialFlags {
   std::string certs;  // The certificate directory.
   std::string token;
   std::string token_file;
+  // etcdctl's flags.
+  std::string cacert{};
+  std::string cert{};
+  std::string key{};
+  std::string user{};
+  std::string password{};
+
+  bool uses_tls() const { return !certs.empty() || !cacert.empty(); }
 };
 
 // The --help text of the -certs flag.
@@ -32,6 +42,20 @@ constexpr const char* token_file_help = "authenticate with the token in this fil
 // Declares -certs, -token and -token-file on `command`. Parsing stores their values in `flags`.
 void declare_credential_flags(Command& command, CredentialFlags& flags);
 
+// Declares etcdctl's --cacert, --cert, --key, --user and --password on `command`.
+void declare_etcdctl_flags(Command& command, CredentialFlags& flags);
+
+// Completes `flags` and `endpoints`, the text of a list of addresses, from the ETCDCTL_* variables,
+// unless graftd's own flags cover the same ground. Splits --user NAME:PASSWORD. As in etcdctl, an
+// http:// endpoint disables the TLS files, and with any of these flags the default endpoint is
+// 127.0.0.1:2379. Throws UsageError if the flags do not fit together.
+void resolve_etcdctl_flags(CredentialFlags& flags,
+                           std::string& endpoints,
+                           const Environment& environment);
+
+// Reads a password from `streams.in`, with a prompt and without echo if that is a terminal.
+std::string read_password(const Streams& streams, const std::string& user);
+
 // Returns the authentication token from -token, else from the file named by -token-file, else
 // `env_token` (the value of the environment variable); returns an empty string if there is none.
 // Throws UsageError if the file cannot be read or the token is malformed. The error never includes
@@ -39,16 +63,19 @@ void declare_credential_flags(Command& command, CredentialFlags& flags);
 std::string resolve_token(const CredentialFlags& flags,
                           const std::optional<std::string>& env_token);
 
-// Loads the TLS certificates in `directory` (-certs), or returns null if `directory` is empty.
-// Warnings go to standard error, prefixed with `log_prefix`. Throws std::runtime_error if the
-// certificates cannot be loaded.
-std::shared_ptr<tls::Certificates> load_client_certificates(const std::string& directory,
+// Loads the TLS certificates of -certs or --cacert, or returns null if neither is set. Warnings go
+// to standard error, prefixed with `log_prefix`. Throws std::runtime_error if the certificates
+// cannot be loaded.
+std::shared_ptr<tls::Certificates> load_client_certificates(const CredentialFlags& flags,
                                                             const std::string& log_prefix);
 
 // Checks that an https:// address comes with certificates: throws UsageError if `text` contains
 // such an address and `directory` is empty. `text` is the value of `flag`, and `directory` is the
 // value of -certs.
 void require_certs_for(std::string_view flag, std::string_view text, const std::string& directory);
+
+// Like require_certs_for(), for a command that also has etcdctl's flags.
+void require_tls_for(std::string_view flag, std::string_view text, const CredentialFlags& flags);
 
 // Sets the certificates and the token that this process uses for outgoing requests. A null or empty
 // field keeps its current value, so that commands that vizor runs in-process use vizor's

@@ -3,6 +3,7 @@
 #include "cmd/cli/escaping_buffer.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/cli/usage_error.hpp"
+#include "cmd/client/login.hpp"
 #include "cmd/client/options.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
@@ -92,6 +93,9 @@ int run_with_options(const Options& options, const cli::Invocation& invocation) 
                   .cluster = cluster,
                   .reporter = reporter,
                   .streams = streams};
+  if (const std::optional<int> failure = log_in_with_flags(context)) {
+    return *failure;
+  }
   if (options.repeat_interval) {
     run_repeatedly(subcommand, context);
   }

@@ -102,7 +102,7 @@ cli::CallResult fetch_history_page(Context& context, const kv::RangeRequest& req
                                           context.options.prefix ? "prefix" : "key",
                                           http::percent_encode(context.operands.front()),
                                           request.limit,
-                                          request.skipped_changes,
+                                          request.skipped,
                                           request.keys_only ? "&keys" : "",
                                           read_parameters(query)),
                               "",
@@ -250,7 +250,7 @@ int run_history(Context& context) {
     }
     const json::object next = page["next"].is_object() ? page["next"].get_object() : json::object();
     request.revision = {number_field(next, "revision")};
-    request.skipped_changes = number_field(next, "skip");
+    request.skipped = number_field(next, "skip");
   } while (request.revision != Revision{} && (options.limit == 0 || count < options.limit));
   if (count == 0) {
     context.streams.err << "graftd client: the history has no change to \"" << escape_controls(key)

@@ -10,8 +10,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <termios.h>
-#include <unistd.h>
 
 namespace graftd::client {
 namespace {
@@ -58,6 +56,13 @@ std::string format_whoami(const boost::json::value& body) {
              : "authentication is disabled: this cluster has no admin user\n";
 }
 
+cli::CallResult request_login(Context& context,
+                              const std::string& user,
+                              const std::string& password) {
+  const boost::json::object body = {{"user", user}, {"password", password}};
+  return context.cluster.call("POST", "/v1/login", "", serialize(body), cli::RequestKind::read);
+}
+
 int run_login(Context& context) {
   if (context.operands.empty()) {
     return report_read(context,
@@ -72,12 +77,8 @@ int run_login(Context& context) {
                               : "cannot store the login token: set HOME or XDG_STATE_HOME");
   }
   const std::string& user = context.operands.front();
-  const boost::json::object request_body = {{"user", user},
-                                            {"password", read_password(context, user)}};
   const auto response = response_or_report(
-      context,
-      context.cluster.call(
-          "POST", "/v1/login", "", serialize(request_body), cli::RequestKind::read));
+      context, request_login(context, user, cli::read_password(context.streams, user)));
   if (!response || !is_success(*response)) {
     return response ? report_error(context, *response) : exit_unavailable;
   }
@@ -125,22 +126,24 @@ std::string load_login_token(const Options& options, const cli::Environment& env
   return token;
 }
 
-std::string read_password(Context& context, const std::string& user) {
-  termios saved{};
-  const bool is_terminal =
-      !context.streams.in_is_redirected && ::tcgetattr(STDIN_FILENO, &saved) == 0;
-  if (is_terminal) {
-    termios no_echo = saved;
-    no_echo.c_lflag = (no_echo.c_lflag & ~tcflag_t{ECHO}) | ECHONL;
-    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo);
-    context.streams.err << "Password for " << user << ": " << std::flush;
+std::optional<int> log_in_with_flags(Context& context) {
+  constexpr unsigned status_authentication_disabled = 409;
+  const cli::CredentialFlags& flags = context.options.credentials;
+  if (flags.user.empty()) {
+    return std::nullopt;
   }
-  std::string password;
-  std::getline(context.streams.in, password);
-  if (is_terminal) {
-    ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
+  const cli::CallResult result = request_login(
+      context,
+      flags.user,
+      flags.password.empty() ? cli::read_password(context.streams, flags.user) : flags.password);
+  const auto* response = std::get_if<http::Response>(&result);
+  if (response != nullptr && is_success(*response)) {
+    cli::set_process_credentials(
+        {.token = cli::field_text(boost::json::parse(response->body), "token")});
+  } else if (response == nullptr || response->status != status_authentication_disabled) {
+    return report_failure(context, result);
   }
-  return password;
+  return std::nullopt;
 }
 
 Subcommand login_subcommand() {

@@ -2,6 +2,7 @@
 
 #include "cmd/client/subcommands.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,9 +15,9 @@ namespace graftd::client {
 // `environment` locates the token files.
 std::string load_login_token(const Options& options, const cli::Environment& environment);
 
-// Reads a password from the first line of standard input. On a terminal, prompts for the password
-// of `user` and turns off echo.
-std::string read_password(Context& context, const std::string& user);
+// Logs in with --user if it is set, and makes the process use the resulting token. Returns an exit
+// code after reporting a failure, and otherwise nullopt.
+std::optional<int> log_in_with_flags(Context& context);
 
 // Formats the permissions of `object`, a role or user as the HTTP API returns it. For example,
 // "read=a/ write=b/ observe" lists a readable key prefix, a writable key prefix and the named

@@ -23,7 +23,7 @@ constexpr Duration timeout_max = std::chrono::hours(1);
 // The flags of all subcommands. Addresses stay text until -certs is known.
 struct Flags {
   Options options;
-  std::string endpoints = "127.0.0.1:11000";
+  std::string endpoints;
   std::string target;  // revert -to: a revision or a time.
 };
 
@@ -122,6 +122,7 @@ void declare_common_flags(cli::Command& client, Flags& flags) {
               parse_output)
       ->type_name("text|json|raw");
   cli::declare_credential_flags(client, options.credentials);
+  cli::declare_etcdctl_flags(client, options.credentials);
 }
 
 bool is_one_of(const cli::Command& command, std::initializer_list<std::string_view> names) {
@@ -267,7 +268,7 @@ void reject_conflicts(const Flags& flags) {
   if (options.if_absent && !options.if_revision.empty()) {
     throw cli::UsageError("-if-absent and -if-revision cannot be combined");
   }
-  cli::require_certs_for("-endpoints", flags.endpoints, options.credentials.certs);
+  cli::require_tls_for("-endpoints", flags.endpoints, options.credentials);
   cli::require_certs_for("-vizor", options.vizor_url, options.credentials.certs);
   if (options.bench.api == bench::Api::etcd && options.bench.sessions) {
     throw cli::UsageError("-sessions cannot be used with -api etcd");
@@ -278,11 +279,13 @@ void reject_conflicts(const Flags& flags) {
   }
 }
 
-Options validate(const Flags& flags, const cli::Invocation& invocation) {
+Options validate(Flags flags, const cli::Invocation& invocation) {
   const cli::Command& client = invocation.command.program();
+  cli::resolve_etcdctl_flags(flags.options.credentials, flags.endpoints, invocation.environment);
   Options options = flags.options;
-  options.endpoints = cli::parse_endpoints("-endpoints", flags.endpoints, default_port);
-  options.has_explicit_endpoints = client.count("--endpoints") > 0;
+  options.has_explicit_endpoints = client.count("--endpoints") > 0 || !flags.endpoints.empty();
+  options.endpoints = cli::parse_endpoints(
+      "-endpoints", options.has_explicit_endpoints ? flags.endpoints : "127.0.0.1", default_port);
   options.has_explicit_timeout = client.count("--timeout") > 0;
   reject_conflicts(flags);
   if (flags.target.find_first_not_of("0123456789") != std::string::npos) {
@@ -315,7 +318,7 @@ void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler)
              "no endpoint reachable, no quorum, or the outcome of a write is unknown."},
             {"Environment",
              "every flag can also be set by an environment variable, such as GRAFTD_ENDPOINTS "
-             "for -endpoints."}},
+             "for -endpoints. etcdctl's flags use its ETCDCTL_* variables."}},
        .examples = "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 put user kj"});
   Flags& flags = client.make_state<Flags>();
   declare_common_flags(client, flags);
@@ -339,7 +342,7 @@ void configure_credentials(const Options& options, const cli::Environment& envir
   const std::string token =
       explicit_token.empty() ? load_login_token(options, environment) : explicit_token;
   cli::set_process_credentials(
-      {.certificates = cli::load_client_certificates(options.credentials.certs, "graftd client"),
+      {.certificates = cli::load_client_certificates(options.credentials, "graftd client"),
        .token = options.bench.api == bench::Api::etcd ? "" : token});
 }
 

@@ -129,7 +129,7 @@ int run_user(Context& context) {
   }
   boost::json::object request_body;
   if (action == "password") {
-    request_body["password"] = read_password(context, context.operands[1]);
+    request_body["password"] = cli::read_password(context.streams, context.operands[1]);
   } else {
     request_body["roles"] = parse_role_names(std::span(context.operands).subspan(2));
   }

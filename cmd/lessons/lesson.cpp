@@ -105,12 +105,12 @@ bool new_node_is_member(const LessonContext& context) {
 
 bool new_node_caught_up(const LessonContext& context) {
   return new_node_is_member(context) &&
-         context.cluster.node(context.new_node).disk().last_index() > context.initial_last;
+         context.cluster.node(context.new_node).disk().last_index() >= context.initial_last;
 }
 
 bool new_node_is_voter(const LessonContext& context) {
   const Member* member = find_new_member(context);
-  return member != nullptr && member->role == MemberRole::voter;
+  return member != nullptr && member->role == MemberRole::voter && context.cluster.is_healthy();
 }
 
 // ---- Lesson texts ----
@@ -123,11 +123,18 @@ Lesson election_lesson() {
           "One node is the leader, and the others are followers. It sends them heartbeats. "
           "What happens when it stops?",
       .action_label = "Stop the leader",
-      .steps = {{"The leader is down.", stop_leader, leader_is_down},
-                {"Heartbeats stop. A follower becomes a candidate and requests votes.",
+      .steps = {{"The leader stops. It sends no more heartbeats, so nothing resets the "
+                 "followers' election timers.",
+                 stop_leader,
+                 leader_is_down},
+                {"One follower's timer expires first. It asks the others whether they "
+                 "would vote for it, and then becomes a candidate.",
                  nullptr,
                  election_started},
-                {"It wins a majority and becomes leader.", nullptr, has_new_leader}},
+                {"The candidate starts a new term, which has a new color. With its own "
+                 "vote and one more, it has a majority and becomes leader.",
+                 nullptr,
+                 has_new_leader}},
       .question = "One of three nodes is down. How many votes does the next leader need?",
       .answers = {
           {"One: its own.", "Then two nodes could win at the same time, each with its own vote."},
@@ -145,18 +152,27 @@ Lesson write_lesson() {
               "Every write goes to the leader, which replicates it to the followers. Once a quorum "
               "has it on disk, it is committed and the client gets a response.",
           .action_label = "Write color = blue",
-          .steps = {{"The leader appends it to its log.", write_to_leader, leader_has_entry},
-                    {"A quorum has it: it is committed.", nullptr, is_committed},
-                    {"All nodes have it.", nullptr, all_have_entry}},
+          .steps = {{"The leader appends the write to its own log. The new entry has a "
+                     "dashed border, because it is not committed yet.",
+                     write_to_leader,
+                     leader_has_entry},
+                    {"The leader sends the entry to the followers. When the first one "
+                     "confirms it, two of three logs have it, and the leader commits it.",
+                     nullptr,
+                     is_committed},
+                    {"The followers learn from the leader's next message that the entry is "
+                     "committed. Its border is now solid in every log.",
+                     nullptr,
+                     all_have_entry}},
           .question = "The leader stops right after it commits a write. Is the write lost?",
           .answers = {{"Yes: the leader had it.",
                        "So did a follower: a write is committed only when a quorum has it."},
+                      {"Only if the leader never comes back.",
+                       "The old leader is not needed: a follower has the write too."},
                       {"No.",
                        "A quorum has it, and the next leader needs a vote from one of those nodes. "
                        "They reject any candidate that lacks the write.",
-                       true},
-                      {"Only if the leader never comes back.",
-                       "The old leader is not needed: a follower has the write too."}}};
+                       true}}};
 }
 
 Lesson partition_lesson() {
@@ -167,42 +183,54 @@ Lesson partition_lesson() {
           "Now the network is partitioned. The leader keeps running, but it and its followers "
           "cannot reach each other.",
       .action_label = "Isolate the leader",
-      .steps =
-          {{"The leader is partitioned but has not noticed.", isolate_leader, leader_is_isolated},
-           {"It gets no replies from a quorum, so it steps down.", nullptr, leader_stepped_down},
-           {"The others elect a new leader and continue.", nullptr, has_new_leader}},
+      .steps = {{"The links of the leader are cut. It has not noticed yet, and still "
+                 "sends heartbeats.",
+                 isolate_leader,
+                 leader_is_isolated},
+                {"Its heartbeats are lost. After an election timeout without replies "
+                 "from a quorum, the leader steps down.",
+                 nullptr,
+                 leader_stepped_down},
+                {"The other two nodes are a quorum. They have elected a leader in a new "
+                 "term, and continue without the old one.",
+                 nullptr,
+                 has_new_leader}},
       .question = "For a moment two nodes may both act as leader. Can both commit writes?",
-      .answers = {{"Yes, each on its side.", "A write needs a quorum, and only one side has one."},
-                  {"No: only the one that reaches a quorum.",
+      .answers = {{"No: only the one that reaches a quorum.",
                    "The other one can append writes to its log, but cannot commit them.",
                    true},
+                  {"Yes, each on its side.", "A write needs a quorum, and only one side has one."},
                   {"No: neither of them.",
                    "Two of three nodes can reach each other. They form a quorum and continue."}}};
 }
 
 Lesson uncommitted_write_lesson() {
-  return {
-      .id = "lost",
-      .title = "An uncommitted write",
-      .text =
-          "A client writes to the leader just as it is partitioned. The leader appends the "
-          "entry, but no follower receives it. Later the partition heals.",
-      .action_label = "Write to an isolated leader",
-      .steps = {{"Only the leader has the write.", write_to_isolated_leader, leader_has_entry},
-                {"The others elect a new leader, which does not have the write.",
-                 nullptr,
-                 has_new_leader},
-                {"The old leader reconnects, discards the write and copies the new leader's log.",
-                 reconnect_leader,
-                 entry_was_truncated}},
-      .question = "A write is gone. Was a guarantee broken?",
-      .answers = {
-          {"Yes: no write may ever be lost.",
-           "Only committed writes are guaranteed. This one was on a single node and was never "
-           "acknowledged."},
-          {"No: it was never committed.",
-           "The client received an unknown outcome and can retry the write.",
-           true}}};
+  return {.id = "lost",
+          .title = "An uncommitted write",
+          .text =
+              "A client writes to the leader just as it is partitioned. The leader appends the "
+              "entry, but no follower receives it. Later the partition heals.",
+          .action_label = "Write to an isolated leader",
+          .steps = {{"The isolated leader appends the write to its log. No follower receives"
+                     " the entry, so it stays uncommitted.",
+                     write_to_isolated_leader,
+                     leader_has_entry},
+                    {"The others elect a new leader, which does not have the write. It puts "
+                     "an entry of its own term at the same index.",
+                     nullptr,
+                     has_new_leader},
+                    {"The partition heals. The old leader sees a higher term, discards its "
+                     "conflicting entry and copies the new leader's log.",
+                     reconnect_leader,
+                     entry_was_truncated}},
+          .question = "A write is gone. Was a guarantee broken?",
+          .answers = {
+              {"No: it was never committed.",
+               "The client received an unknown outcome and can retry the write.",
+               true},
+              {"Yes: no write may ever be lost.",
+               "Only committed writes are guaranteed. This one was on a single node and was never "
+               "acknowledged."}}};
 }
 
 Lesson membership_lesson() {
@@ -213,19 +241,25 @@ Lesson membership_lesson() {
           "A cluster can grow while it runs. A new node joins as a learner, and becomes a "
           "voter once it has caught up.",
       .action_label = "Add a node",
-      .steps = {{"The leader adds the node as a learner, which cannot vote.",
+      .steps = {{"The leader appends a configuration entry that adds the node as a "
+                 "learner. A learner cannot vote, so the quorum is unchanged.",
                  add_member,
                  new_node_is_member},
-                {"The learner catches up with the log.", nullptr, new_node_caught_up},
-                {"It is promoted to voter.", nullptr, new_node_is_voter}},
+                {"The leader sends its log to the learner, whose row fills up.",
+                 nullptr,
+                 new_node_caught_up},
+                {"The learner has caught up, so a second configuration entry promotes it"
+                 " to voter. The quorum now counts it too.",
+                 nullptr,
+                 new_node_is_voter}},
       .question = "How many of four nodes must have a write before it is committed?",
       .answers = {
           {"Two: one half.", "Then two halves of a partitioned cluster could both commit writes."},
+          {"All four.", "Then a single node that is down would stop all writes."},
           {"Three.",
            "Three of four are a quorum. So four nodes tolerate one failure, the same as "
            "three nodes; five tolerate two.",
-           true},
-          {"All four.", "Then a single node that is down would stop all writes."}}};
+           true}}};
 }
 
 }  // namespace

@@ -20,10 +20,9 @@ struct LessonContext {
   std::size_t new_node = SmallCluster::node_count - 1;  // Index of the node that the lesson adds.
 };
 
-// One observable stage of a lesson, such as "the leader is down". The next step follows shortly
-// after this one is done.
+// One observable stage of a lesson, such as "the leader is down".
 struct LessonStep {
-  std::string_view text;                     // Shown in the web UI.
+  std::string_view text;                     // The caption in the web UI.
   void (*action)(LessonContext&) = nullptr;  // Runs once when the step begins. May be null.
   // Returns true if the step has completed. The result must then stay true, because the step may be
   // polled late.

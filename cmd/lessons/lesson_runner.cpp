@@ -5,13 +5,12 @@ namespace graftd::lessons {
 void LessonRunner::begin(const Lesson& lesson) {
   current_ = &lesson;
   context_.reset();
-  completed_steps_[lesson.id] = 0;
-  next_poll_ = cluster_.now();
+  times_.erase(lesson.id);
   cluster_.restore_all();
 }
 
 void LessonRunner::poll() {
-  if (current_ == nullptr || cluster_.now() < next_poll_) {
+  if (current_ == nullptr) {
     return;
   }
   if (!context_) {
@@ -24,14 +23,16 @@ void LessonRunner::poll() {
                                    .leader = leader,
                                    .term = status.term,
                                    .initial_last = status.last_index});
-    run_action();
+    // The events of the action are dated now, and belong to the first step.
+    times_[current_->id] = {cluster_.now() - Duration(1)};
+    return run_action();
   }
-  std::size_t& completed = completed_steps_[current_->id];
-  if (!current_->steps[completed].is_done(*context_)) {
+  std::vector<Duration>& times = times_[current_->id];
+  if (!current_->steps[times.size() - 1].is_done(*context_)) {
     return;
   }
-  next_poll_ = cluster_.now() + step_delay;
-  if (++completed == current_->steps.size()) {
+  times.push_back(cluster_.now() - Duration(1));
+  if (is_complete(*current_)) {
     current_ = nullptr;
     context_.reset();
   } else {
@@ -40,14 +41,14 @@ void LessonRunner::poll() {
 }
 
 void LessonRunner::run_action() {
-  if (const auto action = current_->steps[completed_steps_[current_->id]].action) {
+  if (const auto action = current_->steps[times_[current_->id].size() - 1].action) {
     action(*context_);
   }
 }
 
-std::size_t LessonRunner::completed_steps(const Lesson& lesson) const {
-  const auto found = completed_steps_.find(lesson.id);
-  return found == completed_steps_.end() ? 0 : found->second;
+std::vector<Duration> LessonRunner::times(const Lesson& lesson) const {
+  const auto found = times_.find(lesson.id);
+  return found == times_.end() ? std::vector<Duration>() : found->second;
 }
 
 }  // namespace graftd::lessons

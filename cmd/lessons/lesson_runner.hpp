@@ -2,21 +2,18 @@
 
 #include "cmd/lessons/lesson.hpp"
 
-#include <cstddef>
 #include <map>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace graftd::lessons {
 
 // Runs one lesson at a time on a SmallCluster. For each step the runner performs the step's action
-// and waits until the step's condition is true. The progress of every lesson is remembered.
+// and waits until the step's condition is true. The runner does not wait for the student: it
+// records when each step ends, and the web UI plays the events back one step at a time.
 class LessonRunner {
  public:
-  // The simulated time between the completion of one step and the first check of the next, so that
-  // a person can follow.
-  static constexpr Duration step_delay = std::chrono::milliseconds(900);
-
   // `cluster` must outlive this object.
   explicit LessonRunner(SmallCluster& cluster) : cluster_(cluster) {}
 
@@ -28,13 +25,13 @@ class LessonRunner {
   // Does nothing if no lesson is running.
   void poll();
 
-  // Returns how many steps of `lesson` have completed since it was last begun, or 0 if it never
-  // was.
-  std::size_t completed_steps(const Lesson& lesson) const;
+  // Returns the simulated time at which `lesson` last started, followed by the time at which each
+  // of its steps has completed so far. It is empty if the lesson has not started.
+  std::vector<Duration> times(const Lesson& lesson) const;
 
   // Returns true if all steps of `lesson` have completed since it was last begun.
   bool is_complete(const Lesson& lesson) const {
-    return completed_steps(lesson) == lesson.steps.size();
+    return times(lesson).size() > lesson.steps.size();
   }
 
   // Returns the lesson that is running or preparing, or null if there is none.
@@ -48,9 +45,8 @@ class LessonRunner {
 
   SmallCluster& cluster_;
   const Lesson* current_ = nullptr;
-  std::optional<LessonContext> context_;  // Empty until the first step runs.
-  Duration next_poll_{};
-  std::map<std::string_view, std::size_t> completed_steps_;  // By lesson ID.
+  std::optional<LessonContext> context_;                     // Empty until the first step runs.
+  std::map<std::string_view, std::vector<Duration>> times_;  // By lesson ID.
 };
 
 }  // namespace graftd::lessons

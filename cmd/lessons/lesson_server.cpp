@@ -2,8 +2,9 @@
 
 #include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
+#include "net/rest/responses.hpp"
+#include "net/rest/routes.hpp"
 #include "viz/json_value.hpp"
-#include "viz/server/key_reader.hpp"
 #include "viz/server/ui_commands.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -23,20 +24,21 @@ constexpr Duration advance_interval = std::chrono::milliseconds(25);
 // suspended. This bounds the size of one delivery to vizor.
 constexpr Duration advance_step_max = std::chrono::milliseconds(250);
 
-void append_lesson(std::string& out, const Lesson& lesson, std::size_t completed_steps) {
+// `times` are those of LessonRunner::times(), and `start_us` is the Unix time of simulated time 0.
+void append_lesson(std::string& out,
+                   const Lesson& lesson,
+                   const std::vector<Duration>& times,
+                   std::int64_t start_us) {
   out += "{\"id\":";
   append_json_string(out, lesson.id);
   append_field(out, "title", lesson.title);
   append_field(out, "text", lesson.text);
   append_field(out, "do", lesson.action_label);
   out += ",\"steps\":[";
-  append_list(out, lesson.steps, [&](const LessonStep& step) {
-    out += "{\"text\":";
-    append_json_string(out, step.text);
-    out += &step - lesson.steps.data() < static_cast<std::ptrdiff_t>(completed_steps)
-               ? ",\"seen\":true}"
-               : "}";
-  });
+  append_list(
+      out, lesson.steps, [&](const LessonStep& step) { append_json_string(out, step.text); });
+  out += "],\"times\":[";
+  append_list(out, times, [&](Duration time) { out += std::to_string(start_us + time.count()); });
   out += ']';
   append_field(out, "question", lesson.question);
   out += ",\"replies\":[";
@@ -148,7 +150,7 @@ void LessonServer::advance() {
 std::string LessonServer::lessons_json() const {
   std::string out = "{\"lessons\":[";
   append_list(out, all_lessons(), [&](const Lesson& lesson) {
-    append_lesson(out, lesson, runner_.completed_steps(lesson));
+    append_lesson(out, lesson, runner_.times(lesson), start_us_);
   });
   out += ']';
   out += ",\"nodes\":[";
@@ -192,36 +194,26 @@ void LessonServer::handle_command(std::string_view body, const Responder& respon
       action, viz::get_string(request, "node"), viz::get_string(request, "peer")));
 }
 
-http::Response LessonServer::read_keys(const viz::server::KeyQuery& query) const {
-  std::size_t index = cluster_.leader().value_or(0);
-  while (index < SmallCluster::node_count && !cluster_.node(index).running()) {
-    ++index;
+void LessonServer::read_store(http::Request request, const Responder& respond) {
+  auto parsed = rest::parse_request(std::move(request), {});
+  if (auto* error = std::get_if<http::Response>(&parsed)) {
+    return respond(std::move(*error));
   }
-  if (index == SmallCluster::node_count) {
-    return http::json_error(502, "cluster_unavailable", "all simulated nodes are down; start one");
+  auto& call = std::get<rest::Call>(parsed);
+  const std::optional<std::size_t> leader = cluster_.leader();
+  if (!call.request) {
+    return respond(http::json_error(404, "no_store", "the simulated cluster has no real clients"));
   }
-  const sim::Node& node = cluster_.node(index);
-  viz::server::KeyPage page{.member = node.id().text,
-                            .stale = !cluster_.leader() || cluster_.is_partitioned(index)};
-  std::uint64_t count = 0;
-  for (const std::string& key : cluster_.written_keys()) {
-    const kv::VersionedValue* stored = node.replica().store().find(key);
-    if (stored == nullptr || !key.starts_with(query.prefix)) {
-      continue;
-    }
-    ++count;
-    if (page.rows.size() == viz::server::KeyPage::rows_max) {
-      page.more = true;
-    } else if (key > query.after) {
-      page.rows.push_back({.key = key,
-                           .value = stored->value.str(),
-                           .create_revision = stored->metadata.create_revision.value,
-                           .mod_revision = stored->mod_revision.value,
-                           .version = stored->metadata.version});
-    }
+  if (!leader) {
+    return respond(http::json_error(502, "cluster_unavailable", "the cluster has no leader"));
   }
-  page.count = count;
-  return viz::server::key_page_response(page);
+  cluster_.read(
+      *leader,
+      *std::move(call.request),
+      [route = call.route, respond](const std::optional<kv::Response>& response) {
+        respond(response ? rest::render_response(route, {.body = *response}, {})
+                         : http::json_error(502, "cluster_unavailable", "the leader went down"));
+      });
 }
 
 http::Response LessonServer::begin_lesson(std::string_view id) {

@@ -49,16 +49,15 @@ class LessonServer final : public viz::server::LessonCluster {
   // advances it. `env` provides the clock and receives the cluster's events as lines of JSON.
   LessonServer(boost::asio::io_context& loop, viz::sources::Env env);
 
-  // Returns the body of GET /api/lessons: all lessons with their completed steps, the node names,
-  // and the running lesson, if any.
+  // Returns the body of GET /api/lessons: all lessons with the times of their steps, the node
+  // names, and the running lesson, if any.
   std::string lessons_json() const override;
   // Executes the JSON command in the body of POST /api/command: lesson, put, add, kill, start,
   // pause, resume, isolate, cut or clear. Calls `respond` once: immediately, or for a put when its
   // outcome is known. An invalid command gets a 400 response.
   void handle_command(std::string_view body, const Responder& respond) override;
-  // Reads the store of the leader or, as a stale read, of another running node. Returns a 502
-  // response if all nodes are down.
-  http::Response read_keys(const viz::server::KeyQuery& query) const override;
+  // Reads the store of the leader. Responds with 502 if there is none.
+  void read_store(http::Request request, const Responder& respond) override;
 
  private:
   void schedule_advance(Duration delay);

@@ -155,7 +155,6 @@ void SmallCluster::write(std::size_t node_index,
                          const kv::PutOp& pair,
                          sim::ResponseCallback on_response) {
   const std::size_t operation = ++last_operation_;
-  written_keys_.insert(pair.key);
   const kv::Request request = kv::PutRequest{{pair}};
   event_emitter_.emit_invoke(operation, request);
   cluster_.requests.submit(
@@ -166,6 +165,13 @@ void SmallCluster::write(std::size_t node_index,
         event_emitter_.emit_return(operation, request, response);
         on_response(response);
       });
+}
+
+void SmallCluster::read(std::size_t node_index,
+                        kv::Request request,
+                        sim::ResponseCallback on_response) {
+  cluster_.requests.submit(
+      *cluster_.nodes[node_index], std::move(request), request_timeout, std::move(on_response));
 }
 
 std::size_t SmallCluster::add_node() {

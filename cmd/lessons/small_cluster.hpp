@@ -8,7 +8,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -67,6 +66,8 @@ class SmallCluster {
       std::size_t node_index,
       const kv::PutOp& pair,
       sim::ResponseCallback on_response = [](const auto&) {});
+  // Like write(), for a read, which is not reported as a client operation.
+  void read(std::size_t node_index, kv::Request request, sim::ResponseCallback on_response);
   // Starts the next spare node, begins joining it to the cluster, and returns its index. If no
   // spare is left, the last node is removed, wiped and joined again. The join completes as
   // simulated time passes.
@@ -79,9 +80,6 @@ class SmallCluster {
 
   // Returns the node's Raft status, or nullopt if the node is down.
   std::optional<kv::StatusResponse> status(std::size_t node_index) const;
-
-  // Returns the keys of all write() calls, whether or not they were committed.
-  const std::set<std::string>& written_keys() const { return written_keys_; }
 
   // Returns the IDs of all nodes that have ever been started, in index order.
   std::vector<std::string> names() const;
@@ -120,7 +118,6 @@ class SmallCluster {
   std::array<bool, node_count> started_{};             // Whether each node has ever been started.
   bool leaving_ = false;  // The last node is being removed so that it can join again.
   std::size_t last_operation_ = 0;
-  std::set<std::string> written_keys_;
 };
 
 }  // namespace graftd::lessons

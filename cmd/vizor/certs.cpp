@@ -2,6 +2,7 @@
 
 #include "cmd/cli/environment.hpp"
 #include "cmd/logging/log.hpp"
+#include "net/password_hash.hpp"
 #include "net/tls/certificates.hpp"
 
 namespace graftd::vizor {
@@ -9,6 +10,7 @@ namespace graftd::vizor {
 void apply_credentials(const cli::CredentialFlags& flags,
                        bool allows_plaintext,
                        viz::server::Options& options) {
+  viz::sources::ClusterOptions& cluster = options.cluster;
   if (!flags.certs.empty()) {
     options.certificates = std::make_shared<tls::Certificates>(tls::CertificatesOptions{
         .directory = flags.certs,
@@ -16,11 +18,22 @@ void apply_credentials(const cli::CredentialFlags& flags,
         .allows_plaintext = allows_plaintext,
         .log_info = logging::detail_logger(logging::Level::info, "TLS certificate status"),
         .log_warning = logging::detail_logger(logging::Level::warn, "TLS certificate problem")});
-    options.store_access.trusted_cas = std::make_shared<tls::Certificates>(
-        tls::CertificatesOptions{.directory = flags.certs, .ca_only = true});
   }
-  cli::set_process_credentials(
-      {options.certificates, cli::resolve_token(flags, cli::process_environment("GRAFTD_TOKEN"))});
+  if (flags.uses_tls()) {
+    cluster.trusted_cas = std::make_shared<tls::Certificates>(tls::CertificatesOptions{
+        .directory = flags.certs, .files = {.ca = flags.cacert}, .ca_only = true});
+  }
+  cluster.own = {.certificates = options.certificates
+                                     ? options.certificates
+                                     : cli::load_client_certificates(flags, "graftd vizor"),
+                 .token = cli::resolve_token(flags, cli::process_environment("GRAFTD_TOKEN")),
+                 .allows_plaintext = allows_plaintext && options.certificates != nullptr};
+  cluster.user = flags.user;
+  cluster.password = flags.password;
+  cli::set_process_credentials(cluster.own);
+  if (!(flags.certs + flags.cert + cluster.user + cluster.own.token).empty()) {
+    options.startup_token = net::random_secret();
+  }
 }
 
 }  // namespace graftd::vizor

@@ -2,7 +2,6 @@
 
 #include "cmd/chaos/chaos.hpp"
 #include "cmd/chaos/system_host.hpp"
-#include "cmd/client/client.hpp"
 #include "core/ensure.hpp"
 
 #include <exception>
@@ -17,11 +16,6 @@ constexpr int exit_rejected = 2;
 
 int dispatch_ui_command(const viz::server::CommandLine& line, std::ostream& output) {
   const std::vector<std::string> args(line.begin() + 1, line.end());
-  if (line.front() == "client") {
-    std::istringstream empty_input;
-    return client::run_client(
-        args, cli::empty_environment, {.in = empty_input, .out = output, .err = output});
-  }
   chaos::SystemHost host(chaos::call_http);
   return chaos::run_chaos(args, cli::empty_environment, host, output, output);
 }

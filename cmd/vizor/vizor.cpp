@@ -37,14 +37,18 @@ constexpr std::uint16_t node_port_default = 11000;
 constexpr Duration stop_grace = std::chrono::seconds(1);
 
 constexpr const char* event_sources_help =
-    "Nodes send events with `graftd node -vizor http://HOST:8090 ...`. Collectors such as Logstash "
+    "-nodes attaches to a running cluster through any member, and pulls its important events. "
+    "Nodes "
+    "push all events with `graftd node -vizor http://HOST:8090 ...`. Collectors such as Logstash "
     "use POST /log. -docker reads the output of labeled containers (docker run --label "
     "aliyun.logs.NAME=stdout ...). -tail reads files, including the JSON logs of Consul, Nomad, "
     "Vault and other programs that use hashicorp/raft. Duplicate events are shown once. The web UI "
     "is at http://HOST:8090/.";
 
 constexpr const char* serve_examples =
-    "graftd vizor serve\n"
+    "graftd vizor serve -nodes 127.0.0.1:11000\n"
+    "graftd vizor serve --endpoints https://127.0.0.1:2379 --cacert ca.crt --cert a.crt --key "
+    "a.key\n"
     "graftd vizor serve -addr 127.0.0.1:8090 -store ~/vizor\n"
     "graftd vizor serve -insecure -docker=/var/run/docker.sock\n"
     "graftd vizor serve -tail node0.log -tail node1.log -tail node2.log\n"
@@ -64,10 +68,33 @@ struct ServeFlags {
   std::string docker_prefix = "aliyun";
   std::vector<std::string> tails;
   bool allow_chaos = false;
+  bool allow_writes = false;
   std::string nodes;
   std::string log_format = "text";
   cli::CredentialFlags credentials;
 };
+
+void declare_cluster_flags(cli::Command& command, ServeFlags& flags) {
+  command
+      .option("nodes",
+              flags.nodes,
+              "attach to the cluster of these members, and find the others (default: use the keys "
+              "of the current user's local nodes that send events to this vizor)")
+      ->type_name("HOST:PORT,...");
+  command.option("endpoints", flags.nodes, "the same as -nodes (or ETCDCTL_ENDPOINTS)")
+      ->type_name("URL,...")
+      ->envname("");
+  command.flag("allow-writes",
+               flags.allow_writes,
+               "allow viewers to change keys, revoke leases and transfer leadership, with their "
+               "own permissions; requires -certs or a loopback -addr");
+  command.flag("allow-chaos",
+               flags.allow_chaos,
+               "allow the web UI to kill, pause, partition and delay nodes; requires -certs or a "
+               "loopback -addr");
+  cli::declare_credential_flags(command, flags.credentials);
+  cli::declare_etcdctl_flags(command, flags.credentials);
+}
 
 void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
   command.option("addr",
@@ -107,23 +134,12 @@ void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
       "store", flags.store, "persist events in this directory and reload them after a restart");
   command.option("store-mb", flags.store_mb, "size limit of -store, in MiB (default 2048)");
   command.option("store-age", flags.store_age, "retention period of -store (default 24h)");
-  command.flag("allow-chaos",
-               flags.allow_chaos,
-               "allow the web UI to kill, pause, partition and delay nodes and to write keys; "
-               "requires -certs or a loopback -addr");
-  command
-      .option("nodes",
-              flags.nodes,
-              "the nodes from which the web UI reads keys and which, with -allow-chaos, it may "
-              "control (default: local nodes run by the current user that send events to this "
-              "vizor)")
-      ->type_name("HOST:PORT,...");
+  declare_cluster_flags(command, flags);
   command
       .option("log-format",
               flags.log_format,
               "format of the log on standard error: text or json (default text)")
       ->type_name("text|json");
-  cli::declare_credential_flags(command, flags.credentials);
 }
 
 void check_assets(const std::string& directory) {
@@ -222,38 +238,47 @@ void parse_auth_flags(const ServeFlags& flags, viz::server::Options& options) {
 
 // Local nodes are not found automatically for remote viewers without TLS: vizor would expose a
 // node that is protected only by listening on loopback.
-void parse_store_access(const ServeFlags& flags, viz::server::Options& options) {
+void parse_cluster_flags(const ServeFlags& flags, viz::server::Options& options) {
+  cli::require_tls_for("-nodes", flags.nodes, flags.credentials);
   if (!flags.nodes.empty()) {
-    options.store_access.find_nodes =
-        [nodes = cli::parse_endpoints("-nodes", flags.nodes, node_port_default)] { return nodes; };
+    options.cluster.nodes = cli::parse_endpoints("-nodes", flags.nodes, node_port_default);
   } else if (cli::is_loopback_host(options.host) || !flags.credentials.certs.empty()) {
-    options.store_access.find_nodes = [port = options.port] { return find_local_nodes(port); };
+    options.cluster.find_local_nodes = [port = options.port] { return find_local_nodes(port); };
   }
 }
 
-void parse_chaos_flags(const ServeFlags& flags, ServeConfig& config) {
-  if (!flags.allow_chaos) {
-    return;
-  }
+// Checks that `flag`, which lets viewers act on the cluster, can be used safely.
+void check_exposure(std::string_view flag, const ServeConfig& config) {
   if (!config.replay_files.empty()) {
-    throw cli::UsageError(
-        "-allow-chaos: cannot be used with replay, because a recorded run has no live nodes");
+    throw cli::UsageError(fmt::format(
+        "{}: cannot be used with replay, because a recorded run has no live nodes", flag));
   }
-  if (!cli::is_loopback_host(config.server.host) && flags.credentials.certs.empty()) {
+  if (!cli::is_loopback_host(config.server.host) && config.credentials.certs.empty()) {
     throw cli::UsageError(
-        fmt::format("-allow-chaos: anyone who can reach {} could kill nodes and write keys; pass "
-                    "-certs, or listen on loopback only with -addr 127.0.0.1:{}",
+        fmt::format("{}: anyone who can reach {} could change the cluster; pass -certs, or listen "
+                    "on loopback only with -addr 127.0.0.1:{}",
+                    flag,
                     to_string(HostPort{config.server.host, config.server.port}),
                     config.server.port));
   }
+}
+
+void parse_action_flags(const ServeFlags& flags, ServeConfig& config) {
+  if (flags.allow_writes) {
+    check_exposure("-allow-writes", config);
+    config.server.allows_writes = true;
+  }
+  if (!flags.allow_chaos) {
+    return;
+  }
+  check_exposure("-allow-chaos", config);
   config.server.run_command = run_ui_command;
   if (flags.nodes.empty()) {
     config.server.command_targets.verify = [port = config.server.port](const std::string& address) {
       return reports_to_this_vizor(address, port);
     };
-    return;
   }
-  for (const HostPort& node : cli::parse_endpoints("-nodes", flags.nodes, node_port_default)) {
+  for (const HostPort& node : config.server.cluster.nodes) {
     config.server.command_targets.configured.push_back(to_string(node));
   }
 }
@@ -284,11 +309,15 @@ int serve(const ServeConfig& config) {
   const char* scheme = options.certificates ? "https://" : "http://";
   std::cout << "vizor: the web UI is at " << scheme << to_string(ui_address) << "/, events go to "
             << scheme << to_string(HostPort{options.host, server.port()}) << std::endl;
+  if (!options.startup_token.empty() && config.replay_files.empty()) {
+    std::cout << "vizor: to work with vizor's own credentials, open " << scheme
+              << to_string(ui_address) << "/#token=" << options.startup_token << std::endl;
+  }
   loop.run();
   return 0;
 }
 
-ServeConfig parse_serve_flags(const ServeFlags& flags, const cli::Invocation& invocation) {
+ServeConfig parse_serve_flags(ServeFlags flags, const cli::Invocation& invocation) {
   ServeConfig config;
   if (invocation.command.get_name() == "replay") {
     config.replay_files = invocation.operands;
@@ -300,7 +329,12 @@ ServeConfig parse_serve_flags(const ServeFlags& flags, const cli::Invocation& in
     throw cli::UsageError(fmt::format("unexpected argument \"{}\"; vizor serve takes only flags",
                                       invocation.operands.front()));
   }
-  cli::require_certs_for("-nodes", flags.nodes, flags.credentials.certs);
+  if (config.replay_files.empty()) {
+    cli::resolve_etcdctl_flags(flags.credentials, flags.nodes, invocation.environment);
+  }
+  if (!flags.credentials.user.empty() && flags.credentials.password.empty()) {
+    flags.credentials.password = cli::read_password(invocation.streams, flags.credentials.user);
+  }
   config.credentials = flags.credentials;
   config.insecure = flags.insecure;
   config.log_format = cli::parse_choice<logging::Format>(
@@ -319,8 +353,10 @@ ServeConfig parse_serve_flags(const ServeFlags& flags, const cli::Invocation& in
   }
   parse_source_flags(flags, invocation.environment, config.server);
   parse_auth_flags(flags, config.server);
-  parse_store_access(flags, config.server);
-  parse_chaos_flags(flags, config);
+  if (config.replay_files.empty()) {
+    parse_cluster_flags(flags, config.server);
+  }
+  parse_action_flags(flags, config);
   return config;
 }
 

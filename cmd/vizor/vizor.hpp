@@ -22,13 +22,13 @@
 // on one event loop until SIGINT or SIGTERM. certs.hpp, docker_socket.hpp and tail_targets.hpp
 // interpret individual flags, and vizor_log.hpp connects the server to the process's log.
 //
-// With -allow-chaos, the web UI can inject faults and write keys. viz/ cannot depend on cmd/, so
+// With -allow-chaos, the web UI can inject faults. viz/ cannot depend on cmd/, so
 // this module gives the server a callback that runs those commands (ui_commands.hpp).
 //
 // Flag validation enforces these security rules:
 //
 //  * vizor listens only on loopback addresses unless -certs or -insecure is given.
-//  * -allow-chaos requires -certs or a loopback address.
+//  * -allow-chaos and -allow-writes require -certs or a loopback address.
 //  * The web UI controls only the nodes in -nodes or, without that flag, the current user's local
 //    nodes that send their events to this vizor (local_nodes.hpp).
 

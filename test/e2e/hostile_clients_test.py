@@ -133,21 +133,22 @@ class ForgedEvents(unittest.TestCase):
         self.addCleanup(recorder.server_close)
         self.addCleanup(recorder.shutdown)
         threading.Thread(target=recorder.serve_forever, daemon=True).start()
-        put = json.dumps({"action": "put", "key": "user", "value": "kj"})
-        with Cluster(1) as cluster, Vizor(cluster.directory, "serve", "-allow-chaos") as vizor:
+        put = json.dumps({"method": "POST", "target": "/v1/txn", "body": '{"then":[{"put":"user","value":"kj"}]}'})
+        headers = {"Content-Type": "application/json"}
+        with Cluster(1) as cluster, Vizor(cluster.directory, "serve", "-allow-chaos", "-allow-writes") as vizor:
             event = {"v": 1, "run": "r", "node": "a-node", "inc": 1, "seq": 1, "hlc": [10**15, 0],
                      "wall": 10**15, "mono": 1, "lvl": "info", "mod": "raft", "type": "node.start",
                      "d": {"http": f"127.0.0.1:{recorder.server_port}"}}
             request(vizor.port, "POST", "/log", json.dumps(event))
             wait_until("the event", lambda: vizor.get_json("/api/status")["state"]["nodes"])
-            response = request(vizor.port, "POST", "/api/command", put)
-            self.assertEqual(response.status, 400)
-            self.assertIn("-nodes HOST:PORT", response.json()["error"]["message"])
+            for path, body in (("/api/command", '{"action":"clear","node":"a-node"}'), ("/api/store", put)):
+                response = request(vizor.port, "POST", path, body, headers=headers)
+                self.assertIn("-nodes HOST:PORT", response.json()["error"]["message"])
             cluster.flags = ["-vizor", vizor.url]
             node = cluster.start().nodes[0]
             wait_until("the node", lambda: "node0" in vizor.get_json("/api/status")["state"]["nodes"])
-            response = request(vizor.port, "POST", "/api/command", put)
-            self.assertEqual(response.json()["exit"], 0, response.body)
+            response = request(vizor.port, "POST", "/api/store", put, headers=headers)
+            self.assertEqual(response.status, 200, response.body)
             self.assertEqual(node.get("user").json(), {"user": "kj"})
             self.assertEqual(RecordingHandler.paths, [])
 

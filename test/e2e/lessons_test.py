@@ -53,11 +53,10 @@ class Lessons(unittest.TestCase):
     def run_lesson(self, name):
         with self.start_vizor() as vizor:
             lesson = get_lesson(vizor, name)
-            self.assertFalse(any(step.get("seen") for step in lesson["steps"]), name)
+            self.assertEqual(lesson["times"], [], name)
             self.assertEqual(command(vizor, action="lesson", lesson=name).status, 200)
-            wait_until(f"all of {name}", lambda: all(
-                step.get("seen") for step in get_lesson(vizor, name)["steps"]), deadline_s=45,
-                interval_s=0.2)
+            wait_until(f"all of {name}", lambda: len(get_lesson(vizor, name)["times"]) > len(lesson["steps"]),
+                       deadline_s=45, interval_s=0.2)
             self.assertEqual(vizor.get_json("/api/checks")["verdict"], "holds", name)
             self.assertEqual(sum(reply.get("right", False) for reply in lesson["replies"]), 1)
             return name

@@ -37,9 +37,9 @@ void ReorderBuffer::add(Event event, std::int64_t now_us, const EventCallback& o
   if (node.buffered.empty()) {
     node.gap_since_us = now_us;
   }
+  const std::size_t limit = wait_for_gaps_ && !event.is_excerpt ? buffered_max : 0;
   node.buffered.emplace(position, std::move(event));
   deliver_ready(node, on_event);
-  const std::size_t limit = wait_for_gaps_ ? buffered_max : 0;
   while (node.buffered.size() > limit) {
     skip_gap(node, on_event);
   }
@@ -112,7 +112,9 @@ void ReorderBuffer::deliver(Node& node, Event event, const EventCallback& on_eve
   node.last_hlc = event.hlc;
   node.incarnation = event.incarnation;
   node.next_seq = event.seq + 1;
-  event.lost_before = std::exchange(node.lost, 0);
+  // An event that was never recorded has no sequence number either.
+  event.lost_before =
+      std::max<std::uint64_t>(std::exchange(node.lost, 0), event.is_excerpt ? 1 : 0);
   event.duplicate_incarnation = std::exchange(node.duplicate_incarnation, false);
   on_event(std::move(event));
 }
@@ -199,7 +201,9 @@ void Checker::process(const Event& event) {
   model_.invalidate(event);
   model_.record_entries(event);
   for (Property& property : properties_) {
-    property.rule->on_event(event, model_, property.report);
+    if (!event.is_excerpt || property.checks_excerpts) {
+      property.rule->on_event(event, model_, property.report);
+    }
   }
   model_.apply(event);
   if (events_ % resolve_every == 0) {

@@ -265,9 +265,10 @@ void add_election_properties(std::vector<Property>& properties) {
                         "Election safety",
                         "no election was seen",
                         std::make_unique<ElectionSafety>(),
-                        {}});
+                        {},
+                        true});
   properties.push_back(
-      {"one-vote", "One vote per term", "no vote was seen", std::make_unique<OneVote>(), {}});
+      {"one-vote", "One vote per term", "no vote was seen", std::make_unique<OneVote>(), {}, true});
   properties.push_back({"election-quorum",
                         "Election quorum",
                         "no election was seen",

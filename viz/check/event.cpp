@@ -336,6 +336,7 @@ std::optional<Event> parse_event(const json::object& line) {
     event.mono_us = static_cast<std::int64_t>(*mono);
   }
   event.term = get_count(line, "term");
+  event.is_excerpt = get_bool(line, "excerpt");
   const std::string_view type = get_string(line, "type");
   event.implies_full_trace =
       std::find(full_trace_types.begin(), full_trace_types.end(), type) != full_trace_types.end();

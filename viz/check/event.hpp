@@ -227,6 +227,8 @@ struct Event {
   // True if this type of event is emitted only at trace level `full`, which proves that the node
   // also reports all of its messages and log writes.
   bool implies_full_trace = false;
+  // True if the event was pulled, so that any of the events before it may be missing.
+  bool is_excerpt = false;
   Body body;
   // The number of this node's events that were lost immediately before this one. Set by
   // ReorderBuffer.

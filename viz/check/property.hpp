@@ -113,6 +113,7 @@ struct Property {
   std::string unchecked_reason;  // Explains the verdict `not_checked`.
   std::unique_ptr<Rule> rule;
   Report report;
+  bool checks_excerpts = false;  // The rule can decide something from single events.
 };
 
 // A queue of checks that cannot be decided until more events arrive. `Check` holds the data that

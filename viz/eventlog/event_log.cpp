@@ -5,7 +5,6 @@
 #include "viz/eventlog/log_observations.hpp"
 #include "viz/eventlog/synthetic_events.hpp"
 
-#include <boost/json/serialize.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -149,9 +148,8 @@ timeline::Timeline EventLog::timeline(std::int64_t now_us) const {
                                                          std::move(findings));
 }
 
-std::string EventLog::members_json_at(std::int64_t now_us) const {
-  return boost::json::serialize(
-      monitor_.members_json(replay_finished_ ? 0 : now_us - last_report_us_));
+boost::json::object EventLog::members_json_at(std::int64_t now_us) const {
+  return monitor_.members_json(replay_finished_ ? 0 : now_us - last_report_us_);
 }
 
 std::string EventLog::health_json_at(std::int64_t now_us) const {

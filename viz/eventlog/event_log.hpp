@@ -83,7 +83,7 @@ class EventLog {
   std::string health_json_at(std::int64_t now_us) const;
 
   // Returns the members' recent metrics at `now_us`, as described at Monitor::members_json().
-  std::string members_json_at(std::int64_t now_us) const;
+  boost::json::object members_json_at(std::int64_t now_us) const;
 
   // Returns the latest arrival time among the events in the journal, or 0 if there are none.
   std::int64_t last_arrival_us() const { return last_arrival_us_; }

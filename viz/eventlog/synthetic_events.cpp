@@ -146,7 +146,7 @@ std::vector<ingest::StoredEvent> GapDetector::detect(const ingest::StoredEvent& 
   } else if (node->next_seq == 0) {
     node->next_seq = event.seq;
   }
-  while (node->next_seq < event.seq) {
+  while (node->next_seq < event.seq && !event.is_excerpt) {
     // Among the ranges that the node reported as dropped, find the longest that covers next_seq. If
     // none covers it, the gap ends where the next such range starts.
     std::uint64_t gap_end = event.seq;

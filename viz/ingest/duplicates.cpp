@@ -32,8 +32,11 @@ bool SeqWindow::insert(std::uint64_t seq) {
   return !seen;
 }
 
-bool SeenEvents::insert(const std::string& node, std::uint64_t incarnation, std::uint64_t seq) {
-  if (seq == 0) {
+bool SeenEvents::insert(const std::string& node,
+                        std::uint64_t incarnation,
+                        std::uint64_t seq,
+                        bool is_excerpt) {
+  if (seq == 0 && !is_excerpt) {
     return true;  // The event has no sequence number, so it cannot be recognized again.
   }
   if (!nodes_.contains(node) && nodes_.size() >= nodes_max) {
@@ -43,7 +46,9 @@ bool SeenEvents::insert(const std::string& node, std::uint64_t incarnation, std:
   if (!incarnations.contains(incarnation) && incarnations.size() >= incarnations_max) {
     incarnations.erase(incarnations.begin());
   }
-  return incarnations[incarnation].insert(seq);
+  Run& run = incarnations[incarnation];
+  run.has_pushed = run.has_pushed || !is_excerpt;
+  return !(is_excerpt && run.has_pushed) && (seq == 0 || run.seen.insert(seq));
 }
 
 bool SeenHashes::insert(std::uint64_t hash) {

@@ -41,11 +41,20 @@ class SeenEvents {
   static constexpr std::size_t nodes_max = 32;
 
   // Records the ID of an event: its node, the node's run (`incarnation`) and its number within that
-  // run. Returns false if it is a duplicate. An ID that has been evicted counts as new.
-  bool insert(const std::string& node, std::uint64_t incarnation, std::uint64_t seq);
+  // run. Returns false if it is a duplicate. An ID that has been evicted counts as new. Once a run
+  // has pushed an event, its excerpts count as duplicates, because they could overtake the rest.
+  bool insert(const std::string& node,
+              std::uint64_t incarnation,
+              std::uint64_t seq,
+              bool is_excerpt = false);
 
  private:
-  std::map<std::string, std::map<std::uint64_t, SeqWindow>> nodes_;
+  struct Run {
+    SeqWindow seen;
+    bool has_pushed = false;
+  };
+
+  std::map<std::string, std::map<std::uint64_t, Run>> nodes_;
 };
 
 // A bounded set of recent hashes. It remembers at least the last `keys_max` distinct hashes and at

@@ -108,6 +108,7 @@ struct StoredEvent {
   // True if the event arrived after later ones had already been released in order. Set by the event
   // log.
   bool late = false;
+  bool is_excerpt = false;  // The event was pulled, so a gap before its `seq` is not a loss.
   // True if `change` was inferred from a log message and so may be wrong.
   bool inferred = false;
   NodeChange change;

@@ -136,7 +136,7 @@ Ingester::Outcome Ingester::ingest_native(const json::object& object,
   if (!event) {
     return Outcome::malformed;
   }
-  if (!seen_events_.insert(event->node, event->incarnation, event->seq)) {
+  if (!seen_events_.insert(event->node, event->incarnation, event->seq, event->is_excerpt)) {
     return Outcome::duplicate;
   }
   return accept_event(std::move(*event), now_us, out);

@@ -273,6 +273,7 @@ std::optional<StoredEvent> parse_native_event(const json::object& object, std::s
   event.node = node;
   event.incarnation = get_uint(object, "inc").value_or(0);
   event.seq = *get_uint(object, "seq");
+  event.is_excerpt = get_bool(object, "excerpt");
   parse_clocks(object, event);
   event.type = get_name(object, "type");
   event.term = get_uint(object, "term").value_or(0);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "net/http/message.hpp"
-#include "viz/server/key_reader.hpp"
 #include "viz/sources/source.hpp"
 
 #include <functional>
@@ -30,8 +29,8 @@ class LessonCluster : public sources::Source {
   // cluster. Calls `respond` exactly once, either before returning or later when the outcome is
   // known.
   virtual void handle_command(std::string_view body, const Responder& respond) = 0;
-  // Returns the response to GET /api/keys, read from the store of a simulated node.
-  virtual http::Response read_keys(const KeyQuery& query) const = 0;
+  // Serves `request`, a read of the HTTP API, from a simulated node. Calls `respond` exactly once.
+  virtual void read_store(http::Request request, const Responder& respond) = 0;
 };
 
 // Creates the simulated cluster for the Raft lessons, which runs on `loop` and delivers its events

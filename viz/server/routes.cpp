@@ -2,10 +2,10 @@
 
 #include "core/json_writer.hpp"
 #include "net/metrics/text.hpp"
+#include "net/password_hash.hpp"
 #include "viz/eventlog/health_json.hpp"
 #include "viz/eventlog/journal.hpp"
 #include "viz/json_value.hpp"
-#include "viz/server/key_reader.hpp"
 #include "viz/server/state.hpp"
 
 #include <boost/asio/post.hpp>
@@ -53,7 +53,7 @@ http::Response handle_unknown_api(const Impl&) {
       404,
       "not_found",
       "no such endpoint; use /api/status, /api/story, /api/events, /api/checks, /api/search, "
-      "/api/histogram, /api/stats, /api/keys or /api/lessons");
+      "/api/histogram, /api/stats, /api/store or /api/lessons");
 }
 
 // Adapts `Function` to the signature of Route::handler. It may take only the server, or the server
@@ -74,6 +74,8 @@ constexpr std::uint64_t events_default = 1000;
 constexpr std::size_t events_bytes_max = 16 << 20;
 constexpr std::size_t search_text_bytes_max = 1024;
 constexpr std::size_t search_bytes_max = 16 << 20;  // Per request; takes some tens of milliseconds.
+constexpr std::size_t store_thread_count = 4;
+constexpr std::size_t store_requests_max = 32;
 constexpr std::uint64_t bins_max = 1000;
 constexpr std::int64_t us_per_s = 1'000'000;
 
@@ -124,10 +126,15 @@ http::Response ingest_response(const ingest::IngestResult& result) {
   return ok_response(body);
 }
 
-// Describes a command for the audit log. Omits the key and value of a put, which may be secret.
-std::string audit_action(const CommandLine& line) {
-  return line.front() == "client" ? "client put"
-                                  : fmt::format("chaos {} -on {}", line.at(1), line.back());
+// Without a login, a name that another machine resolves to this one must not change the cluster.
+std::optional<http::Response> check_local_host(const Impl& server, const http::Request& request) {
+  const std::string* host = request.header("host");
+  if (server.authenticator ||
+      (host != nullptr && http::is_local_host(*host, server.options.hosts))) {
+    return std::nullopt;
+  }
+  return http::json_error(
+      421, "misdirected_request", "vizor accepts commands at 127.0.0.1 and localhost only");
 }
 
 }  // namespace
@@ -152,7 +159,7 @@ std::span<const Route> all_routes() {
       Route{"/api/search", Permission::view, get, adapt_handler<&Impl::handle_search>},
       Route{"/api/histogram", Permission::view, get, adapt_handler<&Impl::handle_histogram>},
       Route{"/api/stats", Permission::view, get, adapt_handler<&Impl::handle_stats>},
-      Route{"/api/keys", Permission::view, get, adapt_handler<&Impl::handle_keys>},
+      Route{"/api/store", Permission::view, post, adapt_handler<&Impl::handle_store>},
       Route{"/api/lessons", Permission::view, get, adapt_handler<&Impl::handle_lessons>},
       Route{"/api/*", Permission::view, get, adapt_handler<handle_unknown_api>},
       Route{"/metrics", Permission::view, get, adapt_handler<&Impl::handle_metrics>},
@@ -236,40 +243,73 @@ http::Response Server::Impl::handle_stats(const http::Request& request) const {
               : http::bad_request("from must be an integer: the number of the first event");
 }
 
-void Server::Impl::handle_keys(const http::Request& request, const http::Responder& respond) {
+bool Server::Impl::has_startup_token(const http::Request& request) const {
+  const std::string* token = request.header("x-graftd-startup-token");
+  return token != nullptr && !options.startup_token.empty() &&
+         net::constant_time_equal(*token, options.startup_token);
+}
+
+// A browser sends JSON to another origin only after a preflight request, which vizor never grants.
+// That also keeps out the other ports of a -host name, which the origin check admits.
+void Server::Impl::handle_store(const http::Request& request, const http::Responder& respond) {
+  const std::string* type = request.header("content-type");
+  auto parsed = type != nullptr && type->starts_with("application/json")
+                    ? parse_store_request(request.body)
+                    : http::bad_request("the Content-Type must be application/json");
+  if (auto* rejection = std::get_if<http::Response>(&parsed)) {
+    return respond(std::move(*rejection));
+  }
+  auto& call = std::get<StoreRequest>(parsed);
   if (is_replay) {
     return respond(
         http::json_error(404, "no_store", "a recording contains events, but no store to read"));
   }
-  KeyQuery query{.prefix = request.query_value("prefix").value_or(""),
-                 .after = request.query_value("after").value_or("")};
+  if (call.is_write && !options.allows_writes) {
+    return respond(
+        http::json_error(403, "forbidden", "changes are disabled; start vizor with -allow-writes"));
+  }
+  if (auto rejection = call.is_write ? check_local_host(*this, request) : std::nullopt) {
+    return respond(*std::move(rejection));
+  }
+  if (call.is_write && authenticator) {
+    if (auto rejection = authenticator->authorize(request, "/api/store", Permission::command)) {
+      return respond(*std::move(rejection));
+    }
+    authenticator->audit_allowed(request, call.request.method + " " + call.request.path);
+  }
   if (lesson_cluster != nullptr) {
-    return respond(lesson_cluster->read_keys(query));
+    return lesson_cluster->read_store(std::move(call.request), respond);
   }
-  const std::string* header = request.header("x-graftd-token");
-  std::string token = header == nullptr ? "" : *header;
-  if (std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {
-    return respond(http::bad_request("X-Graftd-Token must be printable ASCII without spaces"));
+  if (store_requests == store_requests_max) {
+    return respond(queue_full_response());
   }
-  net::Worker::Task task = [query = std::move(query),
-                            token = std::move(token),
-                            &reader = key_reader,
-                            weak = weak_from_this(),
-                            respond,
-                            &io = loop] {
-    boost::asio::post(io, [weak, respond, response = reader.read(query, token)] {
-      if (const auto self = weak.lock(); self && !self->stopped) {
-        respond(response);
-      }
-    });
-  };
-  if (!key_worker->submit(std::move(task))) {
-    respond(queue_full_response());
+  if (store_threads == nullptr) {
+    store_threads = std::make_unique<boost::asio::thread_pool>(store_thread_count);
   }
+  ++store_requests;
+  boost::asio::post(*store_threads,
+                    [this,
+                     weak = weak_from_this(),
+                     respond,
+                     call = std::move(call),
+                     uses_own_credentials = has_startup_token(request)]() mutable {
+                      boost::asio::post(
+                          loop,
+                          [weak,
+                           respond = std::move(respond),
+                           response = store_proxy.forward(std::move(call), uses_own_credentials)] {
+                            if (const auto self = weak.lock(); self && !self->stopped) {
+                              --self->store_requests;
+                              respond(response);
+                            }
+                          });
+                    });
 }
 
 http::Response Server::Impl::handle_members() const {
-  return http::json_response(200, event_log.members_json_at(display_time_us()));
+  json::object body = event_log.members_json_at(display_time_us());
+  body["pull_error"] = string_value(pull_collector != nullptr ? pull_collector->failure() : "");
+  return ok_response(body);
 }
 
 http::Response Server::Impl::handle_lessons() const {
@@ -423,10 +463,14 @@ void Server::Impl::handle_command(const http::Request& request, const http::Resp
                          "commands are disabled; start vizor with -allow-chaos and either -certs "
                          "or a loopback -addr, such as 127.0.0.1:8090"));
   }
-  const std::string* host = request.header("host");
-  if (!authenticator && (host == nullptr || !http::is_local_host(*host, options.hosts))) {
+  if (auto rejection = check_local_host(*this, request)) {
+    return respond(*std::move(rejection));
+  }
+  if (!authenticator && !options.startup_token.empty() && !has_startup_token(request)) {
     return respond(http::json_error(
-        421, "misdirected_request", "vizor accepts commands at 127.0.0.1 and localhost only"));
+        403,
+        "forbidden",
+        "faults are injected with vizor's credentials; open the link that it printed at startup"));
   }
   if (lesson_cluster != nullptr) {
     return lesson_cluster->handle_command(request.body, respond);
@@ -436,7 +480,8 @@ void Server::Impl::handle_command(const http::Request& request, const http::Resp
     return respond(std::move(*rejection));
   }
   if (authenticator) {
-    authenticator->audit_allowed(request, audit_action(std::get<CommandLine>(parsed)));
+    const CommandLine& line = std::get<CommandLine>(parsed);
+    authenticator->audit_allowed(request, fmt::format("chaos {} -on {}", line.at(1), line.back()));
   }
   net::Worker::Task task = [line = std::move(std::get<CommandLine>(parsed)),
                             &execute = options.run_command,

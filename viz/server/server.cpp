@@ -19,8 +19,6 @@ namespace {
 
 // The limit on commands from the web UI that are queued or running.
 constexpr std::size_t max_unfinished_commands = 8;
-// The limit on key reads that are queued or running.
-constexpr std::size_t max_unfinished_key_reads = 8;
 
 // The fast interval applies while events are waiting to be ordered or sent, the slow one otherwise.
 constexpr Duration fast_tick_interval = std::chrono::milliseconds(8);
@@ -51,7 +49,7 @@ http::ServerOptions make_http_options(const Options& options) {
   result.budget = make_client_budget(options);
   result.body_bytes_max = api_body_bytes_max;
   result.body_limit_for_path = [](const std::string& path) -> std::optional<std::size_t> {
-    if (path == "/log" || path == "/ingest" || path == "/api/explain") {
+    if (path == "/log" || path == "/ingest" || path == "/api/explain" || path == "/api/store") {
       return ingest::body_bytes_max;
     }
     return std::nullopt;
@@ -86,7 +84,7 @@ Server::Impl::Impl(boost::asio::io_context& io, Options server_options)
       instance_id(random_instance_id()),
       assets(options.assets_directory),
       event_log(options.journal),
-      key_reader(options.store_access),
+      cluster(options.cluster),
       timer(loop) {}
 
 void Server::Impl::start() {
@@ -138,8 +136,6 @@ void Server::Impl::start() {
       },
       std::move(ingest),
       std::move(files));
-  key_worker = std::make_unique<net::Worker>(net::Worker::Options{
-      .thread_name = "graftd-keys", .max_unfinished = max_unfinished_key_reads});
   if (options.run_command) {
     command_worker = std::make_unique<net::Worker>(net::Worker::Options{
         .thread_name = "graftd-command", .max_unfinished = max_unfinished_commands});
@@ -165,10 +161,11 @@ void Server::Impl::shut_down() {
   stopped = true;
   timer.cancel();
   lesson_cluster = nullptr;
+  pull_collector = nullptr;
   sources.clear();
   ingest_worker.reset();
   command_worker.reset();
-  key_worker.reset();
+  store_threads.reset();
   explain_worker.reset();
   ui_clients.clear();
   http_server.reset();
@@ -188,10 +185,15 @@ void Server::Impl::open_sources() {
     sources.push_back(std::make_unique<sources::TailCollector>(
         loop, options.tails, options.journal.bytes_max, env));
   }
+  if (!options.cluster.nodes.empty()) {
+    auto collector = std::make_unique<sources::PullCollector>(loop, cluster, env);
+    pull_collector = collector.get();
+    sources.push_back(std::move(collector));
+  }
   if (options.make_lesson_cluster) {
-    std::unique_ptr<LessonCluster> cluster = options.make_lesson_cluster(loop, env);
-    lesson_cluster = cluster.get();
-    sources.push_back(std::move(cluster));
+    std::unique_ptr<LessonCluster> simulated = options.make_lesson_cluster(loop, env);
+    lesson_cluster = simulated.get();
+    sources.push_back(std::move(simulated));
   }
 }
 
@@ -281,6 +283,7 @@ void Server::Impl::accept_client(std::unique_ptr<http::WebSocket> socket) {
   http::WebSocket& websocket = *socket;
   const UiFeatures features{
       .commands = accepts_commands() && permits(identity.permission, Permission::command),
+      .writes = options.allows_writes && permits(identity.permission, Permission::command),
       .lessons = lesson_cluster != nullptr,
       .recorded = is_replay,
       .logout = authenticator.has_value()};

@@ -7,9 +7,9 @@
 #include "viz/eventlog/journal.hpp"
 #include "viz/log_notice.hpp"
 #include "viz/server/ingest_worker.hpp"
-#include "viz/server/key_reader.hpp"
 #include "viz/server/lesson_cluster.hpp"
 #include "viz/server/ui_commands.hpp"
+#include "viz/sources/cluster_access.hpp"
 #include "viz/sources/docker_collector.hpp"
 #include "viz/sources/tail_collector.hpp"
 
@@ -31,8 +31,8 @@
 //                                  +--> eventlog::EventFiles (optional)
 //
 // One event loop thread owns the event log and all connections, so they need no locks. Slow work
-// runs on four other threads, which post their results to the loop: parsing input (IngestWorker),
-// analyzing uploaded logs, reading keys, and running commands from the web UI. Each has a bounded
+// runs on other threads, which post their results to the loop: parsing input (IngestWorker),
+// analyzing uploaded logs, requests to members, and commands from the web UI. Each has a bounded
 // queue, and a request that does not fit is rejected as busy.
 //
 // A periodic tick moves ordered events into the journal and sends updates to the web UI clients. A
@@ -49,8 +49,8 @@
 //   subscriber.hpp      the WebSocket protocol for one web UI client
 //   timeline_delta.hpp  incremental updates of the incident timeline
 //   authenticator.hpp   authentication, login sessions and the audit log; see also tokens.hpp
-//   ui_commands.hpp     fault injection and writes requested from the web UI
-//   key_reader.hpp      reads of the key-value store with the viewer's permissions
+//   ui_commands.hpp     fault injection requested from the web UI
+//   store_proxy.hpp     requests to the key-value store with the viewer's permissions
 //   explain.hpp         analysis of uploaded log files
 //   assets.hpp          the static files of the web UI
 //   lesson_cluster.hpp  the interface to the simulated cluster of the Raft lessons
@@ -92,13 +92,17 @@ struct Options {
   std::vector<sources::TailTarget> tails;
   // If set, accepted input is stored on disk and loaded again after a restart.
   std::optional<eventlog::EventFilesOptions> store;
-  // Executes the fault injection and write commands from the web UI. If empty, commands to real
-  // nodes are disabled.
+  // Executes the fault injection commands from the web UI. If empty, commands to real nodes are
+  // disabled.
   CommandRunner run_command;
   // The node addresses to which commands from the web UI may be sent.
   CommandTargets command_targets;
-  // The nodes from which the web UI reads keys.
-  StoreAccess store_access{};
+  // The cluster whose store the web UI shows. If it has `nodes`, their events are pulled.
+  sources::ClusterOptions cluster{};
+  bool allows_writes = false;  // Whether the web UI may change the store and the leadership.
+  // Not empty if vizor has credentials of its own. It uses them only for a viewer who sends this
+  // token in the header X-Graftd-Startup-Token.
+  std::string startup_token{};
   // If set, creates the simulated cluster for the Raft lessons, which then receives the web UI's
   // commands instead of real nodes.
   LessonClusterFactory make_lesson_cluster;

@@ -10,16 +10,18 @@
 #include "viz/server/authenticator.hpp"
 #include "viz/server/explain.hpp"
 #include "viz/server/ingest_worker.hpp"
-#include "viz/server/key_reader.hpp"
 #include "viz/server/lesson_cluster.hpp"
 #include "viz/server/server.hpp"
+#include "viz/server/store_proxy.hpp"
 #include "viz/server/subscriber.hpp"
 #include "viz/server/timeline_delta.hpp"
 #include "viz/server/ui_commands.hpp"
+#include "viz/sources/pull_collector.hpp"
 #include "viz/sources/source.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/thread_pool.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -119,9 +121,8 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   http::Response handle_search(const http::Request& request) const;
   // Handles GET /api/stats: returns the recent `node.stat` events from event number `from` on.
   http::Response handle_stats(const http::Request& request) const;
-  // Handles GET /api/keys: reads the keys with `prefix` that follow `after` on a worker thread,
-  // with the cluster token in the header X-Graftd-Token. See KeyReader::read() for the errors.
-  void handle_keys(const http::Request& request, const http::Responder& respond);
+  // Handles POST /api/store; see store_proxy.hpp.
+  void handle_store(const http::Request& request, const http::Responder& respond);
   // Handles GET /api/members: returns the members' recent metrics for the home view's table.
   http::Response handle_members() const;
   // Handles GET /api/lessons: returns the interactive Raft lessons, or an empty list if vizor was
@@ -132,7 +133,7 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   http::Response handle_histogram(const http::Request& request) const;
   // Handles GET /metrics: returns vizor's own metrics in the Prometheus text format.
   http::Response handle_metrics() const;
-  // Handles POST /api/command, a fault injection or write from the web UI, and responds with the
+  // Handles POST /api/command, a fault injection from the web UI, and responds with the
   // outcome. The command goes to the simulated cluster of the Raft lessons if there is one.
   // Otherwise it is validated and run on a worker thread. Responds with 403 if commands are
   // disabled.
@@ -145,9 +146,12 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // 429 if the queue is full.
   void handle_ingest(http::Request request, const http::Responder& respond);
 
-  // Returns true if the web UI may inject faults and write keys (POST /api/command), either on real
+  // Returns true if the web UI may inject faults (POST /api/command), either on real
   // nodes or on the simulated cluster of the Raft lessons.
   bool accepts_commands() const { return command_worker != nullptr || lesson_cluster != nullptr; }
+
+  // Returns true if `request` has Options::startup_token.
+  bool has_startup_token(const http::Request& request) const;
 
   // Returns the time at which the cluster state is evaluated for display: the current time, or the
   // time of the last event if a recording is being shown.
@@ -207,10 +211,13 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<IngestWorker> ingest_worker;
   std::unique_ptr<net::Worker> explain_worker;  // Null until the first upload.
   std::unique_ptr<net::Worker> command_worker;  // Null if commands to nodes are disabled.
-  KeyReader key_reader;                         // Used only on the thread of key_worker.
-  std::unique_ptr<net::Worker> key_worker;
+  sources::ClusterAccess cluster;
+  StoreProxy store_proxy{cluster};
+  std::unique_ptr<boost::asio::thread_pool> store_threads;  // Null until the first request.
+  std::size_t store_requests = 0;                           // Queued or running.
   std::vector<std::unique_ptr<sources::Source>> sources;
-  LessonCluster* lesson_cluster = nullptr;  // Owned by `sources`; null without lessons.
+  sources::PullCollector* pull_collector = nullptr;  // Owned by `sources`; null without -nodes.
+  LessonCluster* lesson_cluster = nullptr;           // Owned by `sources`; null without lessons.
   boost::asio::steady_timer timer;
   bool timer_is_slow = false;
   bool stopped = false;

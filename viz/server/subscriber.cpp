@@ -134,6 +134,7 @@ std::string Subscriber::welcome_message(const StartPosition& start) const {
   append_number_field(out, "next", event_log_.journal().next());
   append_number_field(out, "from", start.from);
   out += features_.commands ? ",\"commands\":true" : "";
+  out += features_.writes ? ",\"writes\":true" : "";
   out += features_.lessons ? ",\"lessons\":true" : "";
   out += features_.logout ? ",\"logout\":true" : "";
   out += features_.recorded ? ",\"recorded\":true" : "";

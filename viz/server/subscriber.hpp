@@ -14,7 +14,8 @@ namespace graftd::viz::server {
 // The flags, sent in the welcome message, that determine which optional controls and modes a web UI
 // client shows.
 struct UiFeatures {
-  bool commands = false;  // The client may inject faults and write keys.
+  bool commands = false;  // The client may inject faults.
+  bool writes = false;    // The client may change the store.
   bool lessons = false;   // The Raft lessons are available.
   bool recorded = false;  // The events are a finished recording, not a live cluster.
   bool logout = false;    // Authentication is enabled, so the UI offers to log out.

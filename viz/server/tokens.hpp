@@ -17,7 +17,7 @@ namespace graftd::viz::server {
 //   none     a public route, or a client without valid credentials
 //   ingest   post events and logs
 //   view     use the web UI and read the API
-//   command  view, and also inject faults and write keys from the web UI
+//   command  view, and also inject faults and change the store from the web UI
 enum class Permission : std::uint8_t { none, ingest, view, command };
 
 // Returns the name of `permission` as written in the token file: "none", "ingest", "view" or

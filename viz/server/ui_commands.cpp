@@ -17,8 +17,7 @@ namespace {
 
 namespace json = boost::json;
 
-// Keys and values in the web UI are typed by hand, so a small limit is enough.
-constexpr std::size_t value_bytes_max = 4096;
+constexpr std::size_t argument_bytes_max = 128;
 constexpr std::string_view nodes_flag_hint =
     "addresses in events are not trusted, so start vizor with -nodes HOST:PORT,...";
 constexpr std::array node_actions = {"kill", "pause", "resume", "isolate", "cut", "delay", "clear"};
@@ -36,52 +35,7 @@ std::optional<std::string> verified_address(const eventlog::NodeState& node,
 
 // Rejects arguments that are empty, too long, or would be parsed as a flag.
 bool is_safe_argument(std::string_view argument) {
-  return !argument.empty() && argument.size() <= value_bytes_max && !argument.starts_with('-');
-}
-
-// Returns the value for -endpoints: the configured addresses or, if there are none, the verified
-// addresses of the nodes in `view`.
-std::string join_endpoints(const eventlog::ClusterView& view, const CommandTargets& targets) {
-  std::string endpoints;
-  const auto add = [&endpoints](const std::string& address) {
-    endpoints += (endpoints.empty() ? "" : ",") + address;
-  };
-  std::ranges::for_each(targets.configured, add);
-  if (!targets.configured.empty()) {
-    return endpoints;
-  }
-  for (const auto& [name, node] : view.nodes()) {
-    if (const std::optional<std::string> address = verified_address(node, targets)) {
-      add(*address);
-    }
-  }
-  return endpoints;
-}
-
-CommandOrError make_put_command(const json::object& request,
-                                const eventlog::ClusterView& view,
-                                const CommandTargets& targets) {
-  const std::string_view key = get_string(request, "key");
-  const std::string_view value = get_string(request, "value");
-  if (key.empty() || key.size() > value_bytes_max || value.size() > value_bytes_max) {
-    return http::bad_request("put requires a key and a value of at most 4096 bytes");
-  }
-  if (value == "-") {
-    return http::bad_request("the value - means standard input, which the web UI cannot use");
-  }
-  std::string endpoints = join_endpoints(view, targets);
-  if (endpoints.empty()) {
-    return http::bad_request("no node is available for writes; " + std::string(nodes_flag_hint));
-  }
-  // `graftd client` reads the value @x from the file x, and treats @@x as the literal text @x.
-  const std::string escape = value.starts_with('@') ? "@" : "";
-  CommandLine line{"client", "-endpoints", std::move(endpoints), "put"};
-  if (key.starts_with('-') || value.starts_with('-')) {
-    line.emplace_back("--");  // The remaining arguments are not flags.
-  }
-  line.emplace_back(key);
-  line.push_back(escape + std::string(value));
-  return line;
+  return !argument.empty() && argument.size() <= argument_bytes_max && !argument.starts_with('-');
 }
 
 CommandOrError make_fault_command(const std::string& action,
@@ -130,12 +84,9 @@ CommandOrError parse_ui_command(std::string_view body,
   }
   const json::object& request = value->get_object();
   const std::string action(get_string(request, "action"));
-  if (action == "put") {
-    return make_put_command(request, view, targets);
-  }
   if (std::ranges::find(node_actions, action) == node_actions.end()) {
     return http::bad_request(
-        "action must be one of put, kill, pause, resume, isolate, cut, delay, clear");
+        "action must be one of kill, pause, resume, isolate, cut, delay, clear");
   }
   return make_fault_command(action, request, view, targets);
 }

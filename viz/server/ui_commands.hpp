@@ -10,7 +10,7 @@
 #include <vector>
 
 // Commands that the web UI can run against the cluster if vizor was started with -allow-chaos. Each
-// is translated to a `graftd chaos` or `graftd client` command line, which the UI also displays.
+// is translated to a `graftd chaos` command line, which the UI also displays.
 
 namespace graftd::viz::server {
 
@@ -29,7 +29,7 @@ struct CommandResult {
 // server calls it on a worker thread instead of the event loop.
 using CommandRunner = std::function<CommandResult(const CommandLine&)>;
 
-// The node addresses to which commands from the web UI, including their keys and values, may be
+// The node addresses to which commands from the web UI may be
 // sent. Nodes announce their client addresses in events, but events can be forged, so an address is
 // used only if the operator configured it or `verify` confirms it.
 struct CommandTargets {
@@ -53,7 +53,6 @@ using CommandOrError = std::variant<CommandLine, http::Response>;
 //   {"action":"isolate","node":"node0"}    (likewise kill, pause, resume and clear)
 //   {"action":"cut","node":"node0","peer":"node1"}
 //   {"action":"delay","node":"node0","time":"200ms"}
-//   {"action":"put","key":"user","value":"kj"}
 CommandOrError parse_ui_command(std::string_view body,
                                 const eventlog::ClusterView& view,
                                 const CommandTargets& targets);

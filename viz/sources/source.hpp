@@ -13,13 +13,14 @@
 //
 //   DockerCollector  docker_collector.hpp  follows container logs through the Docker Engine API
 //   TailCollector    tail_collector.hpp    follows files, named pipes and standard input
+//   PullCollector    pull_collector.hpp    pulls the recent events of a graftd cluster
 //
 // Every source produces JSON documents, one per line, in the format that POST /log accepts, and
 // passes them to Env::deliver. Sources do not interpret Raft messages; viz/ingest does that for all
 // inputs alike.
 //
 // All sources follow the same rules:
-//   - They run on the server's event loop and start no threads.
+//   - They run on the server's event loop. Only PullCollector has threads, for its requests.
 //   - They have at most one batch in flight. When ingestion falls behind, they stop reading
 //     instead of dropping lines or buffering without limit.
 //   - Input is untrusted, so frames, lines and buffers have size limits.

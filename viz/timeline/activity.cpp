@@ -17,9 +17,10 @@ void ActivityTracker::observe(const Observation& obs) {
   const std::int64_t at_us = obs.when.from_us;
   if (activity.last_active_us == 0 || at_us <= activity.last_active_us) {
     split_silence(activity, at_us);
-  } else {
+  } else if (activity.is_complete) {
     record_gap(activity, at_us);
   }
+  activity.is_complete = activity.is_complete || !obs.outlasts_reports;
   activity.last_active_us = std::max(activity.last_active_us, at_us);
   const auto* change = std::get_if<RoleChanged>(&obs.body);
   if (std::holds_alternative<Started>(obs.body)) {
@@ -127,7 +128,7 @@ bool ActivityTracker::would_detect_silence(const std::string& member,
 
 bool ActivityTracker::is_silent(const std::string& member) const {
   const auto found = members_.find(member);
-  return found != members_.end() && found->second.regular &&
+  return found != members_.end() && found->second.regular && found->second.is_complete &&
          latest_us_ - found->second.cluster_time_us > default_threshold_us;
 }
 

@@ -86,6 +86,7 @@ class ActivityTracker {
     bool regular = false;     // Has emitted graftd events, not only text logs.
     bool full_trace = false;  // Has traced individual messages since its last start.
     bool has_heartbeats = false;
+    bool is_complete = false;  // From here on, a gap means that the member emitted nothing.
     std::int64_t last_active_us = 0;
     std::int64_t cluster_time_us = 0;  // The value of latest_us_ when the member was last observed.
     double typical_gap_us = 0;         // The longest recent gap, decaying over time.

@@ -298,6 +298,9 @@ struct Observation {
   std::string evidence;
   bool inferred = false;  // Derived from a text log rather than from a graftd event.
   Body body;
+  // The event was pulled and is not a `node.stat`. A member remembers such events for longer than
+  // its periodic reports, so a gap between them does not show that it was silent.
+  bool outlasts_reports = false;
 };
 
 // Parses a role name from a graftd event, such as "leader" or "pre-candidate". Returns nullopt for

@@ -354,7 +354,8 @@ std::optional<Observation> parse_observation(const json::object& event) {
                   .cluster_id = get_name(event, "run"),
                   .term = get_uint(event, "term").value_or(0),
                   .evidence = event_id(event),
-                  .body = Alive{}};
+                  .body = Alive{},
+                  .outlasts_reports = get_bool(event, "excerpt") && type != "node.stat"};
   const auto* parser =
       std::find_if(event_parsers.begin(), event_parsers.end(), [&](const EventParser& candidate) {
         return candidate.type == type;

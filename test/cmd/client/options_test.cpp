@@ -30,6 +30,26 @@ std::string usage_error(const Args& arguments) {
   return "";
 }
 
+TEST_CASE("etcdctl's variables apply unless graftd's own settings cover them") {
+  namespace cli = graftd::cli;
+  const cli::Environment etcdctl = [](const std::string& name) { return std::optional(name); };
+  cli::CredentialFlags flags;
+  std::string endpoints;
+  cli::resolve_etcdctl_flags(flags, endpoints, etcdctl);
+  CHECK(endpoints + " " + flags.key + " " + flags.user ==
+        "ETCDCTL_ENDPOINTS ETCDCTL_KEY ETCDCTL_USER");
+  flags = {.certs = "certs", .token = "a.b", .token_file = ""};
+  cli::resolve_etcdctl_flags(flags, endpoints, etcdctl);
+  CHECK((flags.cacert + flags.user).empty());
+  flags = {.certs = "", .token = "", .token_file = "", .cacert = "ca.crt", .user = "ann:a:b"};
+  endpoints = "";
+  cli::resolve_etcdctl_flags(flags, endpoints, cli::empty_environment);
+  CHECK(endpoints + " " + flags.user + " " + flags.password == "127.0.0.1:2379 ann a:b");
+  endpoints = "http://a:2379";
+  cli::resolve_etcdctl_flags(flags, endpoints, cli::empty_environment);
+  CHECK_FALSE(flags.uses_tls());
+}
+
 TEST_CASE("the default endpoint is one node on this machine") {
   const Options options = parse_client_options({"get", "user"});
   CHECK(options.endpoints == std::vector<HostPort>{{"127.0.0.1", 11000}});

@@ -60,7 +60,7 @@ TEST_CASE("the simulated cluster starts with a leader and emits its events") {
   ServerFixture fixture;
   CHECK(contains(fixture.delivered, R"("to":"leader")"));
   CHECK(contains(fixture.server.lessons_json(), R"("id":"election")"));
-  CHECK_FALSE(contains(fixture.server.lessons_json(), R"("seen":true)"));
+  CHECK_FALSE(contains(fixture.server.lessons_json(), R"("times":[1)"));
 }
 
 TEST_CASE("the lesson command starts a lesson") {
@@ -68,7 +68,7 @@ TEST_CASE("the lesson command starts a lesson") {
   CHECK(fixture.command(R"({"action":"lesson","lesson":"write"})")->status == 200);
   CHECK(contains(fixture.server.lessons_json(), R"("running":"write")"));
   fixture.advance(std::chrono::seconds(3));
-  CHECK(contains(fixture.server.lessons_json(), R"("seen":true)"));
+  CHECK(contains(fixture.server.lessons_json(), R"("times":[1)"));
   CHECK(contains(fixture.delivered, "color"));
 }
 

@@ -75,7 +75,7 @@ TEST_CASE("the steps of a lesson complete after the lesson starts, and not befor
         CHECK_FALSE(step.is_done(context));
       }
     }
-    CHECK(fixture.runner.completed_steps(lesson) == 0);
+    CHECK(fixture.runner.times(lesson).empty());
     CHECK(fixture.run_lesson(lesson) < seconds(20));
     CHECK(fixture.runner.is_complete(lesson));
   }

@@ -66,9 +66,5 @@ TEST_CASE("a web UI command returns its command line, exit code and output") {
       run_ui_command({"chaos", "clear", "-on", "node:127.0.0.1:1"});
   CHECK(unreachable.exit_code == 5);
   CHECK(unreachable.output.find("cannot reach a node at 127.0.0.1:1") != std::string::npos);
-  const viz::server::CommandResult write =
-      run_ui_command({"client", "-endpoints", "127.0.0.1:1", "put", "a b", "it's"});
-  CHECK(write.command == R"(graftd client -endpoints 127.0.0.1:1 put 'a b' 'it'\''s')");
-  CHECK(write.exit_code == 3);
-  CHECK(write.output.find("no response") != std::string::npos);
+  CHECK(run_ui_command({"chaos", "it's"}).command == R"(graftd chaos 'it'\''s')");
 }

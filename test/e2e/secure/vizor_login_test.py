@@ -49,7 +49,7 @@ class VizorLogin(unittest.TestCase):
             rejected = chaos(node, "delay", "2ms", "-vizor", url.replace(ingest_token, view_token))
             self.assertIn(f"{vizor.url} was not notified: HTTP status 403", rejected.stderr.decode())
 
-            body = {"action": "put", "key": "b", "value": "2"}
+            body = {"action": "clear", "node": node.id}
             self.assertEqual(send_request(vizor, view_token, "/api/command", body).status, 403)
             self.assertEqual(send_request(vizor, command_token, "/api/command", body).json()["exit"], 0)
 
@@ -78,7 +78,7 @@ class VizorLogin(unittest.TestCase):
             log = pathlib.Path(vizor.stderr_path).read_text(encoding="utf-8")
             self.assertIn('warning: no token allows logging in hint="run graftd vizor token', log)
             self.assertRegex(log, r"warning: audit: request denied who=viewer from=127.0.0.1:\d+ what=\"?/api/command")
-            self.assertRegex(log, r'info: audit: request allowed who=commander from=127.0.0.1:\d+ what="client put')
+            self.assertRegex(log, r'info: audit: request allowed who=commander from=127.0.0.1:\d+ what="chaos clear')
             self.assertEqual(log.count('what="a request: cross-origin request'), 12)
             self.assertRegex(log, 'request denied .* what="a connection: the remote side does not use TLS')
             self.assertNotRegex(log, f"{ingest_token}|{command_token}|{view_token}")

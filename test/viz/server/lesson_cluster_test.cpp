@@ -24,8 +24,8 @@ class FakeLessonCluster final : public LessonCluster {
 
   std::string lessons_json() const override { return R"({"lessons":[{"id":"one"}]})"; }
 
-  http::Response read_keys(const KeyQuery& query) const override {
-    return http::json_response(200, query.prefix);
+  void read_store(http::Request request, const Responder& respond) override {
+    respond(http::json_response(200, request.query));
   }
 
   void handle_command(std::string_view body, const Responder& respond) override {
@@ -46,7 +46,7 @@ Options with_lessons() {
 TEST_CASE("commands reach the lesson cluster, and its events reach the event log") {
   const TestServer server(with_lessons());
   CHECK(wait_for_events(server, 1));
-  CHECK(body_of(server.get("/api/keys?prefix=7")) == "7\n");
+  CHECK(body_of(server.post("/api/store", R"({"method":"GET","target":"/v1/kv?7"})")) == "7\n");
   CHECK(body_of(server.get("/api/lessons")) == R"({"lessons":[{"id":"one"}]})"
                                                "\n");
   CHECK(body_of(server.post("/api/command", R"({"action":"add"})")) == R"({"action":"add"})"

@@ -99,20 +99,6 @@ TEST_CASE("each UI command maps to a graftd chaos or graftd client command line"
         "chaos delay 200ms -on node:127.0.0.1:11000");
   CHECK(parse_command(R"({"action":"clear","node":"n1"})", view) ==
         "chaos clear -on node:127.0.0.1:11000");
-  CHECK(parse_command(R"({"action":"put","key":"user","value":"kj"})", view) ==
-        "client -endpoints 127.0.0.1:11000,[::1]:11001 put user kj");
-}
-
-TEST_CASE("keys and values from the UI are never interpreted as flags, files or stdin") {
-  const viz::eventlog::ClusterView view = view_of_nodes({{"n1", "127.0.0.1:11000"}});
-  CHECK(parse_command(R"({"action":"put","key":"a","value":"@/etc/passwd"})", view) ==
-        "client -endpoints 127.0.0.1:11000 put a @@/etc/passwd");
-  CHECK(parse_command(R"({"action":"put","key":"-timeout","value":"-1"})", view) ==
-        "client -endpoints 127.0.0.1:11000 put -- -timeout -1");
-  CHECK(parse_command(R"({"action":"put","key":"a","value":"-"})", view) == "400");
-  CHECK(parse_command(R"({"action":"put","key":"","value":"b"})", view) == "400");
-  CHECK(parse_command(R"({"action":"put","key":"a","value":")" + std::string(5000, 'x') + R"("})",
-                      view) == "400");
 }
 
 TEST_CASE("an invalid command is rejected") {
@@ -135,25 +121,23 @@ TEST_CASE("an invalid command is rejected") {
       view_of_nodes({{"n1", "-x y"}, {"n2", ""}, {"n3", "http://a/b?c"}});
   CHECK(parse_command(R"({"action":"kill","node":"n1"})", malformed) == "400");
   CHECK(parse_command(R"({"action":"kill","node":"n3"})", malformed) == "400");
-  CHECK(parse_command(R"({"action":"put","key":"a","value":"b"})", malformed) == "400");
 }
 
 TEST_CASE("an event cannot direct a UI command to an unverified address") {
   const viz::eventlog::ClusterView view =
       view_of_nodes({{"forged", "10.6.6.6:80"}, {"n1", "127.0.0.1:11000"}, {"n2", "n2:11000"}});
-  const std::string put = R"({"action":"put","key":"user","value":"kj"})";
   const std::string kill_forged = R"({"action":"kill","node":"forged"})";
   const CommandTargets configured{.configured = {"n1:11000", "n2:11000"}, .verify = {}};
-  CHECK(parse_command(put, view, configured) == "client -endpoints n1:11000,n2:11000 put user kj");
   CHECK(parse_command(kill_forged, view, configured) == "400");
   CHECK(parse_command(R"({"action":"kill","node":"n2"})", view, configured) ==
         "chaos kill -on node:n2:11000");
   const CommandTargets verified{.configured = {}, .verify = [](const std::string& address) {
                                   return address == "127.0.0.1:11000";
                                 }};
-  CHECK(parse_command(put, view, verified) == "client -endpoints 127.0.0.1:11000 put user kj");
   CHECK(parse_command(kill_forged, view, verified) == "400");
-  CHECK(parse_command(put, view, {}) == "400");
+  CHECK(parse_command(R"({"action":"kill","node":"n1"})", view, verified) ==
+        "chaos kill -on node:127.0.0.1:11000");
+  CHECK(parse_command(R"({"action":"kill","node":"n1"})", view, {}) == "400");
 }
 
 TEST_CASE("without -allow-chaos, commands are rejected with a hint") {

@@ -1,0 +1,54 @@
+#pragma once
+
+#include "net/http/message.hpp"
+#include "viz/sources/cluster_access.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+// POST /api/store: passes one request of the web UI to the cluster's HTTP API.
+//
+// Members reject cross-origin requests, so vizor sends them on the browser's behalf. It adds no
+// authority: the member checks the viewer's own cluster token and records the viewer as the author.
+// The only exception is a viewer who has the startup token, whom vizor lends its credentials.
+
+namespace graftd::viz::server {
+
+// A request that the web UI may send to a member.
+struct StoreRequest {
+  http::Request request;  // With its method, target, path, query and body.
+  std::string token{};    // The viewer's cluster token; may be empty.
+  bool is_write = false;
+  bool has_local_form = false;  // A member without a quorum can serve it with level=local.
+};
+
+// Parses {"method":"GET","target":"/v1/kv?prefix=a","body":"","token":""}. Returns a 400 response
+// if it is malformed, or the web UI has no use for that route.
+std::variant<StoreRequest, http::Response> parse_store_request(std::string_view body);
+
+// Chooses a member for each request and returns its response. Thread-safe.
+class StoreProxy {
+ public:
+  // `cluster` must outlive this object.
+  explicit StoreProxy(sources::ClusterAccess& cluster) : cluster_(cluster) {}
+
+  // Sends `request` once, so a write is never repeated. Blocks for up to half a minute. The header
+  // X-Graftd-Served-By marks a member's response, and X-Graftd-Stale a read without a quorum.
+  // /v1/top goes to all members, and yields {"members":{"NAME":RESPONSE}}. vizor's own errors are
+  // 404 `no_store`, 403 `certificate_required` and 502 `cluster_unavailable`.
+  http::Response forward(StoreRequest request, bool uses_own_credentials);
+
+ private:
+  http::Response forward_to_all(const std::vector<HostPort>& addresses,
+                                const http::Request& request,
+                                const sources::Caller& caller);
+
+  sources::ClusterAccess& cluster_;
+  std::atomic<std::size_t> preferred_ = 0;  // The index of the address that last had a quorum.
+};
+
+}  // namespace graftd::viz::server

@@ -1,0 +1,171 @@
+#include "viz/sources/cluster_access.hpp"
+
+#include "net/http/served_by_header.hpp"
+#include "viz/json_value.hpp"
+
+#include <boost/json/serialize.hpp>
+
+#include <algorithm>
+#include <chrono>
+
+namespace graftd::viz::sources {
+namespace {
+
+namespace json = boost::json;
+
+constexpr Duration member_connect_timeout = std::chrono::seconds(1);
+constexpr Duration member_list_timeout = std::chrono::seconds(1);
+constexpr std::size_t discovered_max = 32;
+constexpr std::size_t idle_connections_max = 64;
+
+json::object body_object(const ClusterAccess::Result& result) {
+  std::optional<json::value> body = result ? parse_json(result->body, {}) : std::nullopt;
+  return body && body->is_object() ? std::move(body->get_object()) : json::object();
+}
+
+json::object get_object(ClusterAccess& cluster, const HostPort& address, std::string target) {
+  return body_object(cluster.call(address,
+                                  {.method = "GET", .target = std::move(target)},
+                                  {.is_vizor = true},
+                                  member_list_timeout));
+}
+
+}  // namespace
+
+std::vector<HostPort> ClusterAccess::addresses() const {
+  if (options_.nodes.empty() && options_.find_local_nodes) {
+    return options_.find_local_nodes();
+  }
+  std::vector<HostPort> all = options_.nodes;
+  const std::scoped_lock lock(mutex_);
+  for (const HostPort& address : discovered_) {
+    if (std::ranges::count(all, address) == 0) {
+      all.push_back(address);
+    }
+  }
+  return all;
+}
+
+bool ClusterAccess::discover() {
+  const std::vector<HostPort> known = addresses();
+  for (const HostPort& address : known) {
+    const json::object status = get_object(*this, address, "/v1/status");
+    const std::string cluster_id(get_string(status, "cluster"));
+    std::unique_lock lock(mutex_);
+    const bool is_same_cluster = cluster_id == cluster_id_;
+    lock.unlock();
+    // Only a configured address says which cluster is meant.
+    if (cluster_id.empty() ||
+        (!is_same_cluster && std::ranges::count(options_.nodes, address) == 0)) {
+      continue;
+    }
+    const json::object body = get_object(*this, address, "/v1/members?level=local");
+    const json::array* members = find_array(body, "members");
+    if (members == nullptr) {
+      continue;
+    }
+    std::vector<HostPort> found;
+    for (std::size_t i = 0; i < std::min(members->size(), discovered_max); ++i) {
+      const json::object member =
+          (*members)[i].is_object() ? (*members)[i].get_object() : json::object();
+      const auto parsed = parse_endpoint(get_string(member, "http_address"));
+      if (const auto* advertised = std::get_if<HostPort>(&parsed);
+          advertised != nullptr &&
+          ((is_same_cluster && std::ranges::count(known, *advertised) > 0) ||
+           is_member_at(*advertised, get_string(member, "id"), cluster_id))) {
+        found.push_back(*advertised);
+      }
+    }
+    lock.lock();
+    cluster_id_ = cluster_id;
+    discovered_ = std::move(found);
+    return !scalar_to_string(find_path(status, "settings.vizor")).empty();
+  }
+  return false;
+}
+
+// The name needs no token, so a node with another name never receives one.
+bool ClusterAccess::is_member_at(const HostPort& address,
+                                 std::string_view name,
+                                 std::string_view cluster_id) {
+  const Result version =
+      send(address, {.method = "GET", .target = "/version"}, true, member_list_timeout);
+  return version && *version->header(http::served_by_header) == name &&
+         get_string(get_object(*this, address, "/v1/status"), "cluster") == cluster_id;
+}
+
+// A request that gets 401 has had no effect, so it is safe to repeat after a login.
+ClusterAccess::Result ClusterAccess::call(const HostPort& address,
+                                          http::Request request,
+                                          const Caller& caller,
+                                          Duration timeout) {
+  request.headers.emplace_back("user-agent", "graftd vizor");
+  const auto send_with = [&](const std::string& token) {
+    std::erase_if(request.headers,
+                  [](const auto& field) { return field.first == "authorization"; });
+    if (!token.empty()) {
+      request.headers.emplace_back("authorization", "Bearer " + token);
+    }
+    return send(address, request, caller.is_vizor, timeout);
+  };
+  if (!caller.is_vizor || !caller.token.empty()) {
+    return send_with(caller.token);
+  }
+  std::unique_lock lock(mutex_);
+  std::optional<std::string> token = own_token_;
+  lock.unlock();
+  if (token) {
+    if (Result result = send_with(*token);
+        options_.user.empty() || !result || result->status != 401) {
+      return result;
+    }
+  }
+  const json::object credentials{{"user", options_.user}, {"password", options_.password}};
+  Result login = send(address,
+                      {.method = "POST", .target = "/v1/login", .body = serialize(credentials)},
+                      true,
+                      timeout);
+  // Status 409 means that authentication is disabled.
+  if (!login || (login->status != 200 && login->status != 201 && login->status != 409)) {
+    return login;
+  }
+  token = std::string(get_string(body_object(login), "token"));
+  lock.lock();
+  own_token_ = token;
+  lock.unlock();
+  return send_with(*token);
+}
+
+ClusterAccess::Result ClusterAccess::send(const HostPort& address,
+                                          const http::Request& request,
+                                          bool is_vizor,
+                                          Duration timeout) {
+  const std::pair key(to_string(address), is_vizor);
+  std::unique_lock lock(mutex_);
+  auto idle = idle_.extract(key);
+  lock.unlock();
+  const http::Credentials credentials{
+      .certificates = is_vizor ? options_.own.certificates : options_.trusted_cas,
+      .allows_plaintext = is_vizor && options_.own.allows_plaintext};
+  http::Client client = idle ? std::move(idle.mapped())
+                             : http::Client(address, member_connect_timeout, {}, credentials);
+  Result result = client.call(request, timeout);
+  if (result && !http::is_from_node(*result)) {
+    return http::ClientError{true, to_string(address) + " is not a graftd node", true};
+  }
+  lock.lock();
+  if (result && idle_.size() < idle_connections_max) {
+    idle_.emplace(key, std::move(client));
+  }
+  return result;
+}
+
+std::string error_text(const ClusterAccess::Result& result) {
+  if (!result) {
+    return result.error().message;
+  }
+  const std::string message = scalar_to_string(find_path(body_object(result), "error.message"));
+  return message.empty() ? "HTTP status " + std::to_string(result->status) : message;
+}
+
+}  // namespace graftd::viz::sources

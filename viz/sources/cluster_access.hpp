@@ -1,0 +1,82 @@
+#pragma once
+
+#include "core/host_port.hpp"
+#include "net/http/client.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace graftd::viz::sources {
+
+// Where the members of a graftd cluster are, and vizor's own credentials for them.
+struct ClusterOptions {
+  std::vector<HostPort> nodes{};  // The client addresses that the operator has given.
+  // Optional. Returns the client addresses to use if `nodes` is empty. It may block.
+  std::function<std::vector<HostPort>()> find_local_nodes{};
+  http::Credentials own{};
+  std::string user{};  // If not empty, vizor logs in to obtain its token.
+  std::string password{};
+  // The CAs that verify the members, without vizor's certificate. Null disables TLS.
+  std::shared_ptr<tls::Certificates> trusted_cas{};
+};
+
+// Whose authority a request to a member has.
+struct Caller {
+  bool is_vizor = false;  // The request uses vizor's certificate, and by default its token.
+  std::string token{};    // A viewer's cluster token; may be empty.
+};
+
+// Sends requests to the members of a cluster over connections that it keeps open. An address comes
+// from the operator or from a member, and never from an event, which could be forged. Thread-safe.
+// The methods block, so do not call them on an event loop.
+class ClusterAccess {
+ public:
+  // The response of a member, whatever its status, or why there is none.
+  using Result = boost::system::result<http::Response, http::ClientError>;
+
+  explicit ClusterAccess(ClusterOptions options) : options_(std::move(options)) {}
+
+  // Returns the configured addresses, followed by those that discover() has found.
+  std::vector<HostPort> addresses() const;
+
+  // Asks a member for the client addresses of all members. An address counts only once the node
+  // there has proved to be that member of this cluster, because behind a tunnel an advertised
+  // address can lead elsewhere. Returns true if the member pushes its events to some vizor.
+  bool discover();
+
+  // Sends `request` once. A response that does not come from a graftd node is an error.
+  Result call(const HostPort& address,
+              http::Request request,
+              const Caller& caller,
+              Duration timeout);
+
+ private:
+  bool is_member_at(const HostPort& address, std::string_view name, std::string_view cluster_id);
+  Result send(const HostPort& address,
+              const http::Request& request,
+              bool is_vizor,
+              Duration timeout);
+
+  const ClusterOptions options_;
+  mutable std::mutex mutex_;
+  std::string cluster_id_;
+  std::vector<HostPort> discovered_;
+  // nullopt before the first login.
+  std::optional<std::string> own_token_ =
+      options_.user.empty() ? std::optional(options_.own.token) : std::nullopt;
+  // The idle connections, by address and by whether they have vizor's certificate.
+  std::multimap<std::pair<std::string, bool>, http::Client> idle_;
+};
+
+// Returns the message of the error in `result`, which is never empty, whether it is the transport's
+// or the member's.
+std::string error_text(const ClusterAccess::Result& result);
+
+}  // namespace graftd::viz::sources
