@@ -5,7 +5,7 @@
 
 import { Store } from "./core/store.js";
 import { openEventLog } from "./core/files.js";
-import { KeyValueView } from "./views/keyvalues.js";
+import { LessonsView } from "./views/lessons.js";
 import { ChaosView } from "./views/chaos.js";
 import { copyText } from "./views/copy.js";
 import { adjacentEvent, causeOf, effectsOf } from "./core/causes.js";
@@ -16,7 +16,7 @@ import { bindingOf, keyButton } from "./core/shortcuts.js";
 import { HelpView } from "./views/help.js";
 import { EventsView } from "./views/events.js";
 import { FaultsView } from "./views/faults.js";
-import { ForksView, LogGridView } from "./views/logs.js";
+import { LogGridView } from "./views/logs.js";
 import { ClusterView } from "./views/cluster.js";
 import { ExportView } from "./views/export.js";
 import { ScrubberView } from "./views/scrub.js";
@@ -25,12 +25,13 @@ import { formatCount } from "./core/time.js";
 import { MetricsView } from "./views/metrics.js";
 import { createSeeker, Player } from "./core/cursor.js";
 import { InspectorView } from "./views/inspector.js";
-import { createFrame, TABS } from "./views/advanced_frame.js";
+import { createFrame } from "./views/advanced_frame.js";
+import { showCurrentView } from "./views/navigation.js";
 import { createUrlSync } from "./views/view_state.js";
 import { summarizeCursor } from "./views/cursor_summary.js";
 import { readHash } from "./core/url.js";
 import { SpaceTimeView } from "./views/spacetime.js";
-import { isAdvanced, titleOf, VIEWS } from "./core/view_registry.js";
+import { isAdvanced, VIEWS } from "./core/view_registry.js";
 import { attachStore, loadStylesheet, timeline } from "./core/shell.js";
 import { byId, delegateClick, setAttribute, setText } from "./core/dom.js";
 import { ELECTION, FAULT, NOTABLE, PRESENT, VIOLATION } from "./core/schema.js";
@@ -61,8 +62,7 @@ const chaos = defineView("vizor-chaos", ChaosView);
 const inspector = defineView("vizor-inspector", InspectorView);
 const grid = defineView("vizor-grid", LogGridView);
 const spacetime = defineView("vizor-spacetime", SpaceTimeView);
-const forks = defineView("vizor-forks", ForksView);
-const keyvalues = defineView("vizor-keyvalues", KeyValueView);
+const lessons = defineView("vizor-learn", LessonsView);
 const metrics = defineView("vizor-metrics", MetricsView);
 const events = defineView("vizor-events", EventsView);
 const scrub = defineView("vizor-scrub", ScrubberView);
@@ -70,16 +70,10 @@ const help = defineView("vizor-help", HelpView);
 const exporter = defineView("vizor-export", ExportView);
 const player = new Player(store, () => scrub.speedFactor, (n) => events.show(n));
 const { buildHash, scheduleUrlUpdate, cancelUrlUpdate, restore } =
-  createUrlSync(store, events, spacetime, grid, keyvalues);
+  createUrlSync(store, events, spacetime, grid);
 const filterBox = /** @type {HTMLInputElement} */ (byId("filter"));
 const findBox = /** @type {HTMLInputElement} */ (byId("find"));
 findBox.after(keyButton("N", "‹"), keyButton("n", "›"));
-
-const menu = /** @type {HTMLDetailsElement} */ (byId("others"));
-/** @type {NodeListOf<HTMLElement>} */
-const tabs = document.querySelectorAll("#tabs [data-view]");
-/** Matches when the window is too narrow for tabs. Must agree with advanced.css. */
-const narrow = matchMedia("(max-width: 899px)");
 
 // ---- drawing ----
 
@@ -89,7 +83,7 @@ const narrow = matchMedia("(max-width: 899px)");
  */
 const parts = [
   [statusLine, events], [spacetime], [cluster, checks, chaos, faults],
-  [inspector, grid, forks, keyvalues, metrics, scrub],
+  [inspector, grid, lessons, metrics, scrub],
 ];
 const drawPart = (/** @type {typeof parts[0]} */ part) =>
   part.forEach((view) => view.draw(store, Date.now()));
@@ -111,7 +105,7 @@ function draw() {
   urgent = false;
 }
 
-/** Returns true if the browser tab is hidden or the home view is shown. */
+/** Returns true if the browser tab is hidden or another level is shown. */
 function isHidden() {
   return document.hidden || !isAdvanced(location.hash);
 }
@@ -136,7 +130,7 @@ function publishCursor() {
 /** Redraws ages and rates if nothing was drawn since the last tick. */
 function drawAges() {
   if (!drawn && !isHidden()) {
-    [statusLine, cluster, keyvalues, metrics].forEach((view) => view.draw(store, Date.now()));
+    [statusLine, cluster, metrics].forEach((view) => view.draw(store, Date.now()));
   }
   drawn = false;
 }
@@ -154,14 +148,7 @@ function drawControls() {
   setAttribute(byId("heartbeats"), "aria-pressed", !hidesRoutine(store.filterText));
   setText(byId("filter-error"), store.filterError);
   setAttribute(filterBox, "aria-invalid", store.filterError === "" ? null : "true");
-  setAttribute(document.body, "data-view", store.view);
-  for (const tab of tabs) {
-    setAttribute(tab, "aria-current", tab.dataset["view"] === store.view ? "page" : null);
-  }
-  const tabbed = TABS.includes(store.view);
-  const title = titleOf(store.view);
-  setText(byId("more-text"), tabbed && !narrow.matches ? "More" : title);
-  menu.classList.toggle("chosen", !tabbed);
+  showCurrentView(store.view);
   document.body.classList.toggle("at-event", store.selected >= 0);
 }
 
@@ -244,9 +231,8 @@ function step(direction, flags) {
   selectEvent(store.journal.nearest(store.cursor, direction, flags));
 }
 
-/** Leaves the innermost mode: menu, text box, event details, causal highlighting or selection. */
+/** Leaves the innermost mode: text box, event details, causal highlighting or selection. */
 function escape() {
-  if (menu.open) return void (menu.open = false);
   const box = [filterBox, findBox].find((input) => input === document.activeElement);
   if (box) box.blur();
   else if (store.open) store.select(store.selected, false, Date.now());
@@ -333,13 +319,12 @@ delegateClick(document, "data-id", (id) => void openLinkedEvent(id, -1));
 delegateClick(document, "data-n", (n, element) => {
   if (!element.matches(".row")) selectEvent(Number(n));
 });
-delegateClick(byId("tabs"), "data-view", setView);
-delegateClick(inspector, "data-key", (key) => {
-  keyvalues.prefix = key;
-  setView("kv");
-});
-document.addEventListener("click", ({ target }) => {
-  if (!(target instanceof Element && target.closest("#others > summary"))) menu.open = false;
+// Following the link itself would lose the cursor and the filter.
+byId("tabs").addEventListener("click", (event) => {
+  const link = event.target instanceof HTMLAnchorElement ? event.target : null;
+  if (!link || !isAdvanced(link.hash) || !isAdvanced(location.hash)) return;
+  event.preventDefault();
+  setView(link.dataset["view"] ?? "");
 });
 byId("by-node").addEventListener("click", () => setMode("nodes"));
 byId("flat").addEventListener("click", () => setMode("flat"));
@@ -348,14 +333,14 @@ findBox.addEventListener("keydown", (event) => {
   if (event.key === "Enter") find(event.shiftKey ? -1 : 1);
 });
 filterBox.addEventListener("input", applyTypedFilter);
-keyvalues.prefixBox.addEventListener("input", scheduleUrlUpdate);
 filterBox.addEventListener("keydown", (event) => {
   if (event.key === "Enter") filterBox.blur();
 });
 cluster.onSelect = toggleNodeFilter;
 spacetime.onSelect = selectEvent;
 scrub.onSelect = (/** @type {number} */ n) => void jump(n);
-for (const view of [grid, spacetime, keyvalues, metrics]) view.onMove = () => store.changed();
+for (const view of [grid, spacetime, metrics]) view.onMove = () => store.changed();
+lessons.attach(store, player);
 events.onSelected = scheduleUrlUpdate;
 statusLine.onChecks = () => setView("checks");
 
@@ -378,7 +363,6 @@ export function showFile() {
 function readLink() {
   const link = readHash(location.hash);
   Object.assign(store, { mode: link.mode, view: link.view });
-  keyvalues.prefix = link.key;
   if (link.at !== "") {
     void openLinkedEvent(link.at, link.ordinal).then(() => {
       restore(link.viewState);

@@ -4,14 +4,15 @@
 // of plain ES modules and custom elements, without a framework or a required build step. Types are
 // JSDoc comments that TypeScript checks. cmake/embed_ui.cmake bundles the files into the binary.
 //
-// The UI has two levels. The URL fragment selects one (core/view_registry.js):
+// The UI has three levels. The URL fragment selects one (core/view_registry.js):
 //
 // * The home view (this file) shows the cluster's health, findings, members and incidents.
 //   vizor detects the incidents and writes their text. The Timeline class (core/timeline.js) holds
 //   that data and the user's selection.
-// * The advanced views (advanced.js) show individual events, Raft logs, keys, messages and metrics.
+// * The advanced views (advanced.js) show individual events, Raft logs, messages and metrics.
 //   They are loaded on first use, so the home view must not import them. The Store class
 //   (core/store.js) holds their state.
+// * The console (console.js) shows keys, clients, space and leases. It too is loaded on first use.
 //
 // Data flows in one direction. One WebSocket (core/net.js) delivers vizor's messages to the
 // Timeline and the Store, and user input calls their methods. Each change schedules a frame, in
@@ -44,9 +45,10 @@
 // * index.html preloads exactly the modules that the home view imports.
 
 import { byId, delegateClick, el, setAttribute, setText, toggleDialog } from "./core/dom.js";
-import { isAdvanced, VIEWS } from "./core/view_registry.js";
+import { isAdvanced, levelOf, VIEWS } from "./core/view_registry.js";
 import { openLogs } from "./core/log_upload.js";
 import { connection, keys, loadStylesheet, timeline } from "./core/shell.js";
+import { adoptStartupToken } from "./core/startup_token.js";
 import { INCIDENTS_MAX } from "./core/timeline.js";
 import { cycleTheme, initTheme } from "./core/theme.js";
 import { DetailLinksView } from "./views/detail_links.js";
@@ -58,6 +60,7 @@ import { IncidentsView } from "./views/incident.js";
 import { HealthView } from "./views/health.js";
 import { LeaderTimelineView } from "./views/leader_timeline.js";
 import { MembersView } from "./views/members.js";
+import { initNavigation, showCurrentView } from "./views/navigation.js";
 import { StatusBar } from "./views/status_bar.js";
 import { plainText } from "./views/rich_text.js";
 
@@ -99,6 +102,7 @@ function defineView(tag, view, label) {
 }
 
 initTheme();
+initNavigation();
 const embeddedLog = document.getElementById("record");
 const statusBar = new StatusBar();
 const healthView = defineView("vizor-now", HealthView);
@@ -120,6 +124,8 @@ byId("story").append(findingsView, membersView, leadersView, columns, fileInput)
 // ---- drawing ----
 
 let [announced, announcedAt, drawScheduled, lessonsOpened] = ["", 0, false, false];
+/** The console's module, once it is loaded. @type {typeof import("./console.js")|undefined} */
+let storeConsole;
 
 /** Announces a changed headline to screen readers, at most once per ANNOUNCE_EVERY_MS. */
 function announce() {
@@ -131,13 +137,19 @@ function announce() {
 
 function draw() {
   drawScheduled = false;
-  if (timeline.hasLessons && !lessonsOpened) void toggleLessons();
+  if (timeline.hasLessons && !lessonsOpened) {
+    byId("tabs").querySelector('[data-view="lesson"]')?.removeAttribute("hidden");
+    if (location.hash === "") location.hash = "view=lesson";
+  }
   lessonsOpened ||= timeline.hasLessons;
   const { summary, phase } = timeline;
   const isEmpty = summary === null && timeline.received && phase.name === "live";
   // Without a cluster the advanced views would be empty, so the home view is shown instead.
-  const level = isAdvanced(location.hash) && !isEmpty ? "expert" : "story";
+  const level = isAdvanced(location.hash) && isEmpty ? "story" : levelOf(location.hash);
+  const storeView = level === "store" && new URLSearchParams(location.hash.slice(1)).get("view");
   setAttribute(document.body, "data-level", level);
+  if (level !== "expert") showCurrentView(storeView || "story");
+  storeConsole?.show(storeView || "", timeline);
   healthView.draw(isEmpty ? EMPTY_SUMMARY : summary,
     PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
   statusBar.draw(timeline);
@@ -173,7 +185,7 @@ function writeUrl() {
   const fields =
     new URLSearchParams({ story: selectedId, ...(stepIndex >= 0 && { row: String(stepIndex) }) });
   const hash = selectedId === "" ? "" : `#${fields.toString().replaceAll("%2F", "/")}`;
-  if (isAdvanced(location.hash) || hash === location.hash) return;
+  if (levelOf(location.hash) !== "story" || hash === location.hash) return;
   history.replaceState(null, "", hash || location.pathname);
 }
 
@@ -232,17 +244,6 @@ function showDialog(create) {
   toggleDialog(element);
 }
 
-/** Opens or closes the lessons above the timeline. */
-async function toggleLessons() {
-  const open = document.querySelector("vizor-learn");
-  const hidden = isAdvanced(location.hash);
-  if (hidden) location.hash = "story";
-  if (open) return hidden || open.remove();
-  await loadStylesheet("lessons.css");
-  const { createLessonsView } = await import("./views/lessons.js");
-  byId("story").prepend(await createLessonsView() ?? "");
-}
-
 /**
  * Disconnects from the live cluster and shows the log files. Errors appear in the banner.
  * @param {File[]} files
@@ -272,7 +273,7 @@ async function openFiles(files) {
  */
 const SHARED_ACTIONS = {
   o: () => fileInput.click(),
-  L: () => (timeline.hasLessons ? void toggleLessons() : showDialog(lessonsDialog)),
+  L: () => (timeline.hasLessons ? (location.hash = "view=lesson") : showDialog(lessonsDialog)),
   t: () => {
     cycleTheme();
     timeline.onChange();
@@ -303,7 +304,7 @@ const ACTIONS = {
  * @param {string} key
  */
 function handleKey(key) {
-  const view = /^\d$/.test(key) && VIEWS.at(Number(key) - 1);
+  const view = /^[1-9]$/.test(key) && VIEWS.at(Number(key) - 1);
   if (view) location.hash = `view=${view}`;
   if (key !== "p") stopPlayback();
   const action = SHARED_ACTIONS[key] ?? ACTIONS[key === "Escape" ? "l" : key];
@@ -323,6 +324,8 @@ leadersView.onSelect = (/** @type {number} */ at) => {
   timeline.seek(at);
   afterSelect(false);
 };
+membersView.transfer.addEventListener("click",
+  async () => (await loadConsole()).transferLeadership(membersView.followers));
 fileInput.addEventListener("change", () => void openFiles([...(fileInput.files ?? [])]));
 addEventListener("dragover", (drag) => drag.preventDefault());
 addEventListener("drop", (drop) => {
@@ -330,7 +333,12 @@ addEventListener("drop", (drop) => {
   void openFiles([...(drop.dataTransfer?.files ?? [])]);
 });
 
-// ---- switching between the home view and the advanced views ----
+// ---- switching between the levels ----
+
+async function loadConsole() {
+  [storeConsole] = await Promise.all([import("./console.js"), loadStylesheet("console.css")]);
+  return storeConsole;
+}
 
 async function loadAdvanced() {
   void loadStylesheet("advanced.css");
@@ -339,9 +347,10 @@ async function loadAdvanced() {
 
 /** Shows the level that the URL fragment selects and directs keyboard input to that level. */
 async function route() {
+  adoptStartupToken();
   const { hash } = location;
   stopPlayback();
-  if (!isAdvanced(hash)) {
+  if (levelOf(hash) === "story") {
     timeline.adoptCursor();
     const link = new URLSearchParams(hash.slice(1));
     const id = link.get("story");
@@ -352,10 +361,15 @@ async function route() {
   }
   keys.setHandler(null);
   try {
-    const advanced = await loadAdvanced();
-    if (!isAdvanced(location.hash)) return;
-    advanced.enter();
-    keys.setHandler((key) => (SHARED_ACTIONS[key] ? handleKey(key) : advanced.handleKey(key)));
+    if (isAdvanced(hash)) {
+      const advanced = await loadAdvanced();
+      if (!isAdvanced(location.hash)) return;
+      advanced.enter();
+      keys.setHandler((key) => (SHARED_ACTIONS[key] ? handleKey(key) : advanced.handleKey(key)));
+    } else {
+      keys.setHandler((key) => /^[oLt?1-9]$/.test(key) && handleKey(key));
+      await loadConsole();
+    }
   } catch (error) {
     timeline.notice = `The views could not be loaded: ${/** @type {Error} */ (error).message}. ` +
       "Reload the page when vizor is back.";

@@ -85,20 +85,22 @@ test("on a phone the ring comes before the lists, and the menu contains every vi
   await withFakeCluster(async ({ page }) => {
     const { y: top } = await page.locator(".ring").boundingBox();
     assert.ok(top < 300, `the ring begins at ${top} px`);
+    const fixed = await Promise.all([".top", ".timeline"].map((part) => page.locator(part).boundingBox()));
+    assert.ok(fixed[0].height + fixed[1].height <= 100, "the header and the timeline leave the screen to the content");
     for (const view of VIEWS) {
-      await page.click("#others summary");
+      await page.click("#menu");
       await page.click(`.menu [data-view="${view}"]`);
       await until(`show ${view}`, async () =>
         (await page.getAttribute("body", "data-view")) === view);
       assert.equal(await page.isVisible(".menu"), false);
     }
-    assert.equal(await page.textContent("#more-text"), "Ring");
+    assert.equal(await page.textContent("#menu-text"), "Metrics");
   }, { hash: "#view=overview", viewport: { width: 390, height: 800 } });
 });
 
 test("a ring of four nodes fits all names and draws links only from the leader", async () => {
   await withFakeCluster(async ({ page }) => {
-    assert.deepEqual(await checkView(page, "ring", "four"), []);
+    assert.deepEqual(await checkView(page, "overview", "four"), []);
     const ends = await page.locator("line.orbit").evaluateAll((lines) =>
       lines.map((line) => [line.getAttribute("x1"), line.getAttribute("y1")].join()));
     assert.equal(ends.length, 3);

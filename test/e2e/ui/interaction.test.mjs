@@ -347,14 +347,14 @@ test("up to 20 keys pressed during loading are replayed afterward", async () => 
   await withFakeCluster(async ({ url }) => {
     const { page } = await newTab("about:blank");
     await page.addInitScript(() => addEventListener("DOMContentLoaded", () => {
-      globalThis.__tabCount = document.querySelectorAll("#tabs button").length;
+      globalThis.__tabCount = document.querySelectorAll(".tab-bar button").length;
       for (const key of ["4", ...Array.from({ length: 41 }, () => "t")]) {
         document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true }));
       }
     }));
     await page.goto(url + OVERVIEW);
-    await until("show the forks", async () =>
-      (await page.getAttribute("body", "data-view")) === "forks");
+    await until("show the log", async () =>
+      (await page.getAttribute("body", "data-view")) === "log");
     assert.equal(await page.evaluate(() => globalThis.__tabCount), 0,
       "keys were pressed while loading");
     // 19 presses of "t" are replayed: six full cycles through the three themes, plus one.

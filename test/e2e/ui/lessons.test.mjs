@@ -7,7 +7,7 @@ import { axeViolations } from "./axe.mjs";
 import { ARTIFACTS } from "./browser.mjs";
 import { newTab } from "./fixtures.mjs";
 import { until, waitForText } from "./helpers.mjs";
-import { setFont, unreadableTexts } from "./readability.mjs";
+import { layoutProblems } from "./layout.mjs";
 import { SKIP_IF_NOT_BUILT, Vizor } from "./vizor.mjs";
 
 const skip = SKIP_IF_NOT_BUILT;
@@ -18,7 +18,7 @@ async function withLessons(run) {
   const vizor = await Vizor.start(["lessons"]);
   const tab = await newTab(vizor.url);
   try {
-    await tab.page.waitForSelector("vizor-learn");
+    await tab.page.waitForSelector("vizor-learn .deed");
     await run({ page: tab.page, vizor });
     assert.deepEqual(await tab.problems(), []);
   } finally {
@@ -27,30 +27,36 @@ async function withLessons(run) {
   }
 }
 
-// Asserts that all text is readable at every width, with the default font and with a wide one.
+// Asserts that no text is clipped at any width, and saves a picture of each.
 async function assertReadable(page, name) {
   for (const [width, height] of WIDTHS) {
     await page.setViewportSize({ width, height });
-    for (const font of ["", "DejaVu Sans"]) {
-      await page.evaluate(setFont, font);
-      assert.deepEqual(await page.evaluate(unreadableTexts), [], `${name}, ${width} px, ${font}`);
-    }
-    await page.evaluate(setFont, "");
-    await page.screenshot({ path: join(ARTIFACTS, `lessons-${name}-${width}.png`),
-      fullPage: true });
+    await page.screenshot({ path: join(ARTIFACTS, `lessons-${name}-${width}.png`) });
+    const problems = () => page.evaluate(layoutProblems);
+    await until("settle", async () => (await problems()).length === 0, 3000)
+      .catch(async () => assert.deepEqual(await problems(), [], `${name}, ${width} px`));
   }
 }
 
-const completedSteps = (page) => page.locator(".steps .seen").count();
+// Presses the button `name`, and waits until step `number` has been played.
+async function playStep(page, name, number) {
+  await page.getByRole("button", { name, exact: true }).click();
+  await until(`pause after step ${number}`, async () =>
+    (await page.textContent(".caption")).startsWith(`Step ${number} of 3 · paused`), 40_000);
+}
+
+const cells = (page, state) => page.locator(`vizor-grid td.${state}`).count();
 
 test("a user completes a lesson, answers its quiz and continues to the next", { skip }, async () => {
   await withLessons(async ({ page }) => {
-    await waitForText(page, "vizor-learn", /An election/);
-    assert.equal(await completedSteps(page), 0);
-    assert.equal(await page.isVisible(".replies"), false);
+    await waitForText(page, "vizor-learn h2", /An election/);
     await assertReadable(page, "begin");
-    await page.click("text=Stop the leader");
-    await until("complete all steps", async () => (await completedSteps(page)) === 3);
+    await playStep(page, "Stop the leader", 1);
+    assert.equal(await page.locator('.ring-node[data-alive="stopped"]').count(), 1);
+    await playStep(page, "Next step", 2);
+    assert.equal(await page.isVisible(".replies"), false);
+    await playStep(page, "Next step", 3);
+    assert.equal(await page.locator('.ring-node[data-role="leader"][data-alive="up"]').count(), 1);
     await page.click("text=One: its own.");
     await waitForText(page, "vizor-learn", /Not quite\. Then two nodes could win/);
     assert.equal(await page.isVisible("text=Next: A write"), false);
@@ -62,11 +68,34 @@ test("a user completes a lesson, answers its quiz and continues to the next", { 
     assert.deepEqual(await axeViolations(page), []);
     await page.screenshot({ path: join(ARTIFACTS, "lessons-dark.png") });
     await page.click("text=Next: A write");
-    await waitForText(page, "vizor-learn h3", /A write/);
+    await waitForText(page, "vizor-learn h2", /A write/);
     // Progress survives a reload, and the UI reopens the current lesson.
     await page.reload();
-    await waitForText(page, ".course", /An election \(completed\)/);
-    await waitForText(page, "vizor-learn h3", /A write/);
+    await page.getByLabel("1 An election (completed)").waitFor();
+    await waitForText(page, "vizor-learn h2", /A write/);
+  });
+});
+
+test("the log shows each step of a write and stays there, also when going back", { skip }, async () => {
+  await withLessons(async ({ page, vizor }) => {
+    await page.getByLabel("2 A write").click();
+    await playStep(page, "Write color = blue", 1);
+    const { lessons } = await until("finish the simulation", async () => {
+      const course = await vizor.getJson("api/lessons");
+      return !course.running && course;
+    });
+    const committed = await cells(page, "committed");
+    assert.equal(await cells(page, "appended"), 1);
+    await assertReadable(page, "write");
+    await playStep(page, "Next step", 2);
+    assert.equal(await cells(page, "committed"), committed + 1);
+    await playStep(page, "Back", 1);
+    assert.equal(await cells(page, "committed"), committed);
+    await playStep(page, "Next step", 2);
+    await playStep(page, "Next step", 3);
+    assert.equal(await cells(page, "committed"), committed + 3);
+    const positions = lessons.map(({ replies }) => replies.findIndex(({ right }) => right));
+    assert.deepEqual([...new Set(positions)].sort(), [0, 1, 2]);
   });
 });
 
@@ -79,8 +108,8 @@ test("a user can control the cluster freely, and close and reopen the lessons", 
     await waitForText(page, ".free", /node3 joins/);
     await until("list the new node", async () =>
       (await page.locator(".free option").count()) === 4);
-    await page.keyboard.press("L");
-    await until("close the lessons", async () => (await page.locator("vizor-learn").count()) === 0);
+    await page.click('#tabs [data-view="story"]');
+    await page.waitForSelector("vizor-learn", { state: "hidden" });
     await page.keyboard.press("L");
     await page.waitForSelector("vizor-learn");
   });

@@ -95,8 +95,8 @@ const CASES = [
   ["nodes", ["2", "[", "c", "k", "k", "k"]],
   ["flat", ["2", "v", "h", "[", "j", "Enter"]],
   ["time", ["3", "[", "w", "w", "d", "C"]],
-  ["forks", ["4", "["]],
-  ["kv", ["5", "Shift+ArrowLeft"]],
+  ["log", ["4", "["]],
+  ["faults", ["5", "Shift+ArrowLeft"]],
   ["metrics", ["7", "[", "["]],
 ];
 

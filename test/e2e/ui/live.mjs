@@ -59,7 +59,7 @@ export class LiveEvents {
 // This function and the next two run in the browser.
 function isLoaded() {
   const connection = document.querySelector("#connection")?.textContent;
-  return document.querySelector("#tabs button") !== null && /Live/.test(connection);
+  return document.querySelector(".tab-bar button") !== null && /Live/.test(connection);
 }
 
 function setFilter(text) {

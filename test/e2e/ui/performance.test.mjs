@@ -93,7 +93,7 @@ async function scrollAndPan(slowdown) {
     const { page } = tab;
     await throttleCpu(page, slowdown);
     await waitForLeader(page);
-    await page.waitForSelector("#tabs button");
+    await page.waitForSelector("#pause");
     await page.hover(".scroller");
     const first = await page.textContent("#events-summary");
     // Scroll past the loaded rows, so that the UI has to fetch earlier events.
@@ -131,7 +131,7 @@ test("U6: stepping to another event redraws the whole UI quickly", { skip }, asy
   try {
     const { page } = tab;
     await waitForLeader(page);
-    await page.waitForSelector("#tabs button");
+    await page.waitForSelector("#pause");
     const cpuMs = await startCpuMeter(page);
     await page.keyboard.press("[");
     const before = await cpuMs();

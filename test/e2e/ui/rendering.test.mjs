@@ -190,7 +190,7 @@ test("U11: every view reflows without clipped text at 200% and 400% zoom", async
       const session = await page.context().newCDPSession(page);
       await session.send("Emulation.setDeviceMetricsOverride",
         { ...viewport, deviceScaleFactor, mobile: false });
-      for (const key of ["1", "2", "3", "4", "5", "6", "7", "8"]) {
+      for (const key of ["1", "2", "3", "4", "5", "6", "7"]) {
         await page.keyboard.press(key);
         await page.waitForTimeout(300);
         const problems = await page.evaluate(() => {
@@ -226,7 +226,7 @@ test("t cycles the theme, which survives a reload, and ? opens the help", async 
     await page.reload();
     assert.equal(await theme(), "dark");
     // Key presses are handled only after the UI has loaded.
-    await page.waitForSelector("#tabs button");
+    await page.waitForSelector("#pause");
     await page.keyboard.press("t");
     await page.keyboard.press("?");
     assert.equal(await page.locator("dialog[open] kbd").first().innerText(), "Space");

@@ -122,7 +122,6 @@ async function withChaos(run) {
   const tab = await newTab(vizor.url + OVERVIEW);
   try {
     await waitForLeader(tab.page, (name) => name === "n0", 30_000);
-    await tab.page.click("#others summary");
     await tab.page.click('.menu [data-view="faults"]');
     await run({ page: tab.page, node, http });
     assert.deepEqual(await tab.problems(), []);
@@ -138,16 +137,8 @@ const waitForOutput = (page, pattern) => waitForText(page, "vizor-chaos pre", pa
 
 const aliveOf = (page) => page.getAttribute('[data-node="n0"]', "data-alive");
 
-test("the UI can write a key and pause, isolate and kill a node", { skip }, async () => {
+test("the UI can pause, isolate and kill a node", { skip }, async () => {
   await withChaos(async ({ page, node, http }) => {
-    await page.fill('vizor-chaos [aria-label="key"]', "it's");
-    await page.fill('vizor-chaos [aria-label="value"]', "@blue");
-    await page.click('[data-do="put"]');
-    await waitForOutput(page, new RegExp(`^\\$ graftd client -endpoints 127.0.0.1:${http} put ` +
-      "'it'\\\\''s' @@blue\nOK\n$"));
-    const read = await fetch(`http://127.0.0.1:${http}/v1/kv/it%27s`);
-    assert.equal(await read.text(), "@blue");
-
     await page.click('[data-do="pause"]');
     await waitForOutput(page,
       new RegExp(`^\\$ graftd chaos pause -on node:127.0.0.1:${http}\npaused node`));

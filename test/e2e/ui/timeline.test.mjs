@@ -202,7 +202,7 @@ test("a link in a step opens its evidence event, and Back returns to the timelin
     await until("show the step as the headline", async () =>
       (await headline(page)) === "the evidence link.");
     assert.equal(await page.getAttribute("body", "data-view"), "events");
-    await page.click(".back");
+    await page.click('#tabs [data-view="story"]');
     await until("return to the timeline", async () => page.isVisible(".open-incident"));
     await until("keep the headline", async () => (await headline(page)) === "the evidence link.");
     await page.click('[data-closer="log"]');

@@ -22,7 +22,7 @@ test("a link restores the cursor position in every view", async () => {
       /node0[^]*2\s+2\s+2\s*$/.test((await rows.allInnerTexts())[0]));
     assert.equal(await rows.count(), 5);
     await page.screenshot({ path: join(ARTIFACTS, "overview-dark.png") });
-    for (const [key, name] of [["3", "time"], ["4", "forks"], ["5", "kv"], ["6", "checks"],
+    for (const [key, name] of [["3", "time"], ["4", "log"], ["5", "faults"], ["6", "checks"],
       ["7", "metrics"]]) {
       await page.keyboard.press(key);
       await page.waitForTimeout(700);
@@ -30,9 +30,9 @@ test("a link restores the cursor position in every view", async () => {
     }
     await page.keyboard.press("4");
     await until("show the lost entries", async () =>
-      /Entries 15 to 17 of term 2 lost/.test(await page.innerText("vizor-forks")));
+      /Entries 15 to 17 of term 2 lost/.test(await page.innerText("vizor-grid")));
     await until("put the view in the URL", () => page.evaluate(() =>
-      location.hash.startsWith("#at=node0/1/1051&n=2420&view=forks")));
+      location.hash.startsWith("#at=node0/1/1051&n=2420&view=log")));
   }, { hash: "#at=node0/1/1051&n=2420", colorScheme: "dark" });
 });
 
@@ -84,7 +84,7 @@ test("the charts show each member with units, mark incidents and share the point
 
 test("an exported recording can be opened by dropping it", async () => {
   await withRecording(async ({ page }) => {
-    await page.waitForSelector("#tabs button", { state: "attached" });
+    await page.waitForSelector(".tab-bar button", { state: "attached" });
     const drop = await page.evaluateHandle((text) => {
       const data = new DataTransfer();
       data.items.add(new File([`${text}no event\n`], "run.ndjson"));
@@ -113,7 +113,8 @@ test("axe reports no violations in any view, with and without an event at the cu
         await page.waitForTimeout(200);
         assert.deepEqual(await axeViolations(page), [], `${view}, ${hash}`);
       }
-      await page.click("#others summary");
+      await page.setViewportSize({ width: 800, height: 800 });
+      await page.click("#menu");
       assert.deepEqual(await axeViolations(page), [], "the menu");
     }, { hash, viewport });
   }

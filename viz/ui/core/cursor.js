@@ -96,6 +96,30 @@ export class Player {
     this.onMove = onMove;
     this.drawnAt = 0;
     this.time = 0;
+    /** The end of playBetween() and its speed; null during other playback. */
+    this.segment = /** @type {{end: number, speed: number}|null} */ (null);
+  }
+
+  /**
+   * Plays the events between two times, and stops there.
+   * @param {number} start µs
+   * @param {number} end µs
+   * @param {number} speed
+   */
+  playBetween(start, end, speed) {
+    const { store } = this;
+    const wasPlaying = store.playing;
+    store.paused = null;  // The views end at the pause, which may precede these events.
+    store.select(this.#eventAt(start), false, Date.now());
+    store.playing = true;
+    Object.assign(this, { time: start, segment: { end, speed }, drawnAt: performance.now() });
+    if (!wasPlaying) requestAnimationFrame((now) => this.#advance(now));
+  }
+
+  /** @param {number} time µs */
+  #eventAt(time) {
+    const { journal } = this.store;
+    return journal.nearest(journal.atTime(time) + 1, -1, PRESENT);
   }
 
   toggle() {
@@ -106,6 +130,7 @@ export class Player {
     const first = store.journal.nearest(store.journal.first - 1, 1, PRESENT);
     if (store.selected < 0) store.select(first, false, Date.now());
     this.time = store.cursorAt;
+    this.segment = null;
     this.drawnAt = performance.now();
     requestAnimationFrame((now) => this.#advance(now));
   }
@@ -114,14 +139,16 @@ export class Player {
   #advance(now) {
     const { store } = this;
     if (!store.playing) return;
-    this.time += Math.max(now - this.drawnAt, 0) * 1000 * this.speed();
+    const { end = Infinity, speed = this.speed() } = this.segment ?? {};
+    this.time = Math.min(this.time + Math.max(now - this.drawnAt, 0) * 1000 * speed, end);
     this.drawnAt = now;
-    const n = store.journal.nearest(store.journal.atTime(this.time) + 1, -1, PRESENT);
+    const n = this.#eventAt(this.time);
     if (n > store.selected) {
       store.select(n, false, Date.now());
       this.onMove(n);
     }
-    if (store.journal.nearest(store.selected, 1, PRESENT) < 0) store.playing = false;
+    const isLast = !this.segment && store.journal.nearest(store.selected, 1, PRESENT) < 0;
+    if (isLast || this.time === end) store.playing = false;
     store.changed();
     requestAnimationFrame((next) => this.#advance(next));
   }

@@ -349,6 +349,8 @@ export class ClusterModel {
   #applyFault(event, d) {
     const id = asString(d["id"]);
     const node = this.#nameOf(faultTarget(event));
+    const killed = event.type === "fault.begin" && d["kind"] === "kill" && this.nodes.get(node);
+    if (killed) Object.assign(killed, { stopped: true, timerUs: 0 });
     // The node and the fault injector report the same fault. The injector may know only an address.
     const [key, existing] = [...this.faults].find(([, other]) => other.id === id &&
       (other.node === node || !this.nodes.has(other.node) || !this.nodes.has(node))) ?? [];

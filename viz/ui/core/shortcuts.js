@@ -38,14 +38,14 @@ F search all events
 n next match
 N previous match
 h show or hide heartbeats
-1|2|3|4|5|6|7|8|9|0 switch view
+1|2|3|4|5|6|7 switch view
 v events by node, or flat
-w space–time: zoom in
-s space–time: zoom out
-a space–time: earlier
-d space–time: later
-f space–time: fit, back to the cursor
-g space–time: by time, or in equal steps
+w messages: zoom in
+s messages: zoom out
+a messages: earlier
+d messages: later
+f messages: fit, back to the cursor
+g messages: by time, or in equal steps
 y copy a link to this moment
 Y copy the event as JSON
 x export the loaded events

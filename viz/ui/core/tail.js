@@ -1,5 +1,5 @@
-// Tracks the terms of the last committed entries and the last written key, for the links in the
-// home view. This is a small substitute for the Store, which the home view does not load.
+// Tracks the terms of the last committed entries, for the links in the home view. This
+// is a small substitute for the Store, which the home view does not load.
 
 /** The number of entries in the log thumbnail. */
 export const COLUMNS = 8;
@@ -16,8 +16,6 @@ export class LogTail {
     this.terms = new Map();
     /** The time of the last commit in µs, or 0 if unknown. */
     this.at = 0;
-    /** The last written key and the time of that write in µs. */
-    this.lastWrite = { key: "", at: 0 };
     /** The ordinal before which backfill() searches, or 0 if no search is needed. */
     this.before = 0;
   }
@@ -25,7 +23,6 @@ export class LogTail {
   /** @param {ClusterEvent[]} events */
   addEvents(events) {
     for (const { type, d, at } of events) {
-      if (type === "log.append") this.#recordWrite(d?.["entries"], at);
       const [index, term] = [Number(d?.["to"]), Number(d?.["t"])];
       if (type !== "commit" || !(index > 0) || !(term > 0)) continue;
       this.terms.set(index, term);
@@ -35,26 +32,15 @@ export class LogTail {
   }
 
   /**
-   * @param {any} entries
-   * @param {number} at µs
-   */
-  #recordWrite(entries, at) {
-    const last = Array.isArray(entries) ? entries.filter(({ op }) => op === "put").at(-1) : null;
-    if (last && at >= this.lastWrite.at) this.lastWrite = { key: String(last.key), at };
-  }
-
-  /**
-   * Fetches the last commits and the last write if the stream has delivered no commit, as in an
-   * idle cluster. Searches at most once per connection.
+   * Fetches the last commits if the stream has delivered none, as in an idle cluster.
+   * Searches at most once per connection.
    * @param {(path: string) => Promise<any>} request
    */
   async backfill(request) {
     const { before } = this;
     this.before = 0;
-    const found = before > 0 && this.terms.size === 0 ? await Promise.all([
-      findNewest(request, "commit", '"type"', COLUMNS, before),
-      findNewest(request, "log.append", '"op":"put"', 1, before)]) : [];
-    const events = await Promise.all(found.flat().map((n) => request(`events?from=${n}&n=1`)));
+    const found = before > 0 && this.terms.size === 0 ? await findCommits(request, before) : [];
+    const events = await Promise.all(found.map((n) => request(`events?from=${n}&n=1`)));
     this.addEvents(events.flat().sort((a, b) => a.n - b.n));
   }
 
@@ -87,19 +73,15 @@ export class LogTail {
 }
 
 /**
- * Returns the ordinals of up to `count` of the newest events of `type` that contain `text`.
+ * Returns the ordinals of the newest commit events.
  * @param {(path: string) => Promise<any>} request
- * @param {string} type
- * @param {string} text
- * @param {number} count
  * @param {number} before
  * @returns {Promise<number[]>}
  */
-async function findNewest(request, type, text, count, before) {
+async function findCommits(request, before) {
   let at = before;
   for (let requests = 0; requests < REQUESTS_MAX; requests += 1) {
-    const found = await request(
-      `search?n=${count}&before=${at}&type=${type}&q=${encodeURIComponent(text)}`);
+    const found = await request(`search?n=${COLUMNS}&before=${at}&type=commit&q=type`);
     if (found.numbers.length > 0) return found.numbers;
     if (found.next === at || found.next === found.first) break;
     at = found.next;

@@ -162,3 +162,13 @@ export function formatStepTime(step, first = step) {
   if (step === first || coarse) return clockTime(step.at / 1000);
   return elapsed < SIMULTANEOUS_US ? "at once" : `+${formatDuration(elapsed)}`;
 }
+
+/**
+ * Formats a size as "512 B", "1.5 KiB" or "20 MiB".
+ * @param {number} bytes
+ */
+export function formatSize(bytes) {
+  const power = clamp(Math.floor(Math.log2(bytes) / 10), 0, 3);
+  const value = bytes / 1024 ** power;
+  return `${Number(value.toFixed(value < 10 ? 1 : 0))}\u00a0${["", "Ki", "Mi", "Gi"][power]}B`;
+}

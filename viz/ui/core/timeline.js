@@ -60,6 +60,7 @@ import { LogTail } from "./tail.js";
  * @property {string} consequence
  * @property {string} advice
  * @property {string} sample
+ * @property {number|null} [since] The start of the last episode.
  * @property {string} evidence The location of `sample` in a log; empty for a member's metrics.
  */
 /** @typedef {{from: number, to: number, leader: string|null, term?: number}} LeaderPeriod */
@@ -112,6 +113,9 @@ export class Timeline {
     this.recorded = false;
     /** True if vizor offers lessons. */
     this.hasLessons = false;
+    this.allowsWrites = false;
+    /** Why vizor cannot pull the events of any member; empty if it can. */
+    this.pullError = "";
     /** vizor's clock minus the browser's clock, in µs. */
     this.clockOffset = 0;
     /** @type {ClusterState|null} */
@@ -143,6 +147,7 @@ export class Timeline {
     if (this.source !== "") return;
     if (message.type === "welcome") {
       this.hasLessons = message.lessons === true;
+      this.allowsWrites = message.writes === true;
       this.recorded = message.recorded === true;
       this.#setRun(String(message.run ?? ""));
       this.tail.before = Number(message.from ?? 0);

@@ -88,21 +88,18 @@ export class EntryTree {
 
 /**
  * @typedef {object} Branch
- * @property {number} after The index of the entry that precedes the branch.
- * @property {Entry[]} entries In index order.
+ * @property {Entry[]} entries
+ * @property {Entry} winner The committed entry at the index of the first of them.
  * @property {string[]} nodes The nodes whose logs end on this branch.
- * @property {boolean} lost True if other entries were committed at these indexes.
  */
-
-/** @typedef {{trunk: Entry[], branches: Branch[], logEnds: Map<number, string[]>}} Forks */
 
 /**
- * Splits the tree into the trunk of committed entries and the branches of uncommitted ones.
+ * Returns the branches in whose place other entries were committed. An entry that is only not
+ * committed yet is not lost.
  * @param {ClusterModel} model
- * @param {number} end Entries first reported at or after this ordinal are ignored.
- * @returns {Forks}
+ * @param {number} end Only the events before this ordinal count.
  */
-export function findForks(model, end) {
+export function findLostEntries(model, end) {
   const { tree } = model;
   let [tip, commit] = ["", 0];
   for (const node of model.nodes.values()) {
@@ -127,29 +124,11 @@ export function findForks(model, end) {
       own.unshift(ancestor);
       ancestor = tree.entries.get(ancestor.prev);
     }
-    if (own.length === 0) continue;
+    const winner = trunk[(own[0]?.i ?? -1) - first];
+    if (!winner) continue;
     const nodes = [...model.nodes].filter(([, node]) => own.some((item) => item.h === node.tip))
       .map(([name]) => name);
-    branches.push({ after: (own[0]?.i ?? 1) - 1, entries: own, nodes,
-      lost: (own[0]?.i ?? 0) <= commit });
+    branches.push({ entries: own, winner, nodes });
   }
-  return { trunk, branches, logEnds: logEndsOnTrunk(model, trunkHashes, trunk) };
-}
-
-/**
- * Returns the nodes whose logs end on the trunk, by the index of their last entry.
- * @param {ClusterModel} model
- * @param {Set<string>} trunkHashes
- * @param {Entry[]} trunk
- */
-function logEndsOnTrunk(model, trunkHashes, trunk) {
-  /** @type {Map<number, string[]>} */
-  const logEnds = new Map();
-  const indexOf = new Map(trunk.map((entry) => [entry.h, entry.i]));
-  for (const [name, node] of model.nodes) {
-    const i = indexOf.get(node.tip);
-    if (!trunkHashes.has(node.tip) || i === undefined) continue;
-    logEnds.set(i, [...(logEnds.get(i) ?? []), name]);
-  }
-  return logEnds;
+  return branches;
 }

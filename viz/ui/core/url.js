@@ -12,7 +12,6 @@ import { VIEWS } from "./view_registry.js";
  * @property {string} at The ID of the selected event; empty to follow the latest event.
  * @property {number} ordinal A hint for finding that event, or -1.
  * @property {number[]} viewState Scroll and zoom positions (views/view_state.js).
- * @property {string} key The prefix in the keys view.
  */
 
 /**
@@ -27,12 +26,11 @@ export function readHash(hash) {
   const ordinal = fields.get("n") ?? "";
   return {
     filter: (fields.get("f") ?? DEFAULT_FILTER).slice(0, 500),
-    view: table ? "events" : VIEWS.includes(view) ? view : "overview",
+    view: table ? "events" : [...VIEWS, "lesson"].includes(view) ? view : "overview",
     mode: view === "flat" ? "flat" : "nodes",
     at: (fields.get("at") ?? "").slice(0, 300),
     ordinal: /^\d{1,10}$/.test(ordinal) ? Number(ordinal) : -1,
     viewState: (fields.get("z") ?? "").split("_").map((part) => Number(part) || 0),
-    key: fields.get("key") ?? "",
   };
 }
 
@@ -47,7 +45,6 @@ export function writeHash(link) {
   const view = link.view === "events" ? link.mode : link.view;
   if (view !== "overview") fields.set("view", view);
   if (link.filter !== DEFAULT_FILTER) fields.set("f", link.filter);
-  if (link.key !== "") fields.set("key", link.key);
   if (link.at !== "") fields.set("z", link.viewState.map(Math.round).join("_"));
   const text = fields.toString().replaceAll("%2F", "/");
   return `#${text || "view=overview"}`;

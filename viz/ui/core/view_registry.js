@@ -1,21 +1,22 @@
-// Lists the advanced views, and decides whether a URL selects one of them or the home view.
+// Lists the views, and decides which of the UI's three levels a URL selects.
 
-/** The view titles in shortcut order: the first nine have the keys 1 to 9, and the last has 0. */
-export const VIEW_TITLES = Object.freeze({ overview: "Overview", events: "Events",
-  time: "Space–time", forks: "Log forks", kv: "Keys", checks: "Checks", metrics: "Metrics",
-  log: "Log", faults: "Faults", ring: "Ring" });
+/** The advanced views, in the order of their shortcuts 1 to 7. */
+export const VIEWS = ["overview", "events", "time", "log", "faults", "checks", "metrics"];
 
-export const VIEWS = Object.keys(VIEW_TITLES);
-
-/** @param {string} view */
-export function titleOf(view) {
-  return /** @type {Record<string, string>} */ (VIEW_TITLES)[view] ?? "";
-}
+/** The views of the store console (console.js). */
+export const STORE_VIEWS = ["keys", "clients", "space", "leases"];
 
 /**
- * Returns true if the URL fragment selects an advanced view.
- * @param {string} hash
+ * Returns "story" for the home view, "store" for the console, or "expert" for an advanced view.
+ * @param {string} hash The URL fragment.
  */
+export function levelOf(hash) {
+  if (!/^#(?!story\b)./.test(hash)) return "story";
+  const view = new URLSearchParams(hash.slice(1)).get("view") ?? "";
+  return STORE_VIEWS.includes(view) ? "store" : "expert";
+}
+
+/** @param {string} hash */
 export function isAdvanced(hash) {
-  return /^#(?!story\b)./.test(hash);
+  return levelOf(hash) === "expert";
 }

@@ -114,7 +114,7 @@ export class FakeVizor {
       return send(200, "application/json",
         JSON.stringify(events.filter(({ type }) => type === "node.stat")));
     }
-    if (url.pathname === "/api/keys") {
+    if (url.pathname === "/api/store") {
       return send(404, "application/json",
         JSON.stringify({ error: { code: "no_store", message: "the fake vizor has no store" } }));
     }

@@ -1,25 +1,29 @@
-// Controls for injecting faults and writing keys, shown if vizor runs with -allow-chaos. vizor
-// executes each action as a `graftd chaos` or `graftd client` command and returns the output.
+// Controls for injecting faults, shown if vizor runs with -allow-chaos. vizor executes each action
+// as a `graftd chaos` command and returns the output.
 
 import { delegateClick, el, setText } from "../core/dom.js";
 import { nodeNames } from "../core/roles.js";
 import { sanitize, sanitizeBlock } from "../core/sanitize.js";
+import { postJson } from "../core/startup_token.js";
 
 const OUTPUT_MAX = 4000;
 
 /** @typedef {import("../core/store.js").Store} Store */
 
-/** @param {string} action */
-function button(action) {
-  return el("button", { "data-do": action }, action);
+/**
+ * @param {string} action
+ * @param {string} text
+ */
+function button(action, text) {
+  return el("button", { "data-do": action }, text);
 }
 
 /**
- * @param {string} label
- * @param {string} value
+ * @param {string} title
+ * @param {...Node} controls
  */
-function textInput(label, value) {
-  return el("input", { "aria-label": label, placeholder: label, value });
+function group(title, ...controls) {
+  return el("fieldset", {}, el("legend", {}, title), ...controls);
 }
 
 export class ChaosView extends HTMLElement {
@@ -28,17 +32,17 @@ export class ChaosView extends HTMLElement {
     this.key = "";
     this.node = el("select", { "aria-label": "node" });
     this.peer = el("select", { "aria-label": "peer" });
-    this.time = textInput("delay", "200ms");
-    this.name = textInput("key", "");
-    this.value = textInput("value", "");
+    this.time = el("input", { "aria-label": "delay", value: "200ms" });
     this.output = el("pre", { "aria-live": "polite" });
   }
 
   connectedCallback() {
-    const line = (/** @type {Node[]} */ ...parts) => el("p", { class: "chips" }, ...parts);
-    this.append(line(this.node, ...["kill", "pause", "resume", "isolate", "clear"].map(button)),
-      line(this.peer, button("cut"), this.time, button("delay")),
-      line(this.name, this.value, button("put")), this.output);
+    this.append(group("On the node", this.node),
+      group("Its process", button("kill", "Kill"), button("pause", "Pause"),
+        button("resume", "Resume")),
+      group("Its network", button("isolate", "Isolate from all"), button("cut", "Cut link to"),
+        this.peer, button("delay", "Delay by"), this.time, button("clear", "End all faults")),
+      this.output);
     delegateClick(this, "data-do", (action) => void this.#sendCommand(action));
   }
 
@@ -60,12 +64,10 @@ export class ChaosView extends HTMLElement {
   /** @param {string} action */
   async #sendCommand(action) {
     setText(this.output, "…");
-    const command = { action, node: this.node.value, peer: this.peer.value,
-      time: this.time.value, key: this.name.value, value: this.value.value };
+    const command = { action, node: this.node.value, peer: this.peer.value, time: this.time.value };
     let text;
     try {
-      const response = await fetch("api/command",
-        { method: "POST", body: JSON.stringify(command) });
+      const response = await postJson("api/command", command);
       const body = await response.json();
       text = response.ok ? `$ ${body.command}\n${body.output}` : body.error.message;
     } catch (error) {

@@ -12,8 +12,9 @@ export const NODES_SHOWN = 16;
 const FLIGHTS_SHOWN = 40;
 const COLUMNS = ["node", "role", "term", "commit", "applied", "last", "seen"];
 const RING = { width: 400, x: 200, y: 144, radius: 88 };
-/** The space below the lowest node, for its two-line label. */
+/** The space below the lowest node and above the ring, for two-line labels. */
 const BELOW_PX = 37;
+const ABOVE_PX = 8;
 
 /** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {import("../core/types.js").NodeState} NodeState */
@@ -170,7 +171,8 @@ export class ClusterView extends HTMLElement {
     });
     const views = [...this.nodes.values()];
     const lowest = Math.max(...views.map(({ ringNode }) => ringNode.y + ringNode.size), RING.y);
-    setAttribute(this.picture, "viewBox", `0 0 ${RING.width} ${Math.ceil(lowest) + BELOW_PX}`);
+    setAttribute(this.picture, "viewBox",
+      `0 ${-ABOVE_PX} ${RING.width} ${ABOVE_PX + Math.ceil(lowest) + BELOW_PX}`);
     this.ring.replaceChildren(...views.map((view) => view.ringNode.element));
     this.body.replaceChildren(...views.map((view) => view.row.element));
   }

@@ -10,13 +10,12 @@ import { viewLink } from "./rich_text.js";
 /** @typedef {import("../core/timeline.js").Timeline} Timeline */
 /** @typedef {import("../core/types.js").Check} Check */
 
-const ROWS = [["log", "Log"], ["events", "Events"], ["ring", "Ring"], ["kv", "Keys"],
-  ["metrics", "Metrics"], ["checks", "Checks"]];
+const ROWS = [["log", "Log"], ["events", "Events"], ["time", "Messages"], ["metrics", "Metrics"],
+  ["checks", "Checks"]];
 
 /** Plain-text logs show who was the leader, but not what was stored. */
 const ABSENT = "not in these logs";
 const ROWS_SHOWN = 5;
-const KEY_MAX = 24;
 const JUST_NOW_US = 1_000_000;
 const BINS = 12;
 const SPARK_PX = 24;
@@ -51,15 +50,12 @@ async function fetchJson(path) {
 function captions({ file, tail, clock, live }, count) {
   const ago = (/** @type {number} */ at) =>
     (clock - at < JUST_NOW_US ? "just now" : `${formatDuration(clock - at)} ago`);
-  const { at, lastWrite } = tail;
+  const { at } = tail;
   return {
     log: live && at > 0 ? `last entry ${ago(at)}`
       : file?.inferred ? ABSENT : "each node’s Raft log",
-    kv: live && lastWrite.at > 0
-      ? `last write: ${sanitize(lastWrite.key, KEY_MAX)}, ${ago(lastWrite.at)}`
-      : file?.inferred ? ABSENT : live ? "keys, values and locks" : "no store to read",
     metrics: file?.inferred ? ABSENT : "latency, lag and size over time",
-    ring: "messages between nodes",
+    time: "what the nodes sent each other",
     events: count > 0 ? `${formatCount(count)} ${file ? "lines" : live ? "so far" : "in total"}`
       : "all events",
   };

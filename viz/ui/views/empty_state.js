@@ -43,8 +43,8 @@ export class EmptyStateView extends HTMLElement {
           el("button", { class: "drop", "aria-keyshortcuts": "o" }, el("b", {}, "Drop files here"),
             "or choose them")),
         startOption("Watch your cluster",
-          "Start each node with one more flag. It appears here within a second.",
-          copyable(`graftd node -id node0 -vizor ${location.origin} ~/graftd/node0`)),
+          "Start vizor with the address of any member. It also accepts etcdctl’s flags.",
+          copyable("graftd vizor serve -nodes 127.0.0.1:11000")),
         startOption("See how Raft works",
           "Five short lessons on a simulated cluster. Stop the leader and see what " +
           "happens.", copyable(LESSONS_COMMAND))),

@@ -22,7 +22,7 @@ export class FaultsView extends HTMLElement {
   }
 
   connectedCallback() {
-    const line = `graftd chaos isolate -on node:127.0.0.1:11000 -for 10s -vizor ${location.origin}`;
+    const line = `graftd chaos isolate -on node:HOST:PORT -for 10s -vizor ${location.origin}`;
     const copy = el("button", { class: "small" }, "Copy");
     copy.addEventListener("click", () => void copyText(line, copy));
     this.hint.append("To partition a node for ten seconds (it must run with -chaos): ",

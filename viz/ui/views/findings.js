@@ -11,6 +11,10 @@ const [EXPANDED_MAX, LISTED_MAX] = [2, 5];
 /** In a live cluster, a finding is folded this long after it has ended. */
 const RECENT_US = 300e6;
 const TEXT_CHARS_MAX = 1000;
+/** The view that shows the evidence for a cause, if not the events. @type {[RegExp, string][]} */
+const EVIDENCE_VIEWS = [[/^(expensive-client|stalled-watcher|slow-requests)$/, "clients"],
+  [/^lease-pileup$/, "leases"], [/^quota-exceeded$/, "space"],
+  [/^(disk-|slow-disk|cpu-|lossy-link|replication-lag|process-paused)/, "metrics"]];
 
 /**
  * Replaces the children of `parent` only if they differ, which preserves focus and selection.
@@ -31,12 +35,13 @@ class FindingCard {
     this.consequence = el("dd");
     this.advice = el("dd");
     this.adviceText = "";
-    this.sample = el("dd", { class: "sample" });
+    this.sample = el("span");
+    this.link = el("a");
     this.expanded = false;
     this.element = el("details", {},
       el("summary", {}, el("span", {}, this.explanation, this.facts), icon("down")),
       el("dl", {}, el("dt", {}, "Impact"), this.consequence, el("dt", {}, "Next step"), this.advice,
-        el("dt", {}, "Evidence"), this.sample));
+        el("dt", {}, "Evidence"), el("dd", { class: "sample" }, this.sample, " ", this.link)));
   }
 
   /**
@@ -62,6 +67,9 @@ class FindingCard {
     ].filter(Boolean).join(" · "));
     setText(this.consequence, sanitize(finding.consequence, TEXT_CHARS_MAX));
     setText(this.sample, sanitize([evidence, sample].filter(Boolean).join(": "), TEXT_CHARS_MAX));
+    const view = (live && EVIDENCE_VIEWS.find(([causes]) => causes.test(cause))?.[1]) || "events";
+    this.link.href = `#view=${view}`;
+    setText(this.link, `Show ${view}`);
     if (advice === this.adviceText) return;
     this.adviceText = advice;
     this.advice.replaceChildren(...sanitize(advice, TEXT_CHARS_MAX).split("`")

@@ -12,7 +12,7 @@ const KEYS = `
 p play the open incident
 l back to now
 y copy a link to this view
-1 – 0 advanced views
+1 – 7 views of Raft
 o open logs
 t theme: auto, light, dark
 ? this help

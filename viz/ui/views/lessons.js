@@ -1,9 +1,12 @@
-// The interactive Raft lessons of `graftd vizor lessons`, loaded on demand. Each lesson has an
-// action on the simulated cluster, a list of effects to observe, and a quiz question.
+// The interactive Raft lessons of `graftd vizor lessons`, shown beside the ring, the log and the
+// messages. vizor runs a lesson without waiting, and reports when each step ended. The student
+// plays the recorded events back one captioned step at a time, and then answers a question.
 
 import { delegateClick, el, icon, setAttribute, setText } from "../core/dom.js";
+import { postJson } from "../core/startup_token.js";
+import { clamp } from "../core/time.js";
 
-/** @typedef {{text: string, seen?: boolean}} Step */
+/** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {{text: string, why: string, right?: boolean}} Reply */
 /**
  * @typedef {object} Lesson A lesson as vizor sends it.
@@ -11,7 +14,8 @@ import { delegateClick, el, icon, setAttribute, setText } from "../core/dom.js";
  * @property {string} title
  * @property {string} text
  * @property {string} do The label of the button that runs the lesson.
- * @property {Step[]} steps
+ * @property {string[]} steps The captions.
+ * @property {number[]} times The start of the latest run and the end of each step so far, in µs.
  * @property {string} question
  * @property {Reply[]} replies
  */
@@ -19,9 +23,11 @@ import { delegateClick, el, icon, setAttribute, setText } from "../core/dom.js";
 
 const COMPLETED_KEY = "graftd-lessons";
 /** The interval for polling the progress of a running lesson. */
-const POLL_MS = 300;
+const POLL_MS = 200;
+/** A step is played slower or faster than it happened if it would take less or more time. */
+const [STEP_US_MIN, STEP_US_MAX] = [800_000, 4_000_000];
 const EXPERIMENTS = [["kill", "Stop"], ["start", "Start"], ["isolate", "Isolate"],
-  ["clear", "Reconnect"], ["add", "Add a node"]];
+  ["clear", "Reconnect"], ["add", "Add a node"], ["put", "Write a key"]];
 
 /**
  * Returns the IDs of the lessons that were completed in this browser.
@@ -45,13 +51,6 @@ function saveCompleted(completed) {
   }
 }
 
-/** Returns the lessons and their progress, or null if this vizor offers none. */
-async function fetchCourse() {
-  const response = await fetch("api/lessons", { cache: "no-store" });
-  const course = /** @type {Course} */ (await response.json());
-  return course.lessons.length > 0 ? course : null;
-}
-
 export class LessonsView extends HTMLElement {
   constructor() {
     super();
@@ -59,45 +58,52 @@ export class LessonsView extends HTMLElement {
     this.course = { lessons: [], nodes: [] };
     this.completed = loadCompleted();
     this.index = 0;
+    /** The step that is shown, counted from 1, or 0 before the lesson is run. */
+    this.step = 0;
+    /** True if that step is not played yet, because it has not ended in the simulation. */
+    this.isWaiting = false;
+    this.isLoaded = false;
     this.timer = 0;
     this.listKey = "";
+    /** @type {(start: number, end: number) => void} */
+    this.play = () => {};
+    this.follow = () => {};
+    this.redraw = () => {};
     this.list = el("ol", { class: "course" });
-    this.heading = el("h3");
+    this.heading = el("h2");
     this.text = el("p");
-    this.runButton = el("button", { class: "deed", "data-lesson": "do" });
-    this.steps = el("ol", { class: "steps" });
-    this.wait = el("p", { class: "muted", role: "status" });
+    this.progress = el("b");
+    this.caption = el("span");
+    this.captionBox = el("p", { class: "caption", role: "status" }, this.progress, this.caption);
+    this.back = el("button", { "data-step": -1 }, "Back");
+    this.replay = el("button", { "data-step": 0 }, "Replay");
+    this.forward = el("button", { class: "deed", "data-step": 1 });
     this.question = el("h3");
     this.replies = el("ul", { class: "replies" });
     this.why = el("p", { role: "status" });
-    this.next = el("button", { class: "deed", "data-lesson": "next" });
+    this.next = el("button", { class: "deed" });
     this.quiz = el("section", {}, this.question, this.replies, this.why, this.next);
     this.node = el("select", { "aria-label": "node" });
     this.output = el("span", { role: "status", class: "muted" });
   }
 
-  connectedCallback() {
-    if (this.firstChild) return;
-    this.append(el("div", { class: "lesson" },
-      el("h2", { class: "part" }, "Learn Raft",
-        el("span", {}, "on a simulated cluster, slow enough to watch")),
-      this.list,
-      el("div", { class: "halves" },
-        el("section", {}, this.heading, this.text, this.runButton, this.wait, this.steps),
-        this.quiz),
-      el("p", { class: "free" }, "Or experiment: ", this.node,
-        ...EXPERIMENTS.map(([action, text]) => el("button", { "data-free": action }, text)),
-        this.output)));
-    delegateClick(this, "data-lesson", (button) =>
-      (button === "do" ? void this.#runLesson() : this.#showLesson(this.index + 1)));
+  /**
+   * @param {Store} store
+   * @param {import("../core/cursor.js").Player} player
+   */
+  attach(store, player) {
+    this.play = (start, end) => player.playBetween(start, end,
+      (end - start + 1) / clamp(end - start, STEP_US_MIN, STEP_US_MAX));
+    this.follow = () => store.follow();
+    this.redraw = () => store.changed();
+    delegateClick(this, "data-step", (change) => void this.#move(Number(change)));
     delegateClick(this, "data-go", (index) => this.#showLesson(Number(index)));
     delegateClick(this, "data-reply", (index) => this.#onReply(Number(index)));
-    delegateClick(this, "data-free", (action) =>
-      void this.#sendCommand({ action, node: this.node.value }, this.output));
-  }
-
-  disconnectedCallback() {
-    clearTimeout(this.timer);
+    delegateClick(this, "data-free", (action) => {
+      this.#showLesson(this.index);
+      void this.#sendCommand({ action, node: this.node.value, key: "color", value: "green" });
+    });
+    this.next.addEventListener("click", () => this.#showLesson(this.index + 1));
   }
 
   /** @returns {Lesson|undefined} */
@@ -105,23 +111,25 @@ export class LessonsView extends HTMLElement {
     return this.course.lessons[this.index];
   }
 
-  /**
-   * Shows the first lesson that has not been completed.
-   * @param {Course} course
-   */
-  open(course) {
-    this.course = course;
-    const next = course.lessons.findIndex(({ id }) => !this.completed.includes(id));
+  /** Shows the first lesson that has not been completed. */
+  async #load() {
+    this.isLoaded = true;
+    await this.#poll();
+    if (!this.lesson) return this.append("Start the lessons with: graftd vizor lessons");
+    this.append(this.list, this.heading, this.text, this.captionBox,
+      el("div", { class: "lesson-buttons" }, this.forward, this.back, this.replay), this.quiz,
+      el("div", { class: "free" }, "Or experiment: ", this.node,
+        ...EXPERIMENTS.map(([action, text]) => el("button", { "data-free": action }, text)),
+        this.output));
+    const next = this.course.lessons.findIndex(({ id }) => !this.completed.includes(id));
     this.#showLesson(Math.max(next, 0));
-    this.#schedulePoll();
   }
 
   /** @param {number} index */
   #showLesson(index) {
-    this.index = index;
+    Object.assign(this, { index, step: 0, isWaiting: false });
     const { lesson } = this;
     if (!lesson) return;
-    this.steps.replaceChildren(...lesson.steps.map(({ text }) => el("li", {}, icon("dot"), text)));
     this.replies.replaceChildren(...lesson.replies.map(({ text }, reply) =>
       el("li", {}, el("button", { "data-reply": reply, "aria-pressed": "false" }, text))));
     setText(this.heading, lesson.title);
@@ -129,25 +137,50 @@ export class LessonsView extends HTMLElement {
     setText(this.question, lesson.question);
     setText(this.why, "");
     this.next.hidden = true;
-    this.draw();
+    this.follow();
   }
 
-  draw() {
-    const { course, lesson } = this;
+  /**
+   * Runs the lesson, or plays another of its steps.
+   * @param {number} change 1 for the next step, -1 for the previous one, or 0 for the same.
+   */
+  async #move(change) {
+    const { lesson } = this;
     if (!lesson) return;
+    const runs = this.step === 0;
+    this.step += change;
+    this.isWaiting = this.step > 0;
+    if (this.step === 0) this.follow();
+    if (runs) {
+      lesson.times = [];
+      await this.#sendCommand({ action: "lesson", lesson: lesson.id });
+    }
+    this.redraw();
+  }
+
+  /** @param {Store} store */
+  draw(store) {
+    if (store.view !== "lesson") return;
+    if (!this.isLoaded) void this.#load();
+    const { course, lesson, step } = this;
+    if (!lesson) return;
+    const [start = 0, end = Infinity] = lesson.times.slice(step - 1);
+    if (this.isWaiting && store.journal.timeAt(store.journal.end - 1) >= end) {
+      this.isWaiting = false;
+      this.play(start, end);
+    }
+    const isLast = step === lesson.steps.length;
+    const status = course.prepares ? "restoring all nodes first" : this.isWaiting ? "simulating"
+      : store.playing ? "playing" : "paused";
     this.#drawList();
-    [...this.steps.children].forEach((item, i) => {
-      const seen = lesson.steps[i]?.seen === true;
-      if (item.classList.contains("seen") === seen) return;
-      item.classList.toggle("seen", seen);
-      item.firstElementChild?.replaceWith(icon(seen ? "check" : "dot"));
-    });
-    const finished = lesson.steps.every(({ seen }) => seen);
-    const running = course.running === lesson.id;
-    setText(this.runButton, finished || running ? "Run again" : lesson.do);
-    setAttribute(this.runButton, "class", finished || running ? "deed again" : "deed");
-    if (running) setText(this.wait, course.prepares ? "Restoring all nodes first." : "");
-    this.quiz.hidden = !finished && !this.completed.includes(lesson.id);
+    setText(this.progress, `Step ${step} of ${lesson.steps.length} · ${status}`);
+    setText(this.caption, lesson.steps[step - 1] ?? "");
+    setText(this.forward, step === 0 ? lesson.do : "Next step");
+    this.captionBox.hidden = this.back.hidden = this.replay.hidden = step === 0;
+    this.text.hidden = step > 0;
+    this.classList.toggle("started", step > 0);
+    this.forward.hidden = isLast;
+    this.quiz.hidden = !isLast || this.isWaiting || store.playing;
     const names = course.nodes.join();
     if (this.node.dataset["names"] !== names) {
       this.node.dataset["names"] = names;
@@ -163,16 +196,10 @@ export class LessonsView extends HTMLElement {
     this.list.replaceChildren(...this.course.lessons.map(({ id, title }, i) => {
       const done = this.completed.includes(id);
       const current = i === this.index ? "step" : null;
-      return el("li", {}, el("button", { "data-go": i, "aria-current": current },
-        done ? icon("check") : `${i + 1}`, ` ${title}`,
-        done && el("span", { class: "unseen" }, " (completed)")));
+      return el("li", {}, el("button", { "data-go": i, "aria-current": current, title,
+        "aria-label": `${i + 1} ${title}${done ? " (completed)" : ""}` }, i + 1,
+      done && icon("check")));
     }));
-  }
-
-  async #runLesson() {
-    const { lesson } = this;
-    if (!lesson) return;
-    await this.#sendCommand({ action: "lesson", lesson: lesson.id }, this.wait);
   }
 
   /** @param {number} index */
@@ -192,51 +219,26 @@ export class LessonsView extends HTMLElement {
     if (!next) setText(this.why, `Right. ${reply.why} That was the last lesson.`);
     this.next.hidden = !next;
     setText(this.next, next ? `Next: ${next.title}` : "");
-    this.draw();
+    this.#drawList();
   }
 
-  /**
-   * @param {Record<string, string>} command
-   * @param {HTMLElement} output The element that shows the result or the error.
-   */
-  async #sendCommand(command, output) {
+  /** @param {Record<string, string>} command */
+  async #sendCommand(command) {
     try {
-      const response = await fetch("api/command",
-        { method: "POST", body: JSON.stringify(command) });
-      const body = await response.json();
-      setText(output, response.ok ? String(body.output).trim() : String(body.error.message));
-      if (response.ok) await this.#poll();
+      const body = await (await postJson("api/command", command)).json();
+      setText(this.output, body.error?.message ?? (command["lesson"] ? "" : body.output.trim()));
+      await this.#poll();
     } catch {
-      setText(output, "vizor is not responding: is graftd vizor lessons still running?");
+      setText(this.output, "vizor is not responding: is graftd vizor lessons still running?");
     }
   }
 
+  /** Reads the progress of the lessons, and keeps doing so while one is running. */
   async #poll() {
-    this.course = await fetchCourse() ?? this.course;
-    this.draw();
-    this.#schedulePoll();
-  }
-
-  /** Schedules the next poll if a lesson is running. */
-  #schedulePoll() {
+    this.course = await fetch("api/lessons", { cache: "no-store" })
+      .then((response) => (response.ok ? response.json() : this.course), () => this.course);
     clearTimeout(this.timer);
-    if (!this.course.running) return;
-    this.timer = setTimeout(() => void this.#poll().catch(() => this.#schedulePoll()), POLL_MS);
+    if (this.course.running) this.timer = setTimeout(() => void this.#poll(), POLL_MS);
+    this.redraw();
   }
-}
-
-/**
- * Returns a new lessons element, or null if this vizor offers no lessons.
- * @returns {Promise<LessonsView|null>}
- */
-export async function createLessonsView() {
-  const course = await fetchCourse();
-  if (!course) return null;
-  if (!customElements.get("vizor-learn")) customElements.define("vizor-learn", LessonsView);
-  const view = /** @type {LessonsView} */ (document.createElement("vizor-learn"));
-  setAttribute(view, "class", "wrap");
-  setAttribute(view, "role", "region");
-  setAttribute(view, "aria-label", "lessons");
-  view.open(course);
-  return view;
 }

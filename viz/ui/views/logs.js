@@ -1,4 +1,4 @@
-// Two views of the Raft logs: a grid with one row per node, and a tree of diverged entries.
+// The Raft logs: a grid with one row per node, and a list of the entries that were lost.
 
 import {
   bdi, el, icon, muted, panelHead, scrollBox, setAttribute, setText, smallButton,
@@ -7,15 +7,13 @@ import { sizeOf } from "../core/paint.js";
 import { nodeNames, roleLabel, termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { clamp, formatCount } from "../core/time.js";
-import { findForks } from "../core/tree.js";
+import { findLostEntries } from "../core/tree.js";
 import { NODES_SHOWN } from "./cluster.js";
 import { fetchTermEvents } from "../core/search.js";
 
 const NAME_PX = 104;
 const CELL_PX = 34;
 const COLUMNS_MAX = 40;
-const FORK_NAME_PX = 130;
-const FORK_CELL_PX = 37;
 
 /** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {import("../core/tree.js").Entry} Entry */
@@ -45,6 +43,8 @@ export class LogGridView extends HTMLElement {
     /** @type {() => void} */
     this.onMove = () => {};
     this.columns = 0;
+    this.lost = el("ul", { class: "stories" });
+    this.lostKey = "";
   }
 
   connectedCallback() {
@@ -65,7 +65,7 @@ export class LogGridView extends HTMLElement {
         el("span", {}, el("i", { class: "k-dashed" }), "uncommitted"),
         el("span", {}, el("i", { class: "k-other" }), "conflicts with leader"),
         el("span", {}, el("i", { class: "k-match" }), "match"),
-        el("span", {}, el("i", { class: "k-next" }), "next")));
+        el("span", {}, el("i", { class: "k-next" }), "next")), this.lost);
   }
 
   /** @param {Store} store */
@@ -107,6 +107,16 @@ export class LogGridView extends HTMLElement {
       });
     });
     if (unknown) void store.prefetch("terms", fetchTermEvents);
+    if (store.view === "log") this.#drawLost(store);
+  }
+
+  /** @param {Store} store */
+  #drawLost(store) {
+    const branches = findLostEntries(store.model, store.cursorEnd);
+    const key = JSON.stringify(branches.map(({ entries, nodes }) => [entries.at(-1)?.h, nodes]));
+    if (key === this.lostKey) return;
+    this.lostKey = key;
+    this.lost.replaceChildren(...branches.reverse().map(describeBranch));
   }
 
   /**
@@ -202,106 +212,16 @@ function titleOf({ i, t, op, key, val, vlen }) {
   return `entry ${i} of term ${t}: ${sanitize(text, 120)}`;
 }
 
-// ---- forks ----
-
-/** Shows the committed entries in the first row, and each diverged branch in a row below. */
-export class ForksView extends HTMLElement {
-  constructor() {
-    super();
-    this.key = "";
-    this.caption = muted();
-    this.table = el("table", { class: "log forks", "aria-label": "logs as a tree" });
-    this.descriptions = el("ul", { class: "stories" });
-  }
-
-  connectedCallback() {
-    this.append(panelHead("Log forks", this.caption),
-      scrollBox("log-box", "log forks", this.table), this.descriptions);
-  }
-
-  /** @param {Store} store */
-  draw(store) {
-    const { width } = sizeOf(this);
-    if (width === 0) return;
-    const key = `${store.cursorEnd} ${store.replay.tree.version} ${store.waiting} ${width}`;
-    if (key === this.key) return;
-    this.key = key;
-    const forks = findForks(store.model, store.cursorEnd);
-    const columns = Math.max(Math.floor((width - FORK_NAME_PX - 40) / FORK_CELL_PX), 6);
-    const all = [...forks.trunk, ...forks.branches.flatMap((branch) => branch.entries)];
-    const last = Math.max(...all.map((entry) => entry.i), 0);
-    const earliest = Math.min(...forks.branches.map((branch) => branch.after), last);
-    const first = Math.max(Math.min(last - columns + 1, Math.max(earliest - 1, 1)), 1);
-    const length = Math.min(columns, last - first + 1);
-    const indexes = Array.from({ length }, (_, i) => first + i);
-    setText(this.caption, last === 0 ? "no entries seen yet"
-      : `${formatCount(forks.trunk.length)} committed entries, ${forks.branches.length} branches`);
-    const shown = forks.branches.filter((branch) => branch.entries.some((entry) =>
-      entry.i >= first && entry.i <= first + columns));
-    this.table.replaceChildren(
-      el("thead", {}, el("tr", {}, el("td", { class: "corner" }),
-        ...indexes.map((i) => el("th", { scope: "col" }, i)))),
-      el("tbody", {}, forkRow("committed", forks.trunk, indexes, true),
-        ...shown.map((branch) => forkRow(branch.lost ? "lost" : "uncommitted", branch.entries,
-          indexes, false)), logEndsRow(forks.logEnds, shown, indexes)));
-    const descriptions = forks.branches.slice().reverse().map((branch) =>
-      describeBranch(branch, forks.trunk));
-    const none = el("li", { class: "muted" }, "All logs agree: no observed entry was lost.");
-    this.descriptions.replaceChildren(...(descriptions.length > 0 ? descriptions : [none]));
-  }
-}
-
-/**
- * @param {string} name
- * @param {Entry[]} entries
- * @param {number[]} indexes
- * @param {boolean} committed
- */
-function forkRow(name, entries, indexes, committed) {
-  const byIndex = new Map(entries.map((entry) => [entry.i, entry]));
-  const className = committed ? "committed" : name === "lost" ? "appended other" : "appended";
-  return el("tr", {}, el("th", { scope: "row" }, name), ...indexes.map((i) => {
-    const entry = byIndex.get(i);
-    if (!entry) return el("td", { class: i === (entries[0]?.i ?? 0) - 1 ? "stem" : null });
-    return el("td", { class: `t${termColor(entry.t)} ${className}`, "data-n": entry.n,
-      title: titleOf(entry) }, entry.t);
-  }));
-}
-
-/**
- * @param {Map<number, string[]>} logEnds
- * @param {Branch[]} branches
- * @param {number[]} indexes
- */
-function logEndsRow(logEnds, branches, indexes) {
-  const all = new Map([...logEnds].map(([i, names]) => [i, [...names]]));
-  for (const branch of branches) {
-    const i = branch.entries.at(-1)?.i ?? 0;
-    if (branch.nodes.length > 0) all.set(i, [...(all.get(i) ?? []), ...branch.nodes]);
-  }
-  return el("tr", { class: "flags" }, el("th", { scope: "row" }, "log ends"),
-    ...indexes.map((i) => el("td", {}, ...(all.get(i) ?? []).map((name) =>
-      el("span", {}, bdi(name, 6))))));
-}
-
-/**
- * @param {Branch} branch
- * @param {Entry[]} trunk
- */
-function describeBranch(branch, trunk) {
-  const [first, last] = [branch.entries[0], branch.entries.at(-1)];
-  if (!first || !last) return el("li");
+/** @param {Branch} branch */
+function describeBranch({ entries, winner, nodes }) {
+  const [first = winner, last = winner] = [entries[0], entries.at(-1)];
   const range = first.i === last.i ? `Entry ${first.i}` : `Entries ${first.i} to ${last.i}`;
-  const winner = trunk.find((entry) => entry.i === first.i);
-  const keys = branch.entries.filter((entry) => entry.key !== "").slice(0, 4)
-    .map((entry) => entry.key);
+  const keys = entries.filter((entry) => entry.key !== "").slice(0, 4).map((entry) => entry.key);
   const button = (/** @type {string} */ text, /** @type {number} */ n) =>
     el("button", { class: "small", "data-n": n }, text);
-  return el("li", {}, el("b", {}, `${range} of term ${first.t} `,
-    branch.lost ? "lost" : "are not committed yet"),
-  ` — diverged after ${branch.after}`, keys.length > 0 ? ": " : "",
-  ...keys.flatMap((key, i) => [i > 0 ? ", " : "", bdi(key, 24)]), " ",
-  button("appended", first.n), " ", winner ? button(`replaced: term ${winner.t}`, winner.n) : null,
-  branch.nodes.length > 0 ? " still in the log of " : "",
-  ...branch.nodes.flatMap((name, i) => [i > 0 ? ", " : "", bdi(name, 24)]));
+  return el("li", {}, el("b", {}, `${range} of term ${first.t} lost`), keys.length > 0 && ": ",
+    ...keys.flatMap((key, i) => [i > 0 && ", ", bdi(key, 24)]), " ",
+    button("appended", first.n), " ", button(`replaced: term ${winner.t}`, winner.n),
+    nodes.length > 0 && " still in the log of ",
+    ...nodes.flatMap((name, i) => [i > 0 && ", ", bdi(name, 24)]));
 }

@@ -3,7 +3,7 @@
 
 import { bdi, el, svg } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
-import { clamp, formatCount } from "../core/time.js";
+import { clamp, formatCount, formatSize } from "../core/time.js";
 
 /** @typedef {"fsync_p99_us"|"rtt_us"|"lag"|"requests"|"request_p99_us"|"db_bytes"} Series */
 /**
@@ -29,13 +29,6 @@ const [WIDTH, HEIGHT] = [64, 20];
 function formatLatency(us) {
   return us < 999_500 ? `${(us / 1e3).toFixed(us < 9950 ? 1 : 0)} ms`
     : `${(us / 1e6).toFixed(1)} s`;
-}
-
-/** @param {number} bytes */
-function formatSize(bytes) {
-  const power = bytes >= 2 ** 30 ? 3 : bytes >= 2 ** 20 ? 2 : 1;
-  const value = bytes / 1024 ** power;
-  return `${Number(value.toFixed(value < 10 ? 1 : 0))}\u00a0${"KMG"[power - 1]}iB`;
 }
 
 /** @type {Column[]} */
@@ -90,16 +83,20 @@ function displayedRole(member, timeline) {
 export class MembersView extends HTMLElement {
   constructor() {
     super();
-    /** @type {{at: number, members: Member[]}} */
+    /** @type {{at: number, members: Member[], pull_error?: string}} */
     this.metrics = { at: 0, members: [] };
     this.nextPoll = 0;
     this.key = "";
     this.rows = el("tbody");
+    this.transfer = el("button", { hidden: true }, "Transfer leadership");
+    /** @type {string[]} */
+    this.followers = [];
   }
 
   connectedCallback() {
     const titles = ["Member", ...COLUMNS.map(({ title }) => title)];
-    this.replaceChildren(el("h2", { class: "part" }, "Members", el("span", {}, "last minute")),
+    this.replaceChildren(
+      el("h2", { class: "part" }, "Members", el("span", {}, "last minute"), this.transfer),
       el("table", { class: "member-table" }, el("thead", {},
         el("tr", {}, ...titles.map((title) => el("th", { scope: "col" }, title)))), this.rows));
   }
@@ -112,6 +109,8 @@ export class MembersView extends HTMLElement {
     this.hidden = timeline.source !== "" || members.length === 0;
     const findings = timeline.findings.filter(({ ongoing }) => ongoing);
     const roles = members.map((member) => displayedRole(member, timeline));
+    this.followers = members.filter((_, i) => roles[i] === "follower").map(({ id }) => id);
+    this.transfer.hidden = !timeline.allowsWrites || this.followers.length === 0;
     const key = `${at} ${findings.length} ${roles.join()}`;
     if (key === this.key) return;
     this.key = key;
@@ -146,6 +145,7 @@ export class MembersView extends HTMLElement {
     try {
       const response = await fetch("api/members", { cache: "no-store" });
       if (response.ok) this.metrics = await response.json();
+      timeline.pullError = this.metrics.pull_error ?? "";
     } catch {
       // The WebSocket connection already reports that vizor is unreachable.
     }

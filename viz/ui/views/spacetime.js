@@ -43,7 +43,7 @@ export class SpaceTimeView extends HTMLElement {
   }
 
   connectedCallback() {
-    this.append(panelHead("Space–time", this.legend, el("span", { class: "tail" }, this.axisButton,
+    this.append(panelHead("Messages", this.legend, el("span", { class: "tail" }, this.axisButton,
       keyButton("s", "−"), keyButton("w", "+"), keyButton("f", "fit"))), this.picture.box);
     const { canvas } = this.picture;
     canvas.addEventListener("wheel", (wheel) => {
@@ -176,7 +176,9 @@ export class SpaceTimeView extends HTMLElement {
     setText(this.axisButton, this.steps ? "equal steps" : "by time");
     const hidden = scene.hiddenHeartbeats > 0
       ? ` · ${formatCount(scene.hiddenHeartbeats)} heartbeats hidden` : "";
-    const text = `${spanText(this.span)} · ${formatCount(scene.arrows.length)} messages${hidden}`;
+    const hint = scene.arrows.length + scene.hiddenHeartbeats === 0
+      ? " (members report them only with -vizor and -trace full)" : hidden;
+    const text = `${spanText(this.span)} · ${formatCount(scene.arrows.length)} messages${hint}`;
     setText(this.legend, text);
     this.picture.describe(`space–time diagram of ${names.length} nodes: ${text}`);
   }

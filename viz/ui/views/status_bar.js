@@ -23,10 +23,12 @@ function formatCursorTime(us) {
 }
 
 /** @param {Timeline} story */
-function bannerText({ phase, notice }) {
+function bannerText({ phase, notice, pullError, source }) {
   if (phase.name === "refused") return phase.why;
   if (phase.name === "lost") return `Not connected since ${clockTime(phase.since)}. Retrying.`;
-  return notice;
+  const isBlind = pullError !== "" && source === "";
+  return notice || (isBlind ? `vizor reaches no member, so it cannot tell whether the cluster ` +
+    `works: ${pullError}` : "");
 }
 
 export class StatusBar {

@@ -13,9 +13,8 @@ const URL_DEBOUNCE_MS = 200;
  * @param {import("./events.js").EventsView} events
  * @param {import("./spacetime.js").SpaceTimeView} spacetime
  * @param {import("./logs.js").LogGridView} grid
- * @param {import("./keyvalues.js").KeyValueView} keyvalues
  */
-export function createUrlSync(store, events, spacetime, grid, keyvalues) {
+export function createUrlSync(store, events, spacetime, grid) {
   let timer = 0;
   const cancelUrlUpdate = () => clearTimeout(timer);
   /**
@@ -30,7 +29,7 @@ export function createUrlSync(store, events, spacetime, grid, keyvalues) {
     const viewState = [store.open, store.onlyCauses, events.offset, ...spacetime.viewState,
       grid.pinnedFirst];
     return writeHash({ filter: store.filterText, mode: store.mode, view: store.view, at, ordinal: n,
-      viewState: viewState.map(Number), key: keyvalues.prefix });
+      viewState: viewState.map(Number) });
   };
   return {
     buildHash,

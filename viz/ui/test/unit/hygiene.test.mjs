@@ -26,7 +26,7 @@ const INDEX = FILES.find((file) => file.name === "index.html").text;
 const STYLE = FILES.filter((file) => file.name.endsWith(".css")).map((file) => file.text).join("");
 const APP = SCRIPTS.find((file) => file.name === "app.js").text;
 /** The modules that app.js loads on demand. */
-const ON_DEMAND = ["./advanced.js", "./views/lessons.js"];
+const ON_DEMAND = ["./advanced.js", "./console.js"];
 const isLoaded = (/** @type {string} */ path) => APP.includes(`import("${path}")`);
 
 const BANNED = [

@@ -30,23 +30,20 @@ test("only the last entries are kept, however many there are", () => {
 });
 
 test("the tail of an idle cluster is fetched from vizor, once", async () => {
-  const put = { n: 7, at: 900, type: "log.append",
-    d: { entries: [{ i: 2, op: "put", key: "city" }] } };
-  const eventLog = { 5: { ...commit(1, 1), n: 5, at: 500 }, 7: put,
-    9: { ...commit(2, 1), n: 9, at: 950 } };
+  const eventLog = { 5: { ...commit(1, 1), n: 5, at: 500 }, 9: { ...commit(2, 1), n: 9, at: 950 } };
   const requests = [];
   const fetchJson = async (path) => {
     requests.push(path);
     const n = /events\?from=(\d+)&n=1$/.exec(path)?.[1];
     if (n) return [eventLog[n]];
     if (path.includes("before=5000")) return { numbers: [], next: 100, first: 0 };
-    return { numbers: path.includes("put") ? [7] : [9, 5], next: 5, first: 0 };
+    return { numbers: [9, 5], next: 5, first: 0 };
   };
   const tail = new LogTail();
   tail.before = 5000;
   await tail.backfill(fetchJson);
   assert.deepEqual(tail.rows(state(2)), [[1, 1]]);
-  assert.deepEqual([tail.at, tail.lastWrite], [950, { key: "city", at: 900 }]);
+  assert.equal(tail.at, 950);
   const { length } = requests;
   await tail.backfill(fetchJson);
   assert.equal(requests.length, length);

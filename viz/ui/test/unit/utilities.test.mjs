@@ -16,12 +16,11 @@ import { readHash, writeHash } from "../../core/url.js";
 import { event, state } from "./support.mjs";
 
 const DEFAULTS = { filter: "-hb", view: "overview", mode: "nodes", at: "", ordinal: -1,
-  viewState: [0], key: "" };
+  viewState: [0] };
 
 test("a link encodes the cursor, view and filter, and omits default values", () => {
   const link = { filter: 'node:"a b" term>=3 & ü #', view: "events", mode: "flat",
-    at: "a/b ü#&/1/163", ordinal: 77, viewState: [1, 0, -66, 700000, 1795750104905874, 0, 12],
-    key: "a&b" };
+    at: "a/b ü#&/1/163", ordinal: 77, viewState: [1, 0, -66, 700000, 1795750104905874, 0, 12] };
   assert.deepEqual(readHash(writeHash(link)), link);
   assert.deepEqual(readHash(writeHash({ ...DEFAULTS, view: "time" })),
     { ...DEFAULTS, view: "time" });

@@ -1,0 +1,113 @@
+// The entry point of the store console: the views Keys, Clients, Space and Leases. See app.js for
+// an overview of the web UI.
+//
+// The console does not use events. Its views read the cluster's HTTP API with the viewer's own
+// credentials (console/api.js), so the members decide what a viewer may see and change. It is a
+// separate bundle, and so must not import the singletons of core/shell.js.
+
+import { bdi, byId, el, muted, setText } from "./core/dom.js";
+import { startupToken } from "./core/startup_token.js";
+import { signIn } from "./console/actions.js";
+import { ApiError, session } from "./console/api.js";
+import { clientsView } from "./console/clients.js";
+import { KeysView } from "./console/keys.js";
+import { leasesView } from "./console/leases.js";
+import { button, failure, fill, shell } from "./console/parts.js";
+import { spaceView } from "./console/space.js";
+
+export { transferLeadership } from "./console/actions.js";
+
+/** @typedef {import("./core/dom.js").Child} Child */
+
+const TICK_MS = 500;
+/** The pause after a read is at least this many times its duration. */
+const POLL_BACKOFF = 10;
+
+/** @type {Record<string, {title: string, build?: () => Promise<Child[]>, pollMs?: number}>} */
+const PAGES = {
+  keys: { title: "Keys" },
+  clients: { title: "Clients", build: clientsView, pollMs: 3000 },
+  space: { title: "Space", build: spaceView },
+  leases: { title: "Leases and locks", build: leasesView, pollMs: 5000 },
+};
+
+const heading = el("h1");
+const identity = el("span", { class: "actions" });
+const staleNote = el("p", { class: "level-warn", role: "status" });
+const content = el("div");
+byId("main").append(el("div", { id: "console", class: "console wrap" },
+  el("div", { class: "console-head" }, heading, identity), staleNote, content));
+
+let keysView = new KeysView();
+let [view, hasStore, pollAt, reads] = ["", true, Infinity, 0];
+let [shownKey, shownHash] = ["", ""];
+
+function signOut() {
+  session.token = session.user = "";
+  keysView = new KeysView();
+  content.replaceChildren();
+  shell.refresh();
+}
+
+function drawIdentity() {
+  identity.replaceChildren(
+    muted(session.token ? bdi(session.user) : startupToken() ? "vizor’s credentials" : "",
+      !session.allowsWrites && el("span", { class: "tag",
+        title: "Start vizor with -allow-writes to make changes here." }, "read-only")),
+    session.token ? button("Sign out", signOut) : button("Sign in", signIn),
+    button("Refresh", shell.refresh));
+}
+
+/** Reads and shows a view other than Keys. */
+async function read() {
+  const { build, pollMs = Infinity } = PAGES[view] ?? {};
+  const [started, number] = [Date.now(), ++reads];
+  [pollAt, session.isStale] = [Infinity, false];
+  const error = build && await fill(/** @type {HTMLElement} */ (content.firstChild), build);
+  // A denied read is not repeated, because each attempt enters the member's audit log.
+  const isDenied = error instanceof ApiError && /forbidden|unauth|certificate/.test(error.code);
+  if (number === reads && !isDenied) {
+    pollAt = Date.now() + Math.max(pollMs, POLL_BACKOFF * (Date.now() - started));
+  }
+}
+
+/** @param {boolean} reloads False if only the selection within the view has changed. */
+function draw(reloads) {
+  drawIdentity();
+  if (!hasStore) {
+    content.replaceChildren(failure(new ApiError("no_store", "Logs contain events, but no keys.")));
+  } else if (view === "keys") {
+    session.isStale &&= !reloads;
+    if (!content.firstChild) content.append(keysView.element);
+    keysView.show(reloads);
+  } else if (view !== "") {
+    if (!content.firstChild) content.append(el("div"));
+    void read();
+  }
+}
+
+/**
+ * Shows the view `name`, with the selection in the URL, or stops reading if `name` is empty. Does
+ * nothing if none of its inputs has changed, so it may be called for every frame.
+ * @param {string} name
+ * @param {{source: string, allowsWrites: boolean}} timeline
+ */
+export function show(name, { source, allowsWrites }) {
+  const key = JSON.stringify([name, source, allowsWrites, startupToken()]);
+  if (key === shownKey && (name === "" || location.hash === shownHash)) return;
+  const reloads = key !== shownKey;
+  [shownKey, shownHash, view, hasStore] = [key, location.hash, name, source === ""];
+  Object.assign(session, { allowsWrites });
+  setText(heading, PAGES[name]?.title ?? "");
+  if (reloads) content.replaceChildren();
+  draw(reloads);
+}
+
+Object.assign(shell, { refresh: () => draw(true), signIn });
+setInterval(() => {
+  setText(staleNote, session.isStale ? "No quorum confirmed this data, so it may be stale." : "");
+  // Replacing the tables would take away the focus or the text that the viewer has selected.
+  const isInUse = content.contains(document.activeElement) || !getSelection()?.isCollapsed ||
+    document.querySelector("dialog[open]");
+  if (PAGES[view]?.pollMs && Date.now() >= pollAt && !document.hidden && !isInUse) void read();
+}, TICK_MS);
