@@ -42,18 +42,18 @@ endfunction()
 
 # The home view consists of index.html, style.css, app.js and shared.js, which holds the code that it
 # shares with the advanced views. whole.js is a single bundle for exporting the UI as one HTML file.
-# The lessons are loaded only by a server that offers them, and have their own copy of shared code.
-set(lessons views/lessons.js)
+# The console needs a server, so it is not part of that file. It has its own copy of shared code.
+set(console console.js)
 bundle_scripts("${SOURCE_DIR}/app.js" "${SOURCE_DIR}/advanced.js" --splitting --chunk-names=shared
-               "--external:./${lessons}" "--outdir=${BUNDLE_DIR}")
-bundle_scripts("${SOURCE_DIR}/app.js" "--external:./${lessons}" "--outfile=${BUNDLE_DIR}/whole.js")
-bundle_scripts("${SOURCE_DIR}/${lessons}" "--outfile=${BUNDLE_DIR}/${lessons}")
-foreach(file app.js shared.js advanced.js whole.js ${lessons})
+               "--external:./${console}" "--outdir=${BUNDLE_DIR}")
+bundle_scripts("${SOURCE_DIR}/app.js" "--external:./${console}" "--outfile=${BUNDLE_DIR}/whole.js")
+bundle_scripts("${SOURCE_DIR}/${console}" "--outfile=${BUNDLE_DIR}/${console}")
+foreach(file app.js shared.js advanced.js whole.js ${console})
   minify_script(${file})
 endforeach()
 minify_style(style.css)
 minify_style(advanced.css)
-minify_style(lessons.css)
+minify_style(console.css)
 file(READ "${SOURCE_DIR}/index.html" document)
 string(REGEX REPLACE "(<link rel=\"modulepreload\"[^\n]*\n)+"
                      "<link rel=\"modulepreload\" href=\"shared.js\">\n" document "${document}")
@@ -65,7 +65,7 @@ file(WRITE "${BUNDLE_DIR}/index.html" "${document}")
 set(entries "")
 set(arrays "")
 set(number 0)
-foreach(file index.html style.css app.js shared.js advanced.css advanced.js whole.js lessons.css ${lessons})
+foreach(file index.html style.css app.js shared.js advanced.css advanced.js whole.js console.css ${console})
   execute_process(COMMAND "${ZOPFLI}" --i15 "${BUNDLE_DIR}/${file}" COMMAND_ERROR_IS_FATAL ANY)
   file(READ "${BUNDLE_DIR}/${file}.gz" hex HEX)
   file(SHA256 "${BUNDLE_DIR}/${file}" hash)
