@@ -8,6 +8,7 @@ project(graftd VERSION 0.1.0 LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # The code has no C++ modules.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 set(GRAFTD_SANITIZE "" CACHE STRING "The sanitizer to build with: address, thread or fuzz; empty for none")

@@ -26,7 +26,9 @@ target_compile_options(
             -Wno-missing-field-initializers # GCC 12 warns about designated initializers
             $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict> # false positives on string + string (GCC bug 105329)
             $<$<CXX_COMPILER_ID:Clang>:-Wno-shadow> # false positives in unity builds
-            -Werror)
+            # Warnings are errors only with Debian 12's compilers, with which the code is kept clean.
+            $<$<AND:$<CXX_COMPILER_ID:GNU>,$<VERSION_LESS:$<CXX_COMPILER_VERSION>,13>>:-Werror>
+            $<$<AND:$<CXX_COMPILER_ID:Clang>,$<VERSION_LESS:$<CXX_COMPILER_VERSION>,15>>:-Werror>)
 
 # By default GCC runs its garbage collector whenever its heap has doubled beyond 128 MiB, which takes
 # a quarter of the compile time of a large translation unit. The unit is KiB.

@@ -41,7 +41,7 @@ void vote(LoadTable::Entry& entry, std::string_view prefix, std::uint64_t weight
 
 // Returns the entry with the largest `field`, or an empty one if that field is 0 in all.
 template <class Field>
-LoadTable::Entry entry_with_most(const LoadTable& table, Field Load::*field) {
+LoadTable::Entry entry_with_most(const LoadTable& table, Field Load::* field) {
   LoadTable::Entry most;
   for (LoadTable::Entry& entry : table.heaviest()) {
     if (entry.load.*field > most.load.*field) {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that building graftd needs, and those of each named group. Does
-# nothing if all of them are installed already.
+# Installs the packages that building graftd needs, and those of each named group, on Debian 12,
+# Debian 13 and Ubuntu 24.04. It starts, stops and enables no service. On a system without apt it
+# names what is missing. It does nothing if everything is there already.
 # Usage: scripts/install-deps.sh [GROUP...]
 #   quick      unit tests and lint
 #   e2e        end-to-end tests and the executed documentation
@@ -8,39 +9,57 @@
 #   clang      sanitizers, fuzzers and clang-tidy
 #   static     shellcheck and flake8
 #   machines   tests in Docker, qemu and fresh Debian systems
-#   programs   Patroni and etcd client libraries
+#   programs   Patroni, Prometheus, hashicorp/raft and etcd client libraries
 #   manifests  tests of kubeadm and the Helm chart
 #   package    scripts/package.sh and scripts/release.sh
+#   site       scripts/site.sh
 #   bench      scripts/bench.sh
 set -eu
 
-required=(g++ cmake ninja-build ccache libcli11-dev libboost1.81-dev libboost-json1.81-dev
-  libsqlite3-dev libspdlog-dev libfmt-dev doctest-dev zlib1g-dev libprotobuf-dev protobuf-compiler
-  libnghttp2-dev libssl-dev libcrypt-dev libxxhash-dev libjemalloc-dev libyaml-cpp-dev esbuild zopfli)
+# Debian 12's default Boost is too old.
+boost=
+! grep -qsx 'VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81
+
+# PACKAGE:FILE names a program, header or library that makes the package unnecessary.
+required=(g++:g++ cmake:cmake ninja-build:ninja ccache:ccache protobuf-compiler:protoc esbuild:esbuild
+  zopfli:zopfli "libboost$boost-dev:boost/json.hpp" "libboost-json$boost-dev:libboost_json.so"
+  libcli11-dev:CLI/CLI.hpp libsqlite3-dev:sqlite3.h libspdlog-dev:spdlog/spdlog.h libfmt-dev:fmt/core.h
+  doctest-dev:doctest/doctest.h zlib1g-dev:zlib.h libprotobuf-dev:google/protobuf/message.h
+  libnghttp2-dev:nghttp2/nghttp2.h libssl-dev:openssl/ssl.h libcrypt-dev:crypt.h libxxhash-dev:xxhash.h
+  libjemalloc-dev:jemalloc/jemalloc.h libyaml-cpp-dev:yaml-cpp/yaml.h)
 # If one of these cannot be installed, the tests that need it are skipped.
 optional=()
 for group in "$@"; do
   case $group in
     quick)
-      required+=(python3 perl git clang-format iproute2 nftables procps)
-      optional+=(mold libtcmalloc-minimal4)
+      required+=(python3:python3 perl:perl git:git clang-format-19:clang-format-19 iproute2:tc nftables:nft
+        procps:ps)
+      optional+=(mold:mold libtcmalloc-minimal4:libtcmalloc_minimal.so.4)
       ;;
     e2e)
-      required+=(python3 curl iproute2 nftables procps openssl nodejs)
-      optional+=(zsh fish mandoc sslscan tcpdump etcd-server etcd-client prometheus golang-go
-        golang-github-hashicorp-raft-dev libfaketime)
+      required+=(python3:python3 curl:curl iproute2:tc nftables:nft procps:ps openssl:openssl nodejs:node)
+      optional+=(zsh:zsh fish:fish mandoc:mandoc sslscan:sslscan tcpdump:tcpdump etcd-server:etcd
+        etcd-client:etcdctl faketime:faketime)
       ;;
-    ui) required+=(nodejs npm chromium) ;;
-    clang) required+=(clang libclang-rt-14-dev clang-tidy-14) ;;
-    static) required+=(shellcheck flake8) ;;
+    ui) required+=(nodejs:node npm:npm chromium:chromium) ;;
+    clang) required+=(clang:clang++ libclang-rt-dev) optional+=(clang-tidy-14:clang-tidy-14) ;;
+    static) required+=(shellcheck:shellcheck flake8:flake8) ;;
     machines)
-      optional+=(docker.io iptables debootstrap qemu-system-x86 busybox-static cpio util-linux
-        debhelper lintian docker-compose)
+      optional+=(docker.io:dockerd iptables:iptables debootstrap:debootstrap
+        qemu-system-x86:qemu-system-x86_64 busybox-static cpio:cpio util-linux:unshare debhelper:dh
+        lintian:lintian docker-compose)
       ;;
-    programs) optional+=(patroni python3-etcd postgresql python3-etcd3gw nodejs npm) ;;
+    programs)
+      optional+=(patroni python3-etcd postgresql python3-etcd3gw python3-etcd3 nodejs:node npm:npm
+        prometheus:promtool golang-go:go golang-github-hashicorp-raft-dev)
+      ;;
     manifests) required+=(python3-yaml) ;;
-    package) required+=(debhelper) ;;
-    bench) required+=(etcd-server python3 openssl golang-go golang-golang-x-net-dev libbenchmark-dev) ;;
+    package) required+=(debhelper:dh) ;;
+    site) required+=(mkdocs:mkdocs) optional+=(mkdocs-material) ;;
+    bench)
+      required+=(etcd-server:etcd python3:python3 openssl:openssl golang-go:go golang-golang-x-net-dev
+        libbenchmark-dev:benchmark/benchmark.h)
+      ;;
     *)
       echo "install-deps: unknown group \"$group\"; the groups are listed at the top of $0" >&2
       exit 2
@@ -48,29 +67,21 @@ for group in "$@"; do
   esac
 done
 
-if ! command -v dpkg-query >/dev/null; then
-  echo "install-deps: this system is not Debian; install the equivalents of these packages:" \
-    "${required[*]} ${optional[*]}" >&2
-  exit 1
-fi
-
-# A program may have been installed by other means than its Debian package.
-declare -A program_of=([g++]=g++ [cmake]=cmake [ninja-build]=ninja [ccache]=ccache [nodejs]=node
-  [npm]=npm [chromium]=chromium [python3]=python3 [curl]=curl [iproute2]=tc [nftables]=nft
-  [clang]=clang++ [clang-format]=clang-format [procps]=ps [docker.io]=dockerd [iptables]=iptables
-  [etcd-server]=etcd [debootstrap]=debootstrap [qemu-system-x86]=qemu-system-x86_64
-  [cpio]=cpio [prometheus]=promtool [git]=git [shellcheck]=shellcheck [flake8]=flake8)
 is_installed() {
-  local program=${program_of[$1]:-}
-  [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ] ||
-    { [ -n "$program" ] && PATH=$PATH:/usr/sbin:/sbin command -v "$program" >/dev/null; }
+  [ "$(dpkg-query -W -f='${db:Status-Status}' "${1%:*}" 2>/dev/null)" != installed ] || return 0
+  case $1 in
+    *:*.h | *:*.hpp) g++ -E -x c++ - <<<"#if !__has_include(<${1#*:}>)"$'\n#error\n#endif' ;;
+    *:lib*.so*) [ -e "$(g++ -print-file-name="${1#*:}")" ] ;;
+    *:*) PATH=$PATH:/usr/sbin:/sbin command -v "${1#*:}" ;;
+    *) false ;;
+  esac >/dev/null 2>&1
 }
 
-# Prints the given packages that are not installed, one per line.
+# Prints the given entries that are not installed, one per line.
 missing() {
-  local package
-  for package in "$@"; do
-    is_installed "$package" || echo "$package"
+  local entry
+  for entry in "$@"; do
+    is_installed "$entry" || echo "$entry"
   done | sort -u
 }
 mapfile -t required < <(missing "${required[@]}")
@@ -80,22 +91,40 @@ mapfile -t optional < <(missing "${optional[@]}")
 warn_skipped() { echo "install-deps: tests that need these packages will be skipped: $*" >&2; }
 
 as_root=()
-if [ "$(id -u)" -ne 0 ]; then
-  if command -v sudo >/dev/null && { [ -t 0 ] || sudo -n true 2>/dev/null; }; then
-    as_root=(sudo)
-  elif [ ${#required[@]} -eq 0 ]; then
-    warn_skipped "${optional[@]}"
-    exit 0
-  else
-    echo "install-deps: cannot install packages without root or sudo. Run this as root:" >&2
-    echo "  apt-get install --no-install-recommends ${required[*]} ${optional[*]}" >&2
-    exit 1
+obstacle=
+if ! command -v apt-get >/dev/null; then
+  obstacle=$'this system has no apt-get. Install what provides these files (Debian\'s package first):\n'
+  obstacle+=$(printf '  %s\n' "${required[@]/:/: }")
+elif [ "$(id -u)" -ne 0 ]; then
+  as_root=(sudo)
+  if ! command -v sudo >/dev/null || { [ ! -t 0 ] && ! sudo -n true 2>/dev/null; }; then
+    obstacle="cannot install packages without root or sudo. Run this as root: $0 $*"
+    obstacle+=$'\n'"These packages are missing: ${required[*]%:*}"
   fi
 fi
+required=("${required[@]%:*}")
+optional=("${optional[@]%:*}")
+if [ -n "$obstacle" ]; then
+  [ ${#required[@]} -gt 0 ] || { warn_skipped "${optional[@]}" && exit 0; }
+  echo "install-deps: $obstacle" >&2
+  exit 1
+fi
 
-install() {
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"
+# Runs as root. Packages ask policy-rc.d before they start or stop a service, and systemd's presets
+# before they enable one. An administrator's own policy-rc.d stays in force.
+install_without_services() {
+  local policy=/usr/sbin/policy-rc.d
+  created=(/run/systemd/system-preset/00-graftd.preset)
+  [ -e $policy ] || created+=("$policy")
+  trap 'rm -f "${created[@]}"' EXIT
+  [ -e $policy ] || { printf '#!/bin/sh\nexit 101\n' >$policy && chmod 755 $policy; }
+  mkdir -p "${created[0]%/*}" && echo 'disable *' >"${created[0]}"
+  DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install -q -y --no-install-recommends "$@"
 }
+install() {
+  "${as_root[@]}" bash -c "$(declare -f install_without_services)"'; install_without_services "$@"' - "$@"
+}
+
 echo "install-deps: installing ${required[*]} ${optional[*]}"
 "${as_root[@]}" apt-get update -q
 ! install "${required[@]}" "${optional[@]}" || exit 0

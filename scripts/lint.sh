@@ -148,13 +148,13 @@ check_format() {
   local files
   mapfile -t files < <(matching '\.(cpp|hpp)$')
   [ ${#files[@]} -gt 0 ] || return 0
-  if ! command -v clang-format >/dev/null; then
-    report 'scripts/lint.sh:1: clang-format is missing; run scripts/install-deps.sh quick'
+  if ! command -v clang-format-19 >/dev/null; then
+    report 'scripts/lint.sh:1: clang-format-19 is missing; run scripts/install-deps.sh quick'
     return 0
   fi
   while IFS= read -r hit; do
-    [ -n "$hit" ] && report "$hit: not formatted; run clang-format -i on it"
-  done < <(clang-format --dry-run -Werror "${files[@]}" 2>&1 |
+    [ -n "$hit" ] && report "$hit: not formatted; run clang-format-19 -i on it"
+  done < <(clang-format-19 --dry-run -Werror "${files[@]}" 2>&1 |
     sed -nE 's/^([^ :]+):([0-9]+):[0-9]+: error: .*/\1:\2/p' | awk -F: '!seen[$1]++')
 }
 

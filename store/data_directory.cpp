@@ -105,7 +105,7 @@ std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
 
 // Returns the PID that has an flock on the file. See /proc/locks in proc(5).
 std::string find_lock_owner(int descriptor) {
-  struct stat info {};
+  struct stat info{};
 
   fstat(descriptor, &info);
   std::ifstream locks("/proc/locks");
@@ -179,7 +179,7 @@ void DataDirectory::open_or_create() {
   create_directories(path_, 0700, 0700);
   directory_ = FileDescriptor(open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!directory_) {
-    struct stat info {};
+    struct stat info{};
 
     const bool is_link =
         errno == ENOTDIR && lstat(path_.c_str(), &info) == 0 && S_ISLNK(info.st_mode);
@@ -195,7 +195,7 @@ void DataDirectory::open_or_create() {
 // A failed chmod is only a warning: a volume may belong to another user and be accessible through a
 // group (fsGroup in Kubernetes), and the node has no other place for its data.
 std::string DataDirectory::restrict_permissions() {
-  struct stat info {};
+  struct stat info{};
 
   if (fstat(directory_.get(), &info) != 0) {
     throw_io_error(path_, errno);
@@ -225,13 +225,13 @@ FileDescriptor DataDirectory::open_file(const std::string& name, int flags) cons
 }
 
 bool DataDirectory::contains(const std::string& name) const {
-  struct stat info {};
+  struct stat info{};
 
   return fstatat(directory_.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 std::size_t DataDirectory::file_size(const std::string& name) const {
-  struct stat info {};
+  struct stat info{};
 
   if (fstatat(directory_.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
     return 0;

@@ -40,7 +40,7 @@ void replace_file(const fs::path& file, const std::string& text) {
   std::string temp_path = fmt::format("{}.{}", file.string(), std::string(6, 'X'));
   const int descriptor = error ? -1 : mkstemp(temp_path.data());
 
-  struct stat old_info {};
+  struct stat old_info{};
 
   const bool succeeded = descriptor >= 0 &&
                          fchmod(descriptor, file.extension() == ".key" ? 0600 : 0644) == 0 &&

@@ -33,7 +33,7 @@ constexpr std::uint64_t cap_net_admin = 12;  // The capability's bit number.
 // Returns the inode number of `path`, which for a namespace file identifies the namespace, or 0 if
 // stat() fails.
 std::uint64_t inode_of(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
 
   return ::stat(path.c_str(), &info) == 0 ? info.st_ino : 0;
 }

@@ -17,7 +17,7 @@ namespace graftd::cli {
 InputFile::InputFile(const std::string& path) {
   const int fd = path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
 
-  struct stat info {};
+  struct stat info{};
 
   bool is_ok = fd >= 0 && ::fstat(fd, &info) == 0;
   if (is_ok && S_ISREG(info.st_mode) && info.st_size > 0) {

@@ -29,9 +29,9 @@ struct StandardStream {
 std::array<StandardStream, 2> standard_streams = {{{.fd = STDOUT_FILENO}, {.fd = STDERR_FILENO}}};
 
 void record_path(StandardStream& stream) {
-  struct stat open_file {};
+  struct stat open_file{};
 
-  struct stat named_file {};
+  struct stat named_file{};
 
   const std::string link = fmt::format("/proc/self/fd/{}", stream.fd);
   const ssize_t size = readlink(link.c_str(), stream.path.data(), stream.path.size() - 1);
@@ -84,7 +84,7 @@ void install_sighup_handler() {
     record_path(stream);
   }
 
-  struct sigaction action {};
+  struct sigaction action{};
 
   action.sa_handler = on_sighup;
   action.sa_flags = SA_RESTART;

@@ -15,7 +15,7 @@ constexpr const char* clear_line = "\r\x1b[K";
 // Returns false for terminals and /dev/null, which are character devices. A service without input
 // has one of those as its standard input.
 bool is_pipe_or_file(int fd) {
-  struct stat status {};
+  struct stat status{};
 
   return fstat(fd, &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISREG(status.st_mode));
 }

@@ -43,7 +43,7 @@ class SignalHandlers {
  public:
   SignalHandlers() {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
-      struct sigaction action {};
+      struct sigaction action{};
 
       action.sa_handler = record_signal;
       ::sigaction(signal, &action, nullptr);

@@ -303,7 +303,7 @@ void set_timing(const Settings& settings, node::Options& options) {
 }
 
 void set_sizes(const Settings& settings, node::Options& options) {
-  const auto at_most = [&](std::int64_t FlagValues::*field, std::uint64_t max) {
+  const auto at_most = [&](std::int64_t FlagValues::* field, std::uint64_t max) {
     const std::string name = flag_of(field).name();
     const std::int64_t value = settings.*field;
     if (value <= 0) {

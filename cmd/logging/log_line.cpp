@@ -110,7 +110,7 @@ std::string format_line(const Layout& layout, const Record& record) {
 }
 
 bool is_journal_stream(int descriptor, const std::optional<std::string>& journal_stream) {
-  struct stat info {};
+  struct stat info{};
 
   return journal_stream && !journal_stream->empty() && fstat(descriptor, &info) == 0 &&
          *journal_stream == fmt::format("{}:{}", info.st_dev, info.st_ino);

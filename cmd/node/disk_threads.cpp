@@ -43,7 +43,7 @@ int count_log_files(const std::string& directory) {
 }  // namespace
 
 std::uint64_t free_disk_bytes(const std::string& path) {
-  struct statvfs info {};
+  struct statvfs info{};
 
   if (statvfs(path.c_str(), &info) != 0) {
     return std::numeric_limits<std::uint64_t>::max();

@@ -36,7 +36,7 @@ bool is_local_vizor_url(std::string_view url, std::uint16_t port) {
 }
 
 bool is_graftd_of_this_user(std::int64_t pid) {
-  struct stat info {};
+  struct stat info{};
 
   const std::string program = std::filesystem::path(chaos::executable_path(pid)).filename();
   return program.starts_with("graftd") &&

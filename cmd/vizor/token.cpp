@@ -41,7 +41,7 @@ class OpenFile {
   // and mode of an existing `target`, so that a vizor that could read the old file can read the new
   // one.
   void replace(const std::string& target, const std::string& text) const {
-    struct stat target_stat {};
+    struct stat target_stat{};
 
     if (::stat(target.c_str(), &target_stat) == 0) {
       require(::fchown(fd_, target_stat.st_uid, target_stat.st_gid) == 0);

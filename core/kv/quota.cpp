@@ -9,7 +9,7 @@ namespace {
 
 // Returns the smallest `quota` other than 0 with its member, or 0 and null if there is none.
 std::pair<std::uint64_t, const NodeId*> find_smallest(const Configuration& configuration,
-                                                      std::uint64_t Member::*quota) {
+                                                      std::uint64_t Member::* quota) {
   std::pair<std::uint64_t, const NodeId*> smallest{0, nullptr};
   for (const auto& [id, member] : configuration.members) {
     if (member.*quota != 0 && (smallest.first == 0 || member.*quota < smallest.first)) {

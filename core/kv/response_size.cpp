@@ -54,9 +54,7 @@ class ReadEstimator {
       of_range(comparison.range);
     }
     const auto of_operation = Overloaded{
-        [&](const RangeOp& op) {
-          return of_range(op.range, {op.limit, {op.revision}, op.mode});
-        },
+        [&](const RangeOp& op) { return of_range(op.range, {op.limit, {op.revision}, op.mode}); },
         [&](const DeleteRangeOp& op) {
           of_range(op.range, {.limit = op.limit});
           return std::uint64_t{0};

@@ -292,11 +292,12 @@ bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const Appen
     const std::optional<Term> local_term = log_.term_at(index);
     return index <= commit_ && local_term && *local_term != leader_term;
   };
-  const bool diverged = conflicts(request.prev_index, request.prev_term) ||
-                        (request.prev_index < commit_ &&
-                         std::ranges::any_of(request.entries, [&](const Entry& entry) {
-                           return conflicts(entry.index, entry.term);
-                         }));
+  const bool diverged =
+      conflicts(request.prev_index, request.prev_term) ||
+      (request.prev_index < commit_ &&
+       std::ranges::any_of(
+           request.entries,
+           [&](const Entry& entry) { return conflicts(entry.index, entry.term); }));
   if (diverged && !std::exchange(diverged_, true)) {
     recorder_.record(
         ctx,

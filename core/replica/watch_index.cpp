@@ -40,7 +40,7 @@ void WatchIndex::update(Node& node) {
   }
 }
 
-void WatchIndex::rotate(Tree& tree, Tree Node::*rising, Tree Node::*other) {
+void WatchIndex::rotate(Tree& tree, Tree Node::* rising, Tree Node::* other) {
   Tree root = std::move(*tree.*rising);
   *tree.*rising = std::move(*root.*other);
   update(*tree);
@@ -54,8 +54,8 @@ void WatchIndex::rebalance(Tree& tree) {
   if (difference >= -1 && difference <= 1) {
     return update(*tree);
   }
-  Tree Node::*const taller = difference > 0 ? &Node::left : &Node::right;
-  Tree Node::*const shorter = difference > 0 ? &Node::right : &Node::left;
+  Tree Node::* const taller = difference > 0 ? &Node::left : &Node::right;
+  Tree Node::* const shorter = difference > 0 ? &Node::right : &Node::left;
   Tree& child = *tree.*taller;
   if (height_of(*child.*shorter) > height_of(*child.*taller)) {
     rotate(child, shorter, taller);

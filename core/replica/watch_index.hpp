@@ -48,7 +48,7 @@ class WatchIndex {
   static Tree& child_for(Node& node, std::uint64_t id, const kv::KeyRange& range);
   static void update(Node& node);
   // Makes the child `rising` the root of `tree`, with the former root as its child `other`.
-  static void rotate(Tree& tree, Tree Node::*rising, Tree Node::*other);
+  static void rotate(Tree& tree, Tree Node::* rising, Tree Node::* other);
   static void rebalance(Tree& tree);
   static void insert(Tree& tree, std::uint64_t id, const kv::KeyRange& range);
   static void erase(Tree& tree, std::uint64_t id, const kv::KeyRange& range);

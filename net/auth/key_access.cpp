@@ -172,7 +172,7 @@ struct AccessCollector {
 // an administrator. One pass suffices because the grants are sorted by start key.
 bool is_granted(const Permissions& permissions,
                 const kv::KeyRange& range,
-                bool KeyGrant::*permission) {
+                bool KeyGrant::* permission) {
   std::string_view first_uncovered = range.from;  // The first key that no earlier grant covers.
   for (const KeyGrant& grant : permissions.grants) {
     if (!(grant.*permission) || !grant.range.contains(first_uncovered)) {
@@ -190,7 +190,7 @@ bool is_granted(const Permissions& permissions,
 // grants are merged first, so that the cost is not the product of both numbers.
 const kv::KeyRange* first_denied_range(const Permissions& permissions,
                                        const std::vector<kv::KeyRange>& ranges,
-                                       bool KeyGrant::*permission) {
+                                       bool KeyGrant::* permission) {
   constexpr std::size_t few_ranges = 16;
   const bool merges = ranges.size() > few_ranges && !permissions.admin;
   kv::RangeSet granted;

@@ -61,7 +61,7 @@ double clock_seconds(clockid_t clock) {
 std::uint64_t count_open_fds() {
   constexpr const char* directory = "/proc/self/fd";
 
-  struct stat info {};
+  struct stat info{};
 
   if (::stat(directory, &info) == 0 && info.st_size > 0) {
     return static_cast<std::uint64_t>(info.st_size);

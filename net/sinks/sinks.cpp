@@ -93,7 +93,7 @@ class DescriptorSink : public Sink {
 // Returns true if `path` is a symbolic link that belongs to this user or to root, as /dev/stdout
 // does.
 bool is_trusted_link(const std::string& path) {
-  struct stat link {};
+  struct stat link{};
 
   return ::lstat(path.c_str(), &link) == 0 && S_ISLNK(link.st_mode) &&
          (link.st_uid == 0 || link.st_uid == ::geteuid());
@@ -106,7 +106,7 @@ int open_event_file(const std::string& path) {
   const int descriptor =
       ::open(path.c_str(), flags | (is_trusted_link(path) ? 0 : O_NOFOLLOW), 0600);
 
-  struct stat file {};
+  struct stat file{};
 
   if (descriptor >= 0 && ::fstat(descriptor, &file) == 0 && S_ISREG(file.st_mode) &&
       (file.st_mode & S_IRWXO) != 0 && ::fchmod(descriptor, 0600) != 0) {

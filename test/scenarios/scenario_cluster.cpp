@@ -82,41 +82,41 @@ void ScenarioCluster::wipe(const NodeId& id) {
 }
 
 replica::Callbacks ScenarioCluster::make_callbacks(const NodeId& id, Server& server) {
-  return {
-      .now =
-          [&server] {
-            return Timestamps{Instant(server.time), WallInstant(server.time + server.wall_offset)};
-          },
-      .write_log = [&server](raft::LogWrite write) { server.log_write = std::move(write); },
-      .write_snapshot =
-          [&server](kv::SnapshotWrite write) { server.snapshot_write = std::move(write); },
-      .send =
-          [this, &server](raft::Message message) {
-            const auto* append = std::get_if<raft::AppendRequest>(&message.body);
-            if (append != nullptr && append->commit_only && !carries_commit_notices) {
-              return;
-            }
-            const Member* member = server.replica->configuration().find(message.to);
-            in_flight.push_back({std::move(message),
-                                 server.disk.storage_id(),
-                                 member != nullptr ? member->storage_id : StorageId{}});
-          },
-      .respond =
-          [this, id](replica::ClientResponse response) {
-            if (auto* status = std::get_if<kv::StatusResponse>(&response.body)) {
-              last_status_ = std::move(*status);
-            } else {
-              print_line(id.text + " responds: " + sim::describe(response.body));
-            }
-          },
-      .emit =
-          [this](std::vector<event::Event> events) {
-            for (const event::Event& event : events) {
-              print_line(sim::describe(event));
-            }
-          },
-      .schedule_flush = [&server] { server.flush_due = true; },
-      .schedule_tick = [&server](Instant instant) { server.deadline = instant; }};
+  return {.now =
+              [&server] {
+                return Timestamps{Instant(server.time),
+                                  WallInstant(server.time + server.wall_offset)};
+              },
+          .write_log = [&server](raft::LogWrite write) { server.log_write = std::move(write); },
+          .write_snapshot =
+              [&server](kv::SnapshotWrite write) { server.snapshot_write = std::move(write); },
+          .send =
+              [this, &server](raft::Message message) {
+                const auto* append = std::get_if<raft::AppendRequest>(&message.body);
+                if (append != nullptr && append->commit_only && !carries_commit_notices) {
+                  return;
+                }
+                const Member* member = server.replica->configuration().find(message.to);
+                in_flight.push_back({std::move(message),
+                                     server.disk.storage_id(),
+                                     member != nullptr ? member->storage_id : StorageId{}});
+              },
+          .respond =
+              [this, id](replica::ClientResponse response) {
+                if (auto* status = std::get_if<kv::StatusResponse>(&response.body)) {
+                  last_status_ = std::move(*status);
+                } else {
+                  print_line(id.text + " responds: " + sim::describe(response.body));
+                }
+              },
+          .emit =
+              [this](std::vector<event::Event> events) {
+                for (const event::Event& event : events) {
+                  print_line(sim::describe(event));
+                }
+              },
+          .schedule_flush = [&server] { server.flush_due = true; },
+          .schedule_tick = [&server](Instant instant) { server.deadline = instant; }};
 }
 
 void ScenarioCluster::step(const NodeId& id, replica::Input input) {

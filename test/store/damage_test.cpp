@@ -193,7 +193,7 @@ void check_recovered(const StoreContents& found,
                      std::size_t step_index,
                      const std::set<std::string>& corrupted,
                      OutcomeCounts& outcomes) {
-  const auto is_earlier = [&](std::string StoreContents::*field) {
+  const auto is_earlier = [&](std::string StoreContents::* field) {
     for (std::size_t earlier = 0; earlier <= step_index; ++earlier) {
       if (found.*field == images.contents[earlier].*field) {
         return true;

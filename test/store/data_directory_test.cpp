@@ -28,7 +28,7 @@ std::string open_error_at(const std::string& path) {
 }
 
 unsigned mode_of(const std::string& path) {
-  struct stat file_stat {};
+  struct stat file_stat{};
 
   REQUIRE(stat(path.c_str(), &file_stat) == 0);
   return file_stat.st_mode & 07777;

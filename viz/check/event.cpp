@@ -262,11 +262,11 @@ constexpr std::array event_parsers = {
                                 .by_leader = get_string(details, "by") == "leader"};
                 }},
     EventParser{"apply", parse_apply},
-    EventParser{
-        "log.truncate",
-        [](const Details& details) -> Body {
-          return Truncate{get_count(details, "from"), get_digest(details, "new_tip").value_or(0)};
-        }},
+    EventParser{"log.truncate",
+                [](const Details& details) -> Body {
+                  return Truncate{get_count(details, "from"),
+                                  get_digest(details, "new_tip").value_or(0)};
+                }},
     EventParser{"node.start", parse_start},
     EventParser{"trace.gap",
                 [](const Details& details) -> Body {

@@ -139,9 +139,8 @@ std::string describe_directions(const BrokenLinks& links) {
 }
 
 std::string describe_partition(const BrokenLinks& links) {
-  const bool is_one_way = std::ranges::none_of(links, [&](const auto& link) {
-    return links.contains({link.second, link.first});
-  });
+  const bool is_one_way = std::ranges::none_of(
+      links, [&](const auto& link) { return links.contains({link.second, link.first}); });
   return fmt::format("A {}network partition blocks messages {}. Both sides are running.",
                      is_one_way ? "one-way " : "",
                      describe_directions(links));

@@ -262,7 +262,7 @@ ingest::FaultChange ClusterView::resolve_addresses(ingest::FaultChange fault) co
   return fault;
 }
 
-std::uint64_t max_over_nodes(const ClusterView& view, std::uint64_t NodeState::*field) {
+std::uint64_t max_over_nodes(const ClusterView& view, std::uint64_t NodeState::* field) {
   std::uint64_t value = 0;
   for (const auto& [name, node] : view.nodes()) {
     value = std::max(value, node.*field);

@@ -145,6 +145,6 @@ class ClusterView {
 Liveness liveness_of(const NodeState& node, std::int64_t now_us);
 // Returns the largest value of `field`, such as &NodeState::term, among the nodes of `view`, or 0
 // if there are no nodes.
-std::uint64_t max_over_nodes(const ClusterView& view, std::uint64_t NodeState::*field);
+std::uint64_t max_over_nodes(const ClusterView& view, std::uint64_t NodeState::* field);
 
 }  // namespace graftd::viz::eventlog

@@ -65,7 +65,7 @@ std::string TailFile::open() {
     return {};
   }
 
-  struct stat file_stat {};
+  struct stat file_stat{};
 
   if (::fstat(fd_, &file_stat) != 0) {
     std::string error = std::generic_category().message(errno);
@@ -84,7 +84,7 @@ std::string TailFile::open() {
 }
 
 void TailFile::seek_to_start() {
-  struct stat file_stat {};
+  struct stat file_stat{};
 
   const bool from_start = opened_before_ || !is_regular_ || ::fstat(fd_, &file_stat) != 0 ||
                           std::cmp_less_equal(file_stat.st_size, backlog_bytes_max_);
@@ -196,7 +196,7 @@ void TailFile::restart_after_truncation(std::vector<TailLine>& out) {
 // A truncated file may already have grown past the read offset again, so its first bytes are
 // compared as well as its size.
 bool TailFile::is_truncated() const {
-  struct stat file_stat {};
+  struct stat file_stat{};
 
   if (!is_regular_ || ::fstat(fd_, &file_stat) != 0) {
     return false;
@@ -209,7 +209,7 @@ bool TailFile::is_truncated() const {
 }
 
 bool TailFile::is_rotated() const {
-  struct stat file_stat {};
+  struct stat file_stat{};
 
   return ::stat(path_.c_str(), &file_stat) == 0 &&
          (file_stat.st_dev != device_ || file_stat.st_ino != inode_);

@@ -320,7 +320,7 @@ void measure_pause(Cause& cause, const Silence& silence, bool was_leader) {
 // Detects a pause from the member's own report, from late heartbeats, or from a silence after which
 // the member resumed.
 std::optional<Cause> detect_pause(const CauseInput& input) {
-  if (const Observation* pause_obs =
+  if (const Observation *pause_obs =
           find_first_by_member<Paused>(input, [&](const Observation& obs, const Paused&) {
             return obs.when.from_us <= input.until_us;
           })) {

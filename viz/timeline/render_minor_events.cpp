@@ -132,7 +132,7 @@ void add_membership_steps(const RawIncident& raw, Incident& incident, const Rend
 // ---- Minor events ----
 
 template <class Body>
-std::uint64_t sum_field(const RawIncident& raw, std::uint64_t Body::*field) {
+std::uint64_t sum_field(const RawIncident& raw, std::uint64_t Body::* field) {
   std::uint64_t total = 0;
   for (const ObservationRecord& record : raw.records) {
     if (const auto* body = std::get_if<Body>(&record.obs.body)) {

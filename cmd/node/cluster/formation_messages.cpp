@@ -36,7 +36,7 @@ struct Facts {
 // The detail can refer to the values in explain(). For a removal, it is only the reason.
 struct Text {
   Rule rule;
-  bool Facts::*condition;
+  bool Facts::* condition;
   std::string_view message;
   std::string_view detail;
   int exit_code = 0;

@@ -222,7 +222,7 @@ void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
       Queue{"peer_messages", input.peers.queue_bytes, input.peers.queue_bytes_max},
       Queue{"uncommitted", status.uncommitted_bytes, replica.uncommitted_bytes_max},
       Queue{"unsaved", status.unsaved_bytes, replica::SnapshotPacer::backlog_bytes_max(replica)}};
-  const auto add = [&out](const auto& queues, std::uint64_t Queue::*value) {
+  const auto add = [&out](const auto& queues, std::uint64_t Queue::* value) {
     for (const Queue& queue : queues) {
       out.sample({{"queue", queue.name}}, queue.*value);
     }

@@ -40,8 +40,8 @@ class NetnsShell {
     std::ostringstream out;
     std::ostringstream err;
     SystemHost host([](const HttpRequest&) { return HttpResponse{}; });
-    const int code = run_chaos(
-        arguments, [](const std::string&) { return std::nullopt; }, host, out, err);
+    const int code =
+        run_chaos(arguments, [](const std::string&) { return std::nullopt; }, host, out, err);
     last_output = out.str() + err.str();
     return code;
   }

@@ -89,8 +89,8 @@ class FakeTools {
       int code = 99;
       {
         SystemHost host(no_http);
-        code = run_chaos(
-            arguments, [](const std::string&) { return std::nullopt; }, host, out, err);
+        code =
+            run_chaos(arguments, [](const std::string&) { return std::nullopt; }, host, out, err);
       }
       if (!err.str().empty()) {
         std::ofstream(directory_.path() / "err") << err.str();

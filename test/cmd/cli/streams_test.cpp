@@ -29,7 +29,9 @@ TEST_CASE("the progress line is erased at the end, and is shown only on a termin
   CHECK(captured.err.str() == "\r\x1b[Khalf\r\x1b[K");
   captured.err.str("");
   ProgressLine(captured.streams(false)).update("half");
-  { const ProgressLine silent(captured.streams(true)); }
+  {
+    const ProgressLine silent(captured.streams(true));
+  }
   CHECK(captured.err.str().empty());
 }
 

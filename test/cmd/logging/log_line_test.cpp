@@ -50,7 +50,7 @@ TEST_CASE("a descriptor is the journal only if its device and inode match JOURNA
   std::array<int, 2> pipe_ends{};
   REQUIRE(::pipe(pipe_ends.data()) == 0);
 
-  struct stat info {};
+  struct stat info{};
 
   REQUIRE(::fstat(pipe_ends[1], &info) == 0);
   const std::string stream = std::to_string(info.st_dev) + ":" + std::to_string(info.st_ino);

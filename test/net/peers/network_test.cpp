@@ -150,8 +150,7 @@ TEST_CASE("M15: both sides report once why a handshake was rejected") {
   CHECK(b.count_drops("down") == 1);
   CHECK(a.received.empty());
   const std::size_t events_before = b.link_events.size();
-  run_until(
-      loop, [] { return false; }, 200ms);
+  run_until(loop, [] { return false; }, 200ms);
   CHECK(b.link_events.size() == events_before);
 }
 
@@ -350,8 +349,7 @@ TEST_CASE(
   }
   SUBCASE("the peer has never sent a message") { expected_downs = 0; }
   a.reset();
-  run_until(
-      loop, [&] { return moved->saw_link_event("node0 unreachable"); }, 200ms);
+  run_until(loop, [&] { return moved->saw_link_event("node0 unreachable"); }, 200ms);
   CHECK(moved->count_link_events("node0 down") == expected_downs);
 }
 

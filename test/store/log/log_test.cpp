@@ -421,7 +421,7 @@ TEST_CASE("the files are accessible only to their owner") {
   log.write({.entries = entries_after({}, {1}, 1)});
   umask(old_umask);
 
-  struct stat file_stat {};
+  struct stat file_stat{};
 
   REQUIRE(stat((scratch / "data").c_str(), &file_stat) == 0);
   CHECK((file_stat.st_mode & 07777) == 0700);

@@ -89,8 +89,7 @@ TEST_CASE("a short body overtakes a long preemptible one") {
   std::string order;
   IngestQueueLimits limits;
   limits.batch_lines = 10;
-  IngestWorker worker(
-      limits, run_inline, [&] { return barrier.wait_once(); }, [](const auto&) {});
+  IngestWorker worker(limits, run_inline, [&] { return barrier.wait_once(); }, [](const auto&) {});
   const auto submit = [&](const std::string& body, char name, bool preemptible) {
     return worker.submit({body,
                           "",
@@ -119,8 +118,7 @@ TEST_CASE("a body that is not preemptible is not overtaken") {
   std::string order;
   IngestQueueLimits limits;
   limits.batch_lines = 10;
-  IngestWorker worker(
-      limits, run_inline, [&] { return barrier.wait_once(); }, [](const auto&) {});
+  IngestWorker worker(limits, run_inline, [&] { return barrier.wait_once(); }, [](const auto&) {});
   REQUIRE(worker.submit({long_body(), "", "", [&](const auto&) { order += 'L'; }}));
   barrier.entered.get_future().wait();
   REQUIRE(worker.submit({log_document("n", "b", 1000), "", "", [&](const auto&) {
