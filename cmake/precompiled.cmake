@@ -5,9 +5,10 @@
 #   json   also Boost.JSON
 #   asio   also Asio
 #
-# Each set is compiled once for the product and once, with doctest and without optimization, for the
-# tests. They are off without unity builds, so that a missing include is an error there, and with
-# clang, which stores the path of the clone in them and so defeats ccache in a second clone.
+# GCC rejects a set that was compiled at another level of optimization. Each set is therefore compiled
+# for the product, for its modules with -O1 (COLD) and, with doctest, for the tests. The sets are off
+# without unity builds, so that a missing include is an error there, and with clang, which stores the
+# path of the clone in them and so defeats ccache in a second clone.
 
 set(graftd_headers_std
     <algorithm> <array> <chrono> <compare> <cstdint> <deque> <filesystem> <functional> <map> <memory>
@@ -16,7 +17,7 @@ set(graftd_headers_json ${graftd_headers_std} <boost/json.hpp> <fmt/core.h>)
 set(graftd_headers_asio ${graftd_headers_json} <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp>
                         <boost/asio/post.hpp> <boost/asio/steady_timer.hpp>)
 
-# graftd_precompile(TARGET SET [TEST])
+# graftd_precompile(TARGET SET [TEST|COLD])
 # Compiles TARGET with one of the sets above.
 function(graftd_precompile target set)
   if(NOT GRAFTD_UNITY OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -34,6 +35,8 @@ function(graftd_precompile target set)
     if(ARGN STREQUAL "TEST")
       target_link_libraries(${pch} PRIVATE graftd_test_settings)
       target_precompile_headers(${pch} PRIVATE <doctest/doctest.h>)
+    elseif(ARGN STREQUAL "COLD")
+      target_compile_options(${pch} PRIVATE ${graftd_cold_options})
     endif()
   endif()
   target_precompile_headers(${target} REUSE_FROM ${pch})

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/environment.hpp"
 
+#include <cstdint>
 #include <iosfwd>
 #include <string>
 #include <string_view>
