@@ -175,9 +175,9 @@ std::string_view kind_name(const MessageBody& body);
 // The newest version of the peer protocol and of the log entry format that this build supports. A
 // connection uses the newest version that both ends support (net/peers/handshake.hpp). A later
 // version may write a new kind of entry only when Raft::all_members_support() is true for it.
-constexpr std::uint8_t wire_version = 12;
+constexpr std::uint8_t wire_version = 1;
 // The oldest version of the peer protocol and of the log entry format that this build supports.
-constexpr std::uint8_t wire_version_min = 12;
+constexpr std::uint8_t wire_version_min = 1;
 
 // Appends the encoding of `message` to `out`. The stream adds the length and checksum
 // (net/peers/stream.hpp). Integers are LEB128 varints, which keeps heartbeats small. `from` and

@@ -123,10 +123,10 @@ TEST_CASE("extra fields in a handshake from a newer version are ignored") {
 TEST_CASE("a hello with too old a version is rejected with a message that names both versions") {
   std::string bytes;
   encode_hello(make_hello(node1, {"node0"}), bytes);
-  bytes[12] = 2;
+  bytes[12] = 0;
   const auto decoded = decode_hello(bytes);
   REQUIRE(std::holds_alternative<HandshakeError>(decoded));
-  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 2 and 12 to 12") !=
+  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 0 and 1 to 1") !=
         std::string::npos);
 }
 

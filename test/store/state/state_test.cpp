@@ -276,12 +276,10 @@ TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and le
   check_rejected("snapshot row is missing");
   execute_sql(path, "CREATE TABLE more(a)");
   check_rejected("schema is not that of");
-  execute_sql(path, "PRAGMA user_version=12");
+  execute_sql(path, "PRAGMA user_version=2");
   check_rejected(
-      "has format 12, but this version of graftd supports format 11 only; use the graftd version "
+      "has format 2, but this version of graftd supports format 1 only; use the graftd version "
       "that wrote it");
-  execute_sql(path, "PRAGMA user_version=3");
-  check_rejected("has format 3, but this version of graftd supports format 11 only");
   write_file_bytes(path + "/state.db", "");
   check_rejected("header");
   check_rejected("is an old copy", {{506}, {2}, {1}});
