@@ -261,11 +261,11 @@ async function drop(page, ...files) {
   await page.dispatchEvent("body", "drop", { dataTransfer: data });
 }
 
-test("an empty vizor shows how to start a node, and updates when events arrive", async () => {
+test("an empty vizor shows how to attach to a cluster, and updates when events arrive", async () => {
   await withTimeline(EMPTY_TIMELINE, async ({ vizor, page }) => {
     await until("show the empty state", async () =>
       (await headline(page)) === "Nothing has happened here yet.");
-    assert.match(await page.innerText("vizor-first"), /graftd node -id node0 -vizor http:\/\/127/);
+    assert.match(await page.innerText("vizor-first"), /graftd vizor serve -nodes 127/);
     vizor.updateTimeline(idle);
     await until("show the timeline", async () =>
       (await headline(page)) === "All is well. node1 is the leader.");
