@@ -16,7 +16,7 @@ case $1 in
         'kubernetes-client=1.34' 'kubernetes-helm=4' || true
     fi
     ;;
-  *libraries.py)
+  *libraries.py | *examples.py)
     if [ ! -d "$NODE_PATH/etcd3" ] && command -v npm >/dev/null; then
       echo 'Installing the npm package etcd3'
       npm install --prefix "$tools" --no-audit --no-fund --loglevel=error etcd3@1.1.2 || true
