@@ -4,7 +4,7 @@
 #   * Every mutant has a row in the table of detection rates, with a rate or "not measured".
 #   * The numbers of scenarios, mutants and seeds in the documents are current.
 # Usage: scripts/check-reliability.sh [--rewrite] [DIRECTORY]
-#   --rewrite   update the lists of tests and the numbers in the documents
+#   --rewrite   update the numbers in the documents
 # IDs are recognized at the start of a name (C1_figure_8.scenario, the mutant "== C1_C2_x",
 # TEST_CASE("C1, C2: x"), def test_C1_C2_x) and at the end of a simulator invariant ("x (C1)").
 # Prints one line per finding. Exits with 1 if there is a finding.
@@ -105,30 +105,15 @@ for my $mutant (@mutants) {
 push(@findings, "$doc:1: $_ is no longer a mutant; remove its row from the table of rates")
   for sort keys %rates;
 
-my (%rows, @lines);
+my %rows;
 my $number = 0;
 for my $line (split(/\n/, $documents{$doc})) {
   ++$number;
   my $where = "$doc:$number";
-  if ($line =~ /^\| ($id) \| ([^|]*) \| ([^|]*) \|$/) {
-    my ($row, $title, $cell) = ($1, $2, $3);
-    push(@findings, "$where: $row has two rows") if $rows{$row}++;
-    my ($reason) = $cell =~ /(Cannot apply: .+)$/;
-    (my $named = $cell) =~ s/Cannot apply: .*//;
-    my @files = $named =~ /`([^`]+)`/g;
-    if ($rewrite) {
-      my $found = join(", ", map { "`$_`" } sort keys %{$tests{$row} // {}});
-      $line = "| $row | $title | " . join("; ", grep { length } $found, $reason // "") . " |";
-    } else {
-      for my $file (@files) {
-        push(@findings, "$where: $file no longer tests $row; rerun with --rewrite")
-          if !($tests{$row} // {})->{$file};
-      }
-    }
-    push(@findings, "$where: $row has neither a test nor a reason why it cannot apply")
-      if !$tests{$row} && !$reason;
-  }
-  push(@lines, $line);
+  my ($row, $failure) = $line =~ /^\| ($id) \| ([^|]+) \|$/ or next;
+  push(@findings, "$where: $row has two rows") if $rows{$row}++;
+  push(@findings, "$where: $row has neither a test nor a reason why it cannot apply")
+    if !$tests{$row} && $failure !~ /Cannot apply: ./;
 }
 for my $row (sort keys %tests) {
   push(@findings, "$doc:1: $row has no row, but is tested in " . join(", ", sort keys %{$tests{$row}}))
@@ -136,7 +121,6 @@ for my $row (sort keys %tests) {
 }
 push(@findings, "$doc:1: the table of failure cases is empty") if !%rows;
 if ($rewrite) {
-  $documents{$doc} = join("\n", @lines) . "\n";
   for my $file (keys %documents) {
     open(my $out, ">", "$root/$file") or die "$file: $!\n";
     print $out $documents{$file};

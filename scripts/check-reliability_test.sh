@@ -28,8 +28,8 @@ END
     >"$tree/docs/reference/invariants.md"
   printf '| `V1_b` | 30 | 1 |\n' >>"$tree/numbers"
   mv "$tree/numbers" "$tree/docs/internals/reliability.md"
-  printf '| %s | title |  |\n' C1 C2 V1 V3 V4 C21 M7 S15 K5 >>"$tree/docs/internals/reliability.md"
-  printf '| M3 | title | Cannot apply: because. |\n' >>"$tree/docs/internals/reliability.md"
+  printf '| %s | title |\n' C1 C2 V1 V3 V4 C21 M7 S15 K5 >>"$tree/docs/internals/reliability.md"
+  printf '| M3 | title. Cannot apply: because. |\n' >>"$tree/docs/internals/reliability.md"
   "$here/check-reliability.sh" --rewrite "$tree" >/dev/null
 }
 
@@ -49,14 +49,14 @@ expect() {
 
 reset_tree
 expect 'a consistent tree' 0 '10 rows, 9 of them with tests, 0 finding(s)'
-grep -qxF '| C21 | title | `core/c_test.cpp` |' "$tree/docs/internals/reliability.md" &&
-  grep -qxF '| K5 | title | `core/c_test.cpp`, `e_test.py` |' "$tree/docs/internals/reliability.md" &&
-  grep -qxF '| V4 | title | `sim/f.cpp` |' "$tree/docs/internals/reliability.md"
-expect 'the rows name their tests' $? '0 finding(s)'
-printf '| G1 | title |  |\n' >>"$tree/docs/internals/reliability.md"
+sed -i '/^| K5 /d' "$tree/docs/internals/reliability.md"
+expect 'a case with a unit test and an e2e test' 1 'K5 has no row, but is tested in core/c_test.cpp, e_test.py'
+sed -i '/^| V4 /d' "$tree/docs/internals/reliability.md"
+expect 'a case with a simulator invariant' 1 'V4 has no row, but is tested in sim/f.cpp'
+printf '| G1 | title |\n' >>"$tree/docs/internals/reliability.md"
 expect 'a row without a test' 1 'G1 has neither a test nor a reason why it cannot apply'
 rm "$tree/test/mutants/elections.mutants"
-expect 'a deleted test' 1 'V1_b.mutant no longer tests V1'
+expect 'a deleted test' 1 'V1 has neither a test nor a reason why it cannot apply'
 rm "$tree/test/mutants/elections.mutants"
 expect 'the rate of a deleted mutant' 1 'V1_b is no longer a mutant'
 printf '== V1_c\n' >>"$tree/test/mutants/elections.mutants"
@@ -72,7 +72,7 @@ sed -i 's/plays/has/' "$tree/docs/reference/invariants.md"
 expect 'a missing phrase' 1 'lacks the phrase "The suite `sim-full` plays 8 of them"'
 touch "$tree/test/scenarios/log/R9_x.scenario"
 expect 'a test without a row' 1 'R9 has no row, but is tested in R9_x.scenario'
-printf '| M3 | again | Cannot apply: because. |\n' >>"$tree/docs/internals/reliability.md"
+printf '| M3 | again. Cannot apply: because. |\n' >>"$tree/docs/internals/reliability.md"
 expect 'a duplicate row' 1 'M3 has two rows'
 : >"$tree/docs/internals/reliability.md"
 expect 'no rows' 1 'the table of failure cases is empty'

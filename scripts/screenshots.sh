@@ -1,13 +1,22 @@
 #!/usr/bin/env bash
-# Regenerates the screenshots of the web UI in README.md: docs/page.png and docs/page-dark.png.
+# Regenerates the screenshots of the web UI in docs/images.
 # Usage: scripts/screenshots.sh
-# Run it after a change to the home view, and inspect the images before you commit them.
+# Run it after a change to the web UI, and inspect the images before you commit them.
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
 scripts/install-deps.sh e2e ui
+command -v pngquant >/dev/null ||
+  { echo 'screenshots: pngquant is missing; apt-get install pngquant' >&2; exit 1; }
 cmake --preset release >/dev/null
 cmake --build --preset release --target graftd | tail -n 1
 [ -n "$(fc-list Inter)" ] ||
   echo 'screenshots: the font Inter is missing, so another is used; apt-get install fonts-inter' >&2
-exec python3 test/e2e/screenshots.py
+python3 test/e2e/screenshots.py
+
+# The browser tests leave the other screenshots in build/ui.
+viz/ui/test/run.sh console lessons
+to_palette() { pngquant --force --nofs --strip --output "docs/images/$2" "build/ui/$1"; }
+to_palette cluster-key-1440-light.png keys.png
+to_palette cluster-clients-1440-light.png clients.png
+to_palette lessons-answered-1280.png lesson.png

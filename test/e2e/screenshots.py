@@ -59,11 +59,11 @@ def compress(image):
 
 
 def main():
-    directory = os.path.join(harness.REPOSITORY, "docs")
+    directory = os.path.join(harness.REPOSITORY, "docs", "images")
     capture(directory)
     for name in IMAGES:
         compress(os.path.join(directory, name))
-        print(f"docs/{name}: {os.path.getsize(os.path.join(directory, name))} bytes")
+        print(f"docs/images/{name}: {os.path.getsize(os.path.join(directory, name))} bytes")
 
 
 if __name__ == "__main__":

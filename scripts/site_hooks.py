@@ -1,0 +1,86 @@
+"""MkDocs hooks that turn the repository's plain Markdown into the site; see scripts/site.sh.
+
+The pages are staged in the repository's layout, so their relative links work and README.md is the
+home page. A source file or directory that a page links to becomes a page that shows it.
+"""
+
+import html
+import logging
+import os
+import re
+import shutil
+import sys
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(ROOT / "test" / "docs"))
+from links import IMAGE_SUFFIXES  # noqa: E402
+from pages import all_pages  # noqa: E402
+
+INDEX = "docs/README.md"
+log = logging.getLogger("mkdocs.site")  # In strict mode, a warning fails the build.
+
+
+def resolve(page, link):
+    return os.path.normpath(os.path.join(os.path.dirname(page), link))
+
+
+def navigation(pages):
+    """Returns a section for each heading of the index, with the pages that its list items link to."""
+    sections, listed = [], {"README.md", INDEX}
+    for section in (ROOT / INDEX).read_text("utf-8").split("\n## ")[1:]:
+        links = {resolve(INDEX, link): title
+                 for title, link in re.findall(r"^\* \[(.+?)\]\((.+?)\)", section, re.M)}
+        sections.append({section.splitlines()[0]: [{title: path} for path, title in links.items()]})
+        listed.update(links)
+    for path in sorted(pages - listed):
+        log.warning("%s is missing from the navigation; add a list item for it to %s", path, INDEX)
+    return [{"Home": "README.md"}, {"All pages": INDEX}, *sections]
+
+
+def write(file, text):
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(text, "utf-8")
+
+
+def stage_source(stage, path):
+    """Writes PATH.md, which shows the file or lists the directory at `path`."""
+    source = ROOT / path
+    if source.is_dir():
+        names = sorted(file.name for file in source.iterdir() if file.is_file())
+        for name in names:
+            stage_source(stage, f"{path}/{name}")
+        body = "\n".join(f"* [{name}]({source.name}/{name}.md)" for name in names)
+    else:
+        body = f"`````{source.suffix[1:]}\n{source.read_text('utf-8')}\n`````"
+    write(stage / f"{path}.md", f"---\nhide: [toc]\nsearch: {{exclude: true}}\n---\n# `{path}`\n\n{body}\n")
+
+
+def on_config(config):
+    stage, pages = Path(config["docs_dir"]), all_pages()
+    paths = {page.path for page in pages}
+    shutil.copytree(ROOT / "docs" / "images", stage / "docs" / "images", dirs_exist_ok=True)
+    for page in pages:
+        text = (ROOT / page.path).read_text("utf-8")
+        for _, link in page.links:
+            file = link.partition("#")[0]
+            path = resolve(page.path, file)
+            if file and path not in paths and not path.endswith(IMAGE_SUFFIXES) and (ROOT / path).exists():
+                stage_source(stage, path)
+                text = text.replace(f"]({link})", f"]({file.rstrip('/')}.md)")
+        write(stage / page.path, text)
+    config["nav"] = navigation(paths)
+
+
+def on_page_markdown(markdown, config, **_):
+    """Gives the headings of the page the anchors that GitHub gives them."""
+    used = []
+
+    def slugify(heading, _separator):
+        anchor = re.sub(r"[^\w\- ]", "", html.unescape(heading).lower()).replace(" ", "-")
+        repeats = used.count(anchor)
+        used.append(anchor)
+        return f"{anchor}-{repeats}" if repeats else anchor
+
+    config["mdx_configs"]["toc"]["slugify"] = slugify
+    return markdown
