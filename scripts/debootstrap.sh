@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Installs a minimal Debian 12 into a directory, from the mirror that apt uses. Requires root.
-# Usage: scripts/debootstrap.sh DIRECTORY [PACKAGE,...]
+# Installs a minimal Debian into a directory, from the mirror that apt uses. Requires root.
+# Usage: scripts/debootstrap.sh DIRECTORY [PACKAGE,...] [RELEASE]
 #   PACKAGE   additional packages to install
+#   RELEASE   bookworm (Debian 12, the default) or trixie (Debian 13)
 set -eu
 directory=$1
 mirror=$(sed -nE 's/^(URIs: *|deb (\[[^]]*\] )?)(https?:[^ ]*debian\/?)( .*)?$/\3/p' \
   /etc/apt/sources.list.d/*.sources /etc/apt/sources.list 2>/dev/null | grep -v security | head -n 1)
 PATH=$PATH:/usr/sbin:/sbin
-exec debootstrap --variant=minbase ${2:+"--include=$2"} bookworm "$directory" ${mirror:+"$mirror"}
+exec debootstrap --variant=minbase ${2:+"--include=$2"} "${3:-bookworm}" "$directory" ${mirror:+"$mirror"}

@@ -50,12 +50,12 @@ for group in "$@"; do
         lintian:lintian docker-compose)
       ;;
     programs)
-      optional+=(patroni python3-etcd postgresql python3-etcd3gw python3-etcd3 nodejs:node npm:npm
+      optional+=(patroni python3-etcd postgresql python3-etcd3gw python3-etcd3 jq:jq nodejs:node npm:npm
         prometheus:promtool golang-go:go golang-github-hashicorp-raft-dev)
       ;;
     manifests) required+=(python3-yaml) ;;
     package) required+=(debhelper:dh) ;;
-    site) required+=(mkdocs:mkdocs) optional+=(mkdocs-material) ;;
+    site) required+=(mkdocs mkdocs-material) ;;
     bench)
       required+=(etcd-server:etcd python3:python3 openssl:openssl golang-go:go golang-golang-x-net-dev
         libbenchmark-dev:benchmark/benchmark.h)

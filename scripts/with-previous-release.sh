@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# Builds the previous release of graftd, which is the newest tag v* before HEAD, and runs a command
-# with its path in GRAFTD_BEFORE. Exits with 77 if there is no such tag.
+# Builds the commit that test/previous-release.txt names, and runs a command with the path of that
+# graftd in GRAFTD_BEFORE.
 # Usage: scripts/with-previous-release.sh test/e2e/run.py upgrade
 set -eu
 cd "$(dirname "$0")/.."
 
-if ! release=$(git describe --tags --abbrev=0 --match 'v[0-9]*' HEAD^ 2>/dev/null); then
-  echo 'SKIPPED: there is no earlier release (a tag v*) to upgrade from'
-  exit 77
+release=$(grep -v '^#' test/previous-release.txt)
+if ! git cat-file -e "$release^{commit}"; then
+  echo "with-previous-release: this clone lacks the commit $release; run git fetch --unshallow" >&2
+  exit 1
 fi
 directory=$PWD/build/before/$release
 

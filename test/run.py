@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Installs missing packages, builds graftd and runs a tier of tests or the named suites.
+"""Installs missing packages, builds graftd and runs a tier of tests, or the named groups and suites.
 
   scripts/test.sh --quick    unit tests, scenarios and lint
   scripts/test.sh            also simulator seeds, end-to-end tests, the web UI and the documentation
-  scripts/test.sh --full     also static analysis, sanitizers, fuzzers, mutants, Docker, qemu and real etcd clients
+  scripts/test.sh GROUP      sanitizers, compatibility, packaging or simulation; each is for a nightly run
   scripts/test.sh e2e ui     only these suites
 
 The last line is "N passed, N failed, N skipped" and counts test cases. The exit code is 1 if a test
@@ -26,14 +26,17 @@ import typing
 
 REPOSITORY = pathlib.Path(__file__).resolve().parent.parent
 LOGS = REPOSITORY / "build" / "test-logs"
-TIERS = ("quick", "default", "full", "manual")  # each of the first three includes those before it
+GROUPS = ("sanitizers", "compatibility", "packaging", "simulation")
 EXIT_SKIPPED = 77  # Automake's convention: the job cannot run on this machine
-CORES = len(os.sched_getaffinity(0))
+POOL_SIZE = len(os.sched_getaffinity(0)) + 1  # the end-to-end tests wait for most of their time
 
 
 @dataclasses.dataclass
 class Job:
-    """One command. An exclusive job has the machine to itself and prints its output as it runs."""
+    """One command. An exclusive job has the machine to itself and prints its output as it runs.
+
+    The other jobs of all suites share one pool, and start in the order of SUITES.
+    """
 
     name: str
     command: list
@@ -48,7 +51,7 @@ class Suite:
     """A named group of jobs, with the packages and build targets that the jobs need."""
 
     name: str
-    tier: str
+    tier: str  # "quick", "default", one of GROUPS, or "manual"
     description: str
     jobs: typing.Callable  # takes the build directory and returns a list of Job
     packages: tuple = ()  # groups of scripts/install-deps.sh
@@ -99,6 +102,12 @@ def slow_unit_jobs(build):
             for job in ctest_jobs("unit")(build) if has_slow_cases(job)]
 
 
+def in_background(jobs):
+    """Returns a Suite.jobs function for jobs that only compute, and so can yield to all others."""
+    return lambda build: [dataclasses.replace(job, command=["nice", "-n", "19", *job.command], exclusive=False)
+                          for job in jobs(build)]
+
+
 def command(name, *arguments, **options):
     """Returns a Suite.jobs function for a suite that consists of one command."""
     return lambda build: [Job(name, list(arguments), **options)]
@@ -110,6 +119,11 @@ def lint_jobs(build):
     commands["docs_links_and_flags"] = ["test/docs/run.py", "--graftd", build / "graftd", "links", "flags"]
     commands["run_test"] = ["test/run_test.py"]
     return [Job(name, argv, exclusive=False) for name, argv in commands.items()] + ctest_jobs("lint")(build)
+
+
+def e2e_jobs(_build):
+    return [Job("e2e", ["test/e2e/run.py", "--only", "parallel"], exclusive=False),
+            Job("e2e_serial", ["test/e2e/run.py", "--only", "serial"])]
 
 
 def static_jobs(_build):
@@ -138,65 +152,75 @@ def kubeadm_jobs(build):
 ALL = ("all",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 SUITES = [
-    Suite("unit", "quick", "the unit tests of every module", unit_jobs, targets=ALL),
-    Suite("scenarios", "quick", "scripted Raft scenarios", ctest_jobs("scenarios"),
-          targets=("graftd_scenarios",)),
-    Suite("lint", "quick", "formatting, layering, and links and flags in the documentation", lint_jobs),
-    Suite("unit-slow", "default", "unit tests that take seconds each", slow_unit_jobs, targets=ALL),
-    Suite("sim", "default", "a fixed sample of simulator seeds", ctest_jobs("sim"), targets=SIMULATORS),
-    Suite("e2e", "default", "real processes on loopback", command("e2e", "test/e2e/run.py"), ("e2e",)),
-    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/ui/test/run.sh"), ("ui",)),
+    Suite("e2e", "default", "real processes on loopback", e2e_jobs, ("e2e", "ui")),
+    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/ui/test/run.sh", exclusive=False), ("ui",)),
+    Suite("sim", "default", "a fixed sample of simulator seeds", in_background(ctest_jobs("sim")),
+          targets=SIMULATORS),
     Suite("docs", "default", "the commands in the documentation", docs_jobs, ("e2e",)),
-    Suite("static", "full", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
+    Suite("unit-slow", "default", "unit tests that take seconds each", slow_unit_jobs, targets=ALL),
+    Suite("unit", "quick", "the unit tests of every module", unit_jobs, targets=ALL),
+    Suite("scenarios", "quick", "scripted Raft scenarios", in_background(ctest_jobs("scenarios")),
+          targets=("graftd_scenarios",)),
+    Suite("lint", "quick", "formatting, layering, and links and flags in the documentation", in_background(lint_jobs)),
+    Suite("static", "packaging", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
           ("static",), targets=()),
-    Suite("e2e-threads", "full", "the end-to-end tests with three HTTP threads per node",
+    Suite("e2e-threads", "simulation", "the end-to-end tests with three HTTP threads per node",
           command("e2e-threads", "test/e2e/run.py", environment={"GRAFTD_E2E_HTTP_THREADS": "3"}), ("e2e",)),
-    Suite("sim-full", "full", "up to 10,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
-    Suite("mutants", "full", "injected bugs that the scenarios or the simulator must catch",
+    Suite("sim-full", "simulation", "up to 10,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
+    Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios")),
-    Suite("upgrade", "full", "a rolling upgrade from the previous release, and back",
+    Suite("upgrade", "compatibility", "a rolling upgrade from the commit in test/previous-release.txt, and back",
           command("upgrade", "scripts/with-previous-release.sh", "test/e2e/run.py", "upgrade"), ("e2e",)),
-    Suite("model-check", "full", "longer model checks of the etcd API under faults, on graftd and etcd",
+    Suite("model-check", "compatibility", "longer model checks of the etcd API under faults, on graftd and etcd",
           command("model-check", "test/e2e/run.py", "model_check",
                   environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",)),
-    Suite("restarts", "full", "1,000 restarts with random data, and clients that call as soon as a port opens",
+    Suite("restarts", "simulation", "1,000 restarts with random data, and clients that call as soon as a port opens",
           command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000"}), ("e2e",)),
-    Suite("hostile", "full", "a minute of attacks on three nodes, beside a legitimate client",
+    Suite("hostile", "simulation", "a minute of attacks on three nodes, beside a legitimate client",
           command("hostile", "test/hostile/run.py", timeout_s=600), ("e2e",)),
-    Suite("timings", "full", "vizor and its web UI under a million events", timing_jobs, ("e2e", "ui")),
-    Suite("kubernetes", "full", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
+    Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e", "ui")),
+    Suite("kubernetes", "compatibility", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
           compat_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
-    Suite("kubeadm", "full", "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
+    Suite("kubeadm", "compatibility", "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
           kubeadm_jobs, ("e2e", "manifests")),
-    Suite("helm", "full", "the Helm chart: lint, a dry run, and its pods in network namespaces (needs root)",
+    Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its pods in network namespaces (needs root)",
           compat_jobs("helm", "test/compat/helm.py"), ("e2e", "manifests")),
-    Suite("patroni", "full", "Patroni on graftd",
+    Suite("patroni", "compatibility", "Patroni on graftd",
           compat_jobs("patroni", "test/compat/patroni_cluster.py"), ("programs",)),
-    Suite("libraries", "full", "etcd client libraries for Python and Node.js",
+    Suite("libraries", "compatibility", "etcd client libraries for Python and Node.js",
           compat_jobs("libraries", "test/compat/libraries.py"), ("programs",)),
-    Suite("docker", "full", "the images and scripts on a real Docker daemon (needs root)",
+    Suite("examples", "compatibility", "the programs in docs/examples",
+          compat_jobs("examples", "test/compat/examples.py"), ("e2e", "programs")),
+    Suite("hashicorp", "compatibility", "vizor reads the logs of a real hashicorp/raft cluster",
+          command("hashicorp", "test/compat/hashicorp.py"), ("programs",)),
+    Suite("prometheus", "compatibility", "promtool accepts the metrics, the alerts and the dashboard",
+          command("prometheus", "test/e2e/run.py", "metrics_test", environment={"GRAFTD_PROMTOOL": "promtool"}),
+          ("e2e", "programs")),
+    Suite("site", "packaging", "the documentation site builds", command("site", "scripts/site.sh"), ("site",),
+          targets=()),
+    Suite("docker", "packaging", "the images and scripts on a real Docker daemon (needs root)",
           command("docker", "test/docker/run.py"), ("machines",)),
-    Suite("package", "full", "the Debian package on fresh systems (needs root)",
+    Suite("package", "packaging", "the Debian package on fresh systems (needs root)",
           command("package", "test/package/run.py"), ("machines",)),
-    Suite("release", "full", "the release artifacts, built and installed on fresh systems (needs root)",
+    Suite("release", "packaging", "the release artifacts, built and installed on fresh systems (needs root)",
           command("release", "test/release/artifacts.py"), ("machines",), targets=("graftd", "graftd-static")),
-    Suite("systemd", "full", "Debian's etcd unit with graftd as its binary (needs root)",
+    Suite("systemd", "packaging", "Debian's etcd unit with graftd as its binary (needs root)",
           command("systemd", "test/release/etcd_unit.py"), ("machines",)),
-    Suite("compose", "full", "a Compose file for etcd with graftd as its image (needs root)",
+    Suite("compose", "packaging", "a Compose file for etcd with graftd as its image (needs root)",
           command("compose", "test/release/etcd_compose.py"), ("machines",)),
-    Suite("vm", "full", "tc and nft faults in a real kernel under qemu",
+    Suite("vm", "packaging", "tc and nft faults in a real kernel under qemu",
           command("vm", "test/vm/run.sh"), ("machines",)),
-    Suite("fuzz", "full", "libFuzzer on every parser of external input",
+    Suite("fuzz", "sanitizers", "libFuzzer on every parser of external input",
           command("fuzz", "scripts/fuzz.sh"), ("clang",), targets=()),
-    Suite("asan", "full", "AddressSanitizer and UndefinedBehaviorSanitizer",
+    Suite("asan", "sanitizers", "AddressSanitizer and UndefinedBehaviorSanitizer",
           command("asan", "scripts/sanitize.sh", "address", timeout_s=7200), ("clang",), targets=()),
-    Suite("tsan", "full", "ThreadSanitizer",
+    Suite("tsan", "sanitizers", "ThreadSanitizer",
           command("tsan", "scripts/sanitize.sh", "thread", timeout_s=7200), ("clang", "e2e"), targets=()),
-    Suite("clang", "full", "clang compiles the remaining files without a warning",
+    Suite("clang", "packaging", "clang compiles the remaining files without a warning",
           command("clang", "scripts/check-clang.sh", "--rest"), ("clang",)),
-    Suite("clang-tidy", "full", "clang-tidy and the static analyzer on the product's code",
+    Suite("clang-tidy", "packaging", "clang-tidy and the static analyzer on the product's code",
           command("clang-tidy", "scripts/clang-tidy.sh"), ("clang",), targets=()),
-    Suite("dev", "full", "the preset dev builds, so every file includes what it uses",
+    Suite("dev", "packaging", "the preset dev builds, so every file includes what it uses",
           command("dev", "build/dev/graftd", "version"), preset="dev", targets=ALL),
     Suite("sim-long", "manual", "41,000 more simulator seeds (hours)", ctest_jobs("sim-long"),
           targets=SIMULATORS),
@@ -225,10 +249,9 @@ def count_cases(output, exit_code):
     return passed, failed, skipped
 
 
-def run_job(job, build):
+def run_job(job):
     begin = time.monotonic()
-    environment = {**os.environ, "GRAFTD": str(build / "graftd"), "PYTHONUNBUFFERED": "1",
-                   **job.environment}
+    environment = {**os.environ, "PYTHONUNBUFFERED": "1", **job.environment}
     log_path = LOGS / f"{job.name}.log"
     # The output goes to a file, not a pipe, so that a process that outlives the job cannot block us.
     with open(log_path, "wb") as log, open(log_path, "rb") as reader:
@@ -258,12 +281,18 @@ def run_job(job, build):
     return result
 
 
-def run_jobs(jobs, build):
+def run_jobs(jobs, begin):
     """Runs the non-exclusive jobs in parallel, then the exclusive ones one at a time."""
-    with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
-        results = list(pool.map(lambda job: run_job(job, build),
-                                [job for job in jobs if not job.exclusive]))
-    return results + [run_job(job, build) for job in jobs if job.exclusive]
+    shared = [job for job in jobs if not job.exclusive]
+    if shared:
+        heading(f"{len(shared)} jobs in parallel", begin)
+    with concurrent.futures.ThreadPoolExecutor(POOL_SIZE) as pool:
+        results = list(pool.map(run_job, shared))
+    for job in jobs:
+        if job.exclusive:
+            heading(job.name, begin)
+            results.append(run_job(job))
+    return results
 
 
 def build_preset(preset, targets):
@@ -290,15 +319,17 @@ def run_suites(suites, preset, begin):
         heading(f"build {preset}", begin)
         if failure := build_preset(preset, targets):
             return [failure]
-    results = []
+    failures, jobs = [], []
     for suite in suites:
-        heading(f"{suite.name}: {suite.description}", begin)
-        if suite.preset and (failure := build_preset(suite.preset, suite.targets)):
-            results.append(failure)
-            continue
+        if suite.preset:
+            heading(f"build {suite.preset}", begin)
+            if failure := build_preset(suite.preset, suite.targets):
+                failures.append(failure)
+                continue
         build = REPOSITORY / "build" / (suite.preset or preset)
-        results += run_jobs(suite.jobs(build), build)
-    return results
+        jobs += [dataclasses.replace(job, environment={"GRAFTD": str(build / "graftd"), **job.environment})
+                 for job in suite.jobs(build)]
+    return failures + run_jobs(jobs, begin)
 
 
 def summary(results):
@@ -320,34 +351,28 @@ def report(results, begin):
 
 
 def choose_suites(parser, options):
-    known = {suite.name: suite for suite in SUITES}
+    known = [*GROUPS, *(suite.name for suite in SUITES)]
     for name in options.suites:
         if name not in known:
-            parser.error(f'unknown suite "{name}"; the suites are {", ".join(known)}')
-    if options.suites and options.tier:
-        parser.error("give either a tier or the names of suites")
-    if options.suites:
-        return [known[name] for name in dict.fromkeys(options.suites)]
-    last = TIERS.index(options.tier or "default")
-    return [suite for suite in SUITES if TIERS.index(suite.tier) <= last]
+            parser.error(f'unknown group or suite "{name}"; the choices are {", ".join(known)}')
+    if options.suites and options.quick:
+        parser.error("give either --quick or the names of groups and suites")
+    names = options.suites or (["quick"] if options.quick else ["quick", "default"])
+    return [suite for suite in SUITES if suite.name in names or suite.tier in names]
 
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/test.sh", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    tier = parser.add_mutually_exclusive_group()
-    tier.add_argument("--quick", dest="tier", action="store_const", const="quick",
-                      help="run the quick tier")
-    tier.add_argument("--full", dest="tier", action="store_const", const="full",
-                      help="run the full tier")
-    parser.add_argument("--list", action="store_true", help="list the suites and their tiers")
+    parser.add_argument("--quick", action="store_true", help="run the quick tier")
+    parser.add_argument("--list", action="store_true", help="list the suites with their tiers or groups")
     parser.add_argument("--preset", choices=("release", "dev"), default="release",
                         help="the CMake preset to build and test (default: release)")
-    parser.add_argument("suites", nargs="*", metavar="SUITE", help="a suite from --list")
+    parser.add_argument("suites", nargs="*", metavar="SUITE", help="a group, or a suite from --list")
     options = parser.parse_args()
     if options.list:
         for suite in SUITES:
-            print(f"{suite.name:12}{suite.tier:9}{suite.description}")
+            print(f"{suite.name:12}{suite.tier:15}{suite.description}")
         return 0
     suites = choose_suites(parser, options)
     begin = time.monotonic()

@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import shutil
 import subprocess
 import tempfile
 import unittest
@@ -14,14 +13,12 @@ MONITORING = os.path.join(REPOSITORY, "container", "monitoring")
 MONITORING_DOC = os.path.join(REPOSITORY, "docs", "operations", "monitoring.md")
 
 
-def promtool(*arguments, stdin=""):
-    """Runs promtool and returns its error output, or "" if it succeeds without warnings."""
-    program = shutil.which("promtool")
-    if program is None:
-        raise unittest.SkipTest("promtool is missing: apt-get install prometheus")
-    checked = subprocess.run([program, *arguments], input=stdin, capture_output=True, text=True,
-                             timeout=60, check=False)
-    return "" if checked.returncode == 0 and not checked.stderr else checked.stdout + checked.stderr
+def check_with_promtool(*arguments, stdin=""):
+    """Fails if the promtool that GRAFTD_PROMTOOL names, as in the suite `prometheus`, has an objection."""
+    if program := os.environ.get("GRAFTD_PROMTOOL"):
+        checked = subprocess.run([program, *arguments], input=stdin, capture_output=True, text=True,
+                                 timeout=60, check=False)
+        assert checked.returncode == 0 and not checked.stderr, checked.stdout + checked.stderr
 
 
 def read(path):
@@ -101,7 +98,7 @@ class Metrics(unittest.TestCase):
                 text = metrics_of(node)
                 # promtool objects to the gauges that etcd has named like counters.
                 renamed = re.sub(r"(etcd_\w+_(committed|applied|keys|watcher))_total", r"\1", text)
-                self.assertEqual(promtool("check", "metrics", stdin=renamed), "")
+                check_with_promtool("check", "metrics", stdin=renamed)
                 leads = node is leader
                 self.assertEqual(samples(text, "graftd_role")['role="leader"'], leads)
                 self.assertEqual(samples(text, "graftd_has_leader")[""], 1)
@@ -111,7 +108,7 @@ class Metrics(unittest.TestCase):
                 self.assertGreater(min(samples(text, "graftd_peer_sent_bytes_total").values()), 0)
             with Vizor(cluster.directory, "serve") as vizor:
                 text = request(vizor.port, "GET", "/metrics").body.decode()
-                self.assertEqual(promtool("check", "metrics", stdin=text), "")
+                check_with_promtool("check", "metrics", stdin=text)
                 exported = set(re.findall("^# TYPE (graftd_vizor_[a-z_]+) ", text, re.MULTILINE))
                 documented = set(re.findall(r"^\| `(graftd_vizor_[a-z_]+)`", read(MONITORING_DOC), re.MULTILINE))
                 self.assertEqual(documented - exported, {"graftd_vizor_store_bytes",
@@ -131,9 +128,9 @@ class MonitoringFiles(unittest.TestCase):
         self.assertEqual(re.findall(r"runbook: docs/operations/monitoring\.md#(\w+)", text),
                          [alert.lower() for alert in alerts])
         self.check_metric_names(" ".join(re.findall(r"expr: (.*?)\n +(?:for|labels):", text, re.DOTALL)))
-        self.assertEqual(promtool("check", "rules", rules), "")
-        self.assertEqual(promtool("check", "config", os.path.join(MONITORING, "prometheus.yml")), "")
-        self.assertEqual(promtool("test", "rules", os.path.join(MONITORING, "alerts_test.yml")), "")
+        check_with_promtool("check", "rules", rules)
+        check_with_promtool("check", "config", os.path.join(MONITORING, "prometheus.yml"))
+        check_with_promtool("test", "rules", os.path.join(MONITORING, "alerts_test.yml"))
 
     def test_the_dashboard_queries_only_existing_metrics(self):
         dashboard = json.loads(read(os.path.join(MONITORING, "grafana.json")))
@@ -146,7 +143,7 @@ class MonitoringFiles(unittest.TestCase):
                 {"record": f"panel:{number}", "expr": query.replace("$__rate_interval", "1m")}
                 for number, query in enumerate(queries)]}]}, file)
             file.flush()
-            self.assertEqual(promtool("check", "rules", file.name), "")
+            check_with_promtool("check", "rules", file.name)
 
     def check_metric_names(self, queries):
         """Asserts that the queries use only documented metrics.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the end-to-end tests, which start real processes on loopback. Needs only the standard library.
 
-Usage: test/e2e/run.py [--graftd PATH] [--list] [NAME...]    NAME: part of a test's name
+Usage: test/e2e/run.py [--graftd PATH] [--list] [--only parallel|serial] [NAME...]    NAME: part of a test's name
 Tests marked @serial run one at a time, after the others have run in parallel.
 """
 
@@ -17,7 +17,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import harness  # noqa: E402
 
-PARALLEL_TESTS = 3
+PARALLEL_TESTS = 4
 
 
 def all_tests():
@@ -71,12 +71,15 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--graftd", help="the program (default: build/release/graftd)")
     parser.add_argument("--list", action="store_true", help="print the names only")
+    parser.add_argument("--only", choices=("parallel", "serial"), help="leave out the other kind of tests")
     parser.add_argument("names", nargs="*")
     options = parser.parse_args()
     if options.graftd:
         os.environ["GRAFTD"] = os.path.abspath(options.graftd)
     tests = [test for test in all_tests()
              if not options.names or any(name in test.id() for name in options.names)]
+    if options.only:
+        tests = [test for test in tests if runs_alone(test) == (options.only == "serial")]
     if options.list:
         print("\n".join(short_name(test) for test in tests))
         return 0

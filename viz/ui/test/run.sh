@@ -13,6 +13,9 @@ for tool in node npm; do
   command -v "$tool" >/dev/null || { echo "ui: $tool is missing: apt-get install nodejs npm" >&2; exit 1; }
 done
 
+# The end-to-end tests install the same tools, and may run at the same time.
+exec 9<package.json
+flock 9
 # npm writes this file last, so an interrupted installation is repeated.
 stamp=node_modules/.package-lock.json
 if [ ! -f "$stamp" ] || [ package-lock.json -nt "$stamp" ]; then
@@ -20,6 +23,7 @@ if [ ! -f "$stamp" ] || [ package-lock.json -nt "$stamp" ]; then
   PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD=1 npm ci --no-audit --no-fund --loglevel=error
   touch "$stamp"
 fi
+exec 9<&-
 
 [ "${1:-}" != --install ] || exit 0
 

@@ -1,19 +1,23 @@
+#!/usr/bin/env python3
 """Tests that vizor reconstructs the state of a real hashicorp/raft cluster from its logs alone."""
 
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
-from harness import Ports, Vizor, clean_environment, wait_until
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
+from harness import Ports, Vizor, clean_environment, wait_until  # noqa: E402
 
-SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "hashicorp", "server.go")
+SOURCE = os.path.join(HERE, "hashicorp_server.go")
 LIBRARIES = "/usr/share/gocode"  # The GOPATH of Debian's Go library packages.
 
 
 def build(directory):
-    """Builds hashicorp/server.go in `directory` and returns the path of the binary."""
+    """Builds hashicorp_server.go in `directory` and returns the path of the binary."""
     if shutil.which("go") is None or not os.path.isdir(f"{LIBRARIES}/src/github.com/hashicorp/raft"):
         raise unittest.SkipTest("needs golang-go and golang-github-hashicorp-raft-dev")
     program = os.path.join(directory, "server")
@@ -102,4 +106,5 @@ class Hashicorp(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    result = unittest.main(exit=False).result
+    sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0)

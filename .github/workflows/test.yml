@@ -1,0 +1,52 @@
+# Runs the default tier on every change, and the four groups every night (docs/internals/testing.md).
+name: test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        debian: ["12"]
+        group: >-
+          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
+          && '[""]' || '["sanitizers", "compatibility", "packaging", "simulation"]') }}
+        include:
+          - debian: "13"
+            group: ""
+    name: ${{ matrix.group || 'default tier' }} on Debian ${{ matrix.debian }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: debian:${{ matrix.debian }}
+      # The tests create namespaces, mount file systems and start a Docker daemon.
+      options: --privileged --init
+    env:
+      CCACHE_DIR: /var/cache/ccache
+    steps:
+      - run: apt-get update -q && apt-get install -q -y --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The suite `upgrade` builds an earlier commit.
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: actions/cache@v4
+        with:
+          path: ${{ env.CCACHE_DIR }}
+          key: ccache-${{ matrix.debian }}-${{ matrix.group }}-${{ github.sha }}
+          restore-keys: ccache-${{ matrix.debian }}-${{ matrix.group }}-
+      - run: scripts/test.sh ${{ matrix.group }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs-${{ matrix.debian }}-${{ matrix.group }}
+          path: build/test-logs
