@@ -30,6 +30,11 @@ target_compile_options(
             $<$<AND:$<CXX_COMPILER_ID:GNU>,$<VERSION_LESS:$<CXX_COMPILER_VERSION>,13>>:-Werror>
             $<$<AND:$<CXX_COMPILER_ID:Clang>,$<VERSION_LESS:$<CXX_COMPILER_VERSION>,15>>:-Werror>)
 
+# Later versions of GCC report false positives inside std::optional and std::vector.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  target_compile_options(graftd_settings INTERFACE -Wno-maybe-uninitialized -Wno-array-bounds)
+endif()
+
 # By default GCC runs its garbage collector whenever its heap has doubled beyond 128 MiB, which takes
 # a quarter of the compile time of a large translation unit. The unit is KiB.
 target_compile_options(graftd_settings INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=786432>)

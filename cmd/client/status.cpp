@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <iostream>
 #include <map>
 #include <optional>
@@ -190,7 +191,11 @@ std::string format_quota(const EndpointStatus& node) {
                : 0;
   };
   const double quota = mebibytes("quota_bytes");
-  return quota > 0 ? fmt::format("{:.1f}/{:.7g}MiB", mebibytes("used_bytes"), quota) : "-";
+  if (quota <= 0) {
+    return "-";
+  }
+  const int decimals = quota == std::floor(quota) ? 0 : 1;
+  return fmt::format("{:.1f}/{:.{}f}MiB", mebibytes("used_bytes"), quota, decimals);
 }
 
 std::string format_status_table(const cli::Streams& streams,

@@ -187,8 +187,13 @@ void LessonServer::handle_command(std::string_view body, const Responder& respon
     return write(viz::get_string(request, "key"), viz::get_string(request, "value"), respond);
   }
   if (action == "add") {
+    const std::size_t nodes_before = cluster_.names().size();
+    const std::string name = cluster_.node(cluster_.add_node()).id().text;
     return respond(
-        command_response("add", cluster_.node(cluster_.add_node()).id().text + " joins"));
+        command_response("add",
+                         cluster_.names().size() > nodes_before
+                             ? name + " joins"
+                             : "the cluster is full, so " + name + " leaves and joins again"));
   }
   respond(apply_node_action(
       action, viz::get_string(request, "node"), viz::get_string(request, "peer")));

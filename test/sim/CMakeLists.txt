@@ -35,11 +35,12 @@ if(GRAFTD_TCMALLOC AND NOT GRAFTD_SANITIZE)
   target_link_libraries(graftd_sim PRIVATE ${GRAFTD_TCMALLOC})
 endif()
 
-foreach(target graftd_sim_storage graftd_sim_timeline graftd_timeline_sim graftd_sim)
+foreach(target graftd_sim_storage graftd_sim_timeline)
   graftd_precompile(${target} json)
 endforeach()
 foreach(target graftd_timeline_sim graftd_sim)
   target_compile_options(${target} PRIVATE ${graftd_cold_options})
+  graftd_precompile(${target} json COLD)
 endforeach()
 
 file(GLOB sources CONFIGURE_DEPENDS timeline/*_test.cpp)

@@ -303,7 +303,7 @@ class Opener {
          {"cluster", view_.cluster.text},
          {"last_index", write.entries.front().index.value - 1},
          {"hint",
-          fmt::format("delete the other members' data directories and {}; remove {}",
+          fmt::format("move the other members' data directories aside and {}; remove {}",
                       options_.policy.joins_freely
                           ? "start them with -join " + to_string(options_.http_advertised)
                           : "add them again with `etcdctl member add`",

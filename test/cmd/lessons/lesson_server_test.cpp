@@ -87,6 +87,13 @@ TEST_CASE("the web UI's commands for real nodes also work on the simulated clust
   CHECK(contains(fixture.delivered, R"("node":"node3")"));
 }
 
+TEST_CASE("adding a node to a full cluster says that the last node joins again") {
+  ServerFixture fixture;
+  CHECK(contains(fixture.command(R"({"action":"add"})")->body, "node3 joins"));
+  CHECK(contains(fixture.command(R"({"action":"add"})")->body, "node4 joins"));
+  CHECK(contains(fixture.command(R"({"action":"add"})")->body, "node4 leaves and joins again"));
+}
+
 TEST_CASE("invalid commands are rejected with status 400") {
   ServerFixture fixture;
   for (const char* body : {"",
