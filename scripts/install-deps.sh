@@ -4,8 +4,7 @@
 # names what is missing. It does nothing if everything is there already.
 # Usage: scripts/install-deps.sh [GROUP...]
 #   quick      unit tests and lint
-#   e2e        end-to-end tests and the executed documentation
-#   ui         tests of the web UI
+#   e2e        end-to-end tests, the web UI's tests and the executed documentation
 #   clang      sanitizers, fuzzers and clang-tidy
 #   static     shellcheck and flake8
 #   machines   tests in Docker, qemu and fresh Debian systems
@@ -20,7 +19,7 @@ set -eu
 boost=
 ! grep -qsx 'VERSION_CODENAME=bookworm' /etc/os-release || boost=1.81
 
-# PACKAGE:FILE names a program, header or library that makes the package unnecessary.
+# PACKAGE:FILE names a program, header, library or Python module that makes the package unnecessary.
 required=(g++:g++ cmake:cmake ninja-build:ninja ccache:ccache protobuf-compiler:protoc esbuild:esbuild
   zopfli:zopfli "libboost$boost-dev:boost/json.hpp" "libboost-json$boost-dev:libboost_json.so"
   libcli11-dev:CLI/CLI.hpp libsqlite3-dev:sqlite3.h libspdlog-dev:spdlog/spdlog.h libfmt-dev:fmt/core.h
@@ -37,12 +36,12 @@ for group in "$@"; do
       optional+=(mold:mold libtcmalloc-minimal4:libtcmalloc_minimal.so.4)
       ;;
     e2e)
-      required+=(python3:python3 curl:curl iproute2:tc nftables:nft procps:ps openssl:openssl nodejs:node)
+      required+=(python3:python3 curl:curl iproute2:tc nftables:nft procps:ps openssl:openssl nodejs:node
+        npm:npm chromium:chromium)
       optional+=(zsh:zsh fish:fish mandoc:mandoc sslscan:sslscan tcpdump:tcpdump etcd-server:etcd
         etcd-client:etcdctl faketime:faketime)
       ;;
-    ui) required+=(nodejs:node npm:npm chromium:chromium) ;;
-    clang) required+=(clang:clang++ libclang-rt-dev) optional+=(clang-tidy-14:clang-tidy-14) ;;
+    clang) required+=(clang:clang++ clang-tidy-14:clang-tidy-14) optional+=(libclang-rt-dev) ;;
     static) required+=(shellcheck:shellcheck flake8:flake8) ;;
     machines)
       optional+=(docker.io:dockerd iptables:iptables debootstrap:debootstrap
@@ -50,12 +49,13 @@ for group in "$@"; do
         lintian:lintian docker-compose)
       ;;
     programs)
+      required+=(prometheus:promtool)
       optional+=(patroni python3-etcd postgresql python3-etcd3gw python3-etcd3 jq:jq nodejs:node npm:npm
-        prometheus:promtool golang-go:go golang-github-hashicorp-raft-dev)
+        golang-go:go golang-github-hashicorp-raft-dev)
       ;;
-    manifests) required+=(python3-yaml) ;;
+    manifests) required+=(python3-yaml:yaml.py) ;;
     package) required+=(debhelper:dh) ;;
-    site) required+=(mkdocs mkdocs-material) ;;
+    site) required+=(mkdocs:mkdocs mkdocs-material:material.py) ;;
     bench)
       required+=(etcd-server:etcd python3:python3 openssl:openssl golang-go:go golang-golang-x-net-dev
         libbenchmark-dev:benchmark/benchmark.h)
@@ -72,6 +72,7 @@ is_installed() {
   case $1 in
     *:*.h | *:*.hpp) g++ -E -x c++ - <<<"#if !__has_include(<${1#*:}>)"$'\n#error\n#endif' ;;
     *:lib*.so*) [ -e "$(g++ -print-file-name="${1#*:}")" ] ;;
+    *:*.py) python3 -c "import $(basename "${1#*:}" .py)" ;;
     *:*) PATH=$PATH:/usr/sbin:/sbin command -v "${1#*:}" ;;
     *) false ;;
   esac >/dev/null 2>&1

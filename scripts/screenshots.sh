@@ -5,7 +5,7 @@
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
-scripts/install-deps.sh e2e ui
+scripts/install-deps.sh e2e
 command -v pngquant >/dev/null ||
   { echo 'screenshots: pngquant is missing; apt-get install pngquant' >&2; exit 1; }
 cmake --preset release >/dev/null

@@ -141,19 +141,20 @@ def timing_jobs(_build):
             Job("timings_ui", ["viz/ui/test/run.sh", "performance", "frames", "live"], environment=measured)]
 
 
-def compat_jobs(name, *arguments):
-    return command(name, "test/compat/with-tools.sh", *arguments)
+def compat_jobs(name, script, exclusive=False):
+    return command(name, "test/compat/with-tools.sh", script, exclusive=exclusive)
 
 
 def kubeadm_jobs(build):
-    return [job for name in ("kubeadm", "kubeadm_migration") for job in compat_jobs(name, f"test/compat/{name}.py")(build)]
+    return [job for name in ("kubeadm", "kubeadm_migration")
+            for job in compat_jobs(name, f"test/compat/{name}.py", exclusive=True)(build)]
 
 
 ALL = ("all",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 SUITES = [
-    Suite("e2e", "default", "real processes on loopback", e2e_jobs, ("e2e", "ui")),
-    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/ui/test/run.sh", exclusive=False), ("ui",)),
+    Suite("e2e", "default", "real processes on loopback", e2e_jobs, ("e2e",)),
+    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/ui/test/run.sh", exclusive=False), ("e2e",)),
     Suite("sim", "default", "a fixed sample of simulator seeds", in_background(ctest_jobs("sim")),
           targets=SIMULATORS),
     Suite("docs", "default", "the commands in the documentation", docs_jobs, ("e2e",)),
@@ -178,7 +179,7 @@ SUITES = [
           command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000"}), ("e2e",)),
     Suite("hostile", "simulation", "a minute of attacks on three nodes, beside a legitimate client",
           command("hostile", "test/hostile/run.py", timeout_s=600), ("e2e",)),
-    Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e", "ui")),
+    Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e",)),
     Suite("kubernetes", "compatibility", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
           compat_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
     Suite("kubeadm", "compatibility", "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
@@ -192,12 +193,12 @@ SUITES = [
     Suite("examples", "compatibility", "the programs in docs/examples",
           compat_jobs("examples", "test/compat/examples.py"), ("e2e", "programs")),
     Suite("hashicorp", "compatibility", "vizor reads the logs of a real hashicorp/raft cluster",
-          command("hashicorp", "test/compat/hashicorp.py"), ("programs",)),
+          command("hashicorp", "test/compat/hashicorp.py", exclusive=False), ("programs",)),
     Suite("prometheus", "compatibility", "promtool accepts the metrics, the alerts and the dashboard",
           command("prometheus", "test/e2e/run.py", "metrics_test", environment={"GRAFTD_PROMTOOL": "promtool"}),
           ("e2e", "programs")),
-    Suite("site", "packaging", "the documentation site builds", command("site", "scripts/site.sh"), ("site",),
-          targets=()),
+    Suite("site", "packaging", "the documentation site builds", command("site", "scripts/site.sh", exclusive=False),
+          ("site",), targets=()),
     Suite("docker", "packaging", "the images and scripts on a real Docker daemon (needs root)",
           command("docker", "test/docker/run.py"), ("machines",)),
     Suite("package", "packaging", "the Debian package on fresh systems (needs root)",

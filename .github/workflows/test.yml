@@ -44,6 +44,11 @@ jobs:
           path: ${{ env.CCACHE_DIR }}
           key: ccache-${{ matrix.debian }}-${{ matrix.group }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.debian }}-${{ matrix.group }}-
+      - uses: mamba-org/setup-micromamba@v2 # It provides Kubernetes and Helm.
+        if: matrix.group == 'compatibility' || matrix.group == 'packaging'
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: scripts/test.sh ${{ matrix.group }}
       - uses: actions/upload-artifact@v4
         if: failure()

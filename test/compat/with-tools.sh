@@ -8,6 +8,9 @@ tools=$(cd "$(dirname "$0")/../.." && pwd)/build/tools
 mkdir -p "$tools"
 export PATH=$tools/kubernetes/bin:$PATH NODE_PATH=$tools/node_modules
 
+# Several tests may start at once.
+exec 9>"$tools/lock"
+flock 9
 case $1 in
   *kubernetes.py | *kubeadm*.py | *helm.py)
     if ! hash kube-apiserver kubeadm kubectl helm 2>/dev/null && command -v micromamba >/dev/null; then
@@ -23,4 +26,4 @@ case $1 in
     fi
     ;;
 esac
-exec "$@"
+exec "$@" 9>&-

@@ -87,7 +87,7 @@ class Metrics(unittest.TestCase):
                       and "/chaos" not in labels and 'status="2xx"' in labels]
             self.assertIn(count, writes)
 
-    def test_all_metrics_pass_promtool_and_reflect_the_cluster(self):
+    def test_all_metrics_reflect_the_cluster(self):
         with Cluster(3, flags=["-http-threads", "1"]) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
