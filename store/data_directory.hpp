@@ -89,6 +89,12 @@ struct LoadProgress {
 // Returns the directory in which a node with the data directory `data_directory` keeps its files.
 std::string member_directory(const std::string& data_directory);
 
+// The format of all files in a data directory, which a change to any of them must increment. It is
+// stored as each database's user_version, and in the first line of the file `identity`.
+constexpr std::int64_t format_version = 1;
+// The text before the number in that line. No later format may change it.
+constexpr std::string_view format_prefix = "graftd data directory, format ";
+
 // The end of every message about stored data that fails verification.
 constexpr const char* damage_advice =
     ". Nothing was changed. The node cannot start, because it may have lost acknowledged writes. "
@@ -104,8 +110,8 @@ constexpr const char* damage_advice =
 class DataDirectory {
  public:
   // Opens and locks the directory at `path`, creating it and its parents with mode 0700 if they are
-  // missing. Changes nothing in an existing one. Throws StoreError if the directory is inaccessible
-  // or is locked by another process.
+  // missing. Changes nothing in an existing one. Throws StoreError if the directory is
+  // inaccessible, is locked by another process, or has another format than `format_version`.
   explicit DataDirectory(const std::string& path);
   virtual ~DataDirectory() = default;
   DataDirectory(const DataDirectory&) = delete;
@@ -156,6 +162,8 @@ class DataDirectory {
 
  private:
   void open_or_create();
+  void lock();
+  void check_format() const;
   // Opens a file without following a symbolic link. On failure, returns an invalid descriptor and
   // leaves errno set.
   FileDescriptor open_file(const std::string& name, int flags) const;
@@ -185,13 +193,6 @@ class NoSpaceError : public StoreError {
 // does not match its checksum"; at startup it is wrapped in a StoreError that adds the file name
 // and advice.
 class CorruptionError : public std::runtime_error {
- public:
-  using std::runtime_error::runtime_error;
-};
-
-// Thrown when a database has a format version that this version of graftd does not support. what()
-// is worded to follow the file name: "has format 3, but ...".
-class UnsupportedFormatError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };

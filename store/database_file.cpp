@@ -53,9 +53,6 @@ void with_read_errors_translated(
     read();
   } catch (const CorruptionError& error) {
     on_corruption("is damaged: " + std::string(error.what()));
-  } catch (const UnsupportedFormatError& error) {
-    throw StoreError(fmt::format(
-        "{} {}; use the graftd version that wrote it", directory.path_of(name), error.what()));
   } catch (const SqliteError& error) {
     if (error.is_busy()) {
       throw StoreError(

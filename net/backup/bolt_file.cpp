@@ -50,6 +50,10 @@ std::optional<Meta> parse_meta(std::string_view bytes, std::size_t offset) {
       load_integer<std::uint64_t>(meta, meta_bytes) != meta_checksum(meta.substr(0, meta_bytes))) {
     return std::nullopt;
   }
+  if (const auto version = load_integer<std::uint32_t>(meta, 4); version != bolt::format_version) {
+    throw CorruptFileError("it has version " + std::to_string(version) +
+                           " of bbolt's format, which this version of graftd cannot read");
+  }
   return Meta{.page_bytes = load_integer<std::uint32_t>(meta, 8),
               .root = load_integer<std::uint64_t>(meta, 16),
               .page_count = load_integer<std::uint64_t>(meta, 40),

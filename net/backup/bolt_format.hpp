@@ -11,6 +11,7 @@
 namespace graftd::backup::bolt {
 
 constexpr std::uint32_t magic = 0xED0CDAED;
+constexpr std::uint32_t format_version = 2;
 constexpr std::size_t header_bytes = 16;  // The size of a page header.
 // The size of an element header in a branch or leaf page.
 constexpr std::size_t element_bytes = 16;

@@ -20,12 +20,12 @@ void store_integer(std::string& out, Value value) {
 }  // namespace
 
 BoltWriter::BoltWriter(const Layout& layout) {
-  constexpr std::uint64_t version = 2;
   constexpr std::uint64_t freelist_page = 2;
   constexpr std::uint64_t zero = 0;
   for (std::uint64_t txid = 0; txid < 2; ++txid) {
     std::string meta;
-    for (const std::uint64_t field : {std::uint64_t{bolt::magic}, version, page_bytes, zero}) {
+    for (const std::uint64_t field :
+         {std::uint64_t{bolt::magic}, std::uint64_t{bolt::format_version}, page_bytes, zero}) {
       store_integer<std::uint32_t>(meta, field);
     }
     for (const std::uint64_t field : {layout.root, zero, freelist_page, layout.page_count, txid}) {

@@ -325,7 +325,9 @@ void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_
 
 namespace {
 
-constexpr std::string_view identity_file_header = "graftd data directory, format 1; do not edit\n";
+std::string identity_file_header() {
+  return fmt::format("{}{}; do not edit\n", format_prefix, format_version);
+}
 
 std::optional<std::uint64_t> parse_uint64(std::string_view text) {
   std::uint64_t value = 0;
@@ -354,7 +356,7 @@ std::string encode_identity_file(const IdentityFile& identity_file) {
   const raft::Identity& identity = identity_file.identity;
   ensure((identity.cluster.text + identity.node.text).find('\n') == std::string::npos,
          "cluster and node IDs contain no newline");
-  std::string text(identity_file_header);
+  std::string text = identity_file_header();
   text += fmt::format("cluster {}\n", identity.cluster.text);
   text += fmt::format("node {}\n", identity.node.text);
   text += fmt::format("directory {}\n", identity.storage_id.value);
@@ -370,10 +372,11 @@ std::string encode_identity_file(const IdentityFile& identity_file) {
 }
 
 std::optional<IdentityFile> decode_identity_file(std::string_view bytes) {
-  if (!bytes.starts_with(identity_file_header)) {
+  const std::string header = identity_file_header();
+  if (!bytes.starts_with(header)) {
     return std::nullopt;
   }
-  std::string_view input = bytes.substr(identity_file_header.size());
+  std::string_view input = bytes.substr(header.size());
   const std::string_view cluster = consume_field(input, "cluster");
   const std::string_view node = consume_field(input, "node");
   const auto storage_id = parse_uint64(consume_field(input, "directory"));

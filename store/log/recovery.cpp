@@ -87,12 +87,6 @@ void check_format(Database& database) {
     throw CorruptionError("it is not a graftd log database");
   }
   const std::int64_t format = database.query_integer("PRAGMA user_version");
-  if (format > 0 && format != format_version) {
-    throw UnsupportedFormatError(
-        fmt::format("has format {}, but this version of graftd supports format {} only",
-                    format,
-                    format_version));
-  }
   if (format != format_version || read_schema(database) != expected_schema()) {
     throw CorruptionError("its schema is not that of a graftd log database");
   }

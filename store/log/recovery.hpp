@@ -9,8 +9,7 @@
 namespace graftd::store::log {
 
 // Verifies that `database` is a graftd log database with exactly the expected schema. Throws
-// UnsupportedFormatError if it has another format version, and CorruptionError for any other
-// mismatch.
+// CorruptionError otherwise.
 void check_format(Database& database);
 
 // Runs the query PreparedStatements::read_hard_state and verifies its row. Throws CorruptionError.

@@ -13,8 +13,6 @@
 
 namespace graftd::store::log {
 
-// The format version of raft.db, stored as SQLite's user_version. Other versions are rejected.
-constexpr std::int64_t format_version = 1;
 // SQLite's application_id of raft.db, "grft" in ASCII. It identifies the file to graftd and
 // file(1).
 constexpr std::int64_t application_id = 0x67726674;

@@ -60,13 +60,13 @@ Checksum checksum_at(std::string_view bytes, std::size_t offset) {
 
 // Rebuilds a damaged header from the first two frames, which have the same salts.
 void rebuild_header(std::string& wal) {
-  constexpr std::size_t format_version = 3007000;
+  constexpr std::size_t wal_version = 3007000;
   for (std::size_t page_bytes = 512; page_bytes <= 65536; page_bytes *= 2) {
     const std::size_t second = header_bytes + frame_header_bytes + page_bytes;
     if (second + frame_header_bytes <= wal.size() &&
         wal.compare(header_bytes + 8, 8, wal, second + 8, 8) == 0) {
       store_big_endian32(wal, 0, magic);
-      store_big_endian32(wal, 4, format_version);
+      store_big_endian32(wal, 4, wal_version);
       store_big_endian32(wal, 8, page_bytes);
       wal.replace(16, 8, wal.substr(second + 8, 8));
       Checksum checksum;

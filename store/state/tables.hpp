@@ -14,8 +14,6 @@
 
 namespace graftd::store::state {
 
-// The format version of state.db, stored as SQLite's user_version. Other versions are rejected.
-constexpr std::int64_t format_version = 1;
 // SQLite's application_id of state.db, "grfs" in ASCII. It identifies the file to graftd and
 // file(1).
 constexpr std::int64_t application_id = 0x67726673;

@@ -9,6 +9,7 @@ Each directory in test/fixtures/formats was recorded once and must never change.
 import glob
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import tarfile
@@ -46,6 +47,10 @@ def contents(node):
 
 def history(node):
     return call(node, "GET", "/v1/history?prefix=").json()["changes"]
+
+
+def read_files(directory):
+    return {path.name: path.read_bytes() for path in directory.iterdir() if path.is_file()}
 
 
 def record(directory):
@@ -86,6 +91,24 @@ class FrozenFormats(unittest.TestCase):
             cluster.wait_leader()
             self.assertEqual({"contents": contents(node), "history": history(node)}, expected)
             write_some(node, "new")
+
+    def test_a_later_format_is_refused_before_any_file_changes(self):
+        for directory, _, cluster in self.each_format():
+            node = cluster.nodes[0]
+            with tarfile.open(os.path.join(directory, "node0.tar.xz")) as archive:
+                archive.extractall(cluster.directory)
+            member = pathlib.Path(node.directory, "member")
+            for name, offset, nine in (("identity", 30, b"9"), ("raft.db", 63, b"\x09"), ("state.db", 63, b"\x09")):
+                original = (member / name).read_bytes()
+                (member / name).write_bytes(original[:offset] + nine + original[offset + 1:])
+                before = read_files(member)
+                for command in (("node", "-id", node.id, node.directory),
+                                ("export", node.directory, os.path.join(cluster.directory, "exported"))):
+                    result = run_graftd(*command)
+                    self.assertEqual(result.returncode, 1, result.stderr)
+                    self.assertIn(f"{name} has format 9, but".encode(), result.stderr)
+                    self.assertEqual(read_files(member), before)
+                (member / name).write_bytes(original)
 
     def test_a_backup_is_restored_with_all_its_data(self):
         for directory, expected, cluster in self.each_format():

@@ -1,5 +1,6 @@
 #include "net/backup/snapshot_file.hpp"
 
+#include "net/backup/bolt_format.hpp"
 #include "net/backup/row_name.hpp"
 #include "test/net/backup/buckets.hpp"
 
@@ -8,6 +9,7 @@
 
 #include <array>
 #include <cstdint>
+#include <cstring>
 #include <etcd_records.pb.h>
 #include <string>
 #include <utility>
@@ -296,6 +298,15 @@ TEST_CASE("a corrupted, truncated or extended etcd snapshot is rejected") {
   CHECK(load_error_of("PK\x03\x04") == "it is not a snapshot of graftd or etcd");
   const std::string wrong_checksum = intact.substr(0, 3 * page_bytes) + std::string(32, 'x');
   CHECK(load_error_of(wrong_checksum, Checksum::ignore) == "");
+}
+
+TEST_CASE("a later version of bbolt's format is rejected") {
+  std::string bytes = sample_snapshot().substr(0, 3 * page_bytes);
+  bytes[bolt::header_bytes + 4] = 3;
+  const std::uint64_t checksum =
+      bolt::meta_checksum(bytes.substr(bolt::header_bytes, bolt::meta_bytes));
+  std::memcpy(&bytes[bolt::header_bytes + bolt::meta_bytes], &checksum, sizeof checksum);
+  CHECK(load_error_of(bytes).starts_with("it has version 3 of bbolt's format"));
 }
 
 // The database in an etcd member's data directory has no trailing checksum. Corruption may then go
