@@ -172,7 +172,6 @@ for i in 0 1 2; do
   start "${names[$i]}" node -id "${names[$i]}" -haddr "127.0.0.1:${http_ports[$i]}" \
     -raddr "127.0.0.1:${raft_ports[$i]}" -vizor "${ui_url%/}" -trace full -chaos -preset "$preset" \
     "${join[@]}" "$data/${names[$i]}"
-  [ "$i" != 0 ] || wait_until 'the first leader' client leader
 done
 wait_until 'a leader' client leader
 wait_until 'a leader in the web UI' ui_shows_leader

@@ -23,9 +23,11 @@ class Demo(unittest.TestCase):
                         "--build", os.path.dirname(os.path.abspath(harness.graftd())),
                         "--base-port", str(self.base_port), "--vizor-port", str(self.vizor_port)]
 
-    def test_the_demo_works_twice_in_a_row(self):
+    def test_the_demo_works_twice_in_a_row_on_the_same_data(self):
+        data = tempfile.TemporaryDirectory()
+        self.addCleanup(data.cleanup)
         for _ in range(2):
-            run = subprocess.run([*self.command, "--exit"], stdin=subprocess.DEVNULL,
+            run = subprocess.run([*self.command, "--exit", "--data", data.name], stdin=subprocess.DEVNULL,
                                  capture_output=True, text=True, timeout=60,
                                  env=clean_environment())
             self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
