@@ -60,6 +60,7 @@ for group in "$@"; do
       required+=(etcd-server:etcd python3:python3 openssl:openssl golang-go:go golang-golang-x-net-dev
         libbenchmark-dev:benchmark/benchmark.h)
       ;;
+    -h | --help) exec sed -n '2,/^set/s/^# //p' "$0" ;;
     *)
       echo "install-deps: unknown group \"$group\"; the groups are listed at the top of $0" >&2
       exit 2
@@ -98,7 +99,7 @@ if ! command -v apt-get >/dev/null; then
   obstacle+=$(printf '  %s\n' "${required[@]/:/: }")
 elif [ "$(id -u)" -ne 0 ]; then
   as_root=(sudo)
-  if ! command -v sudo >/dev/null || { [ ! -t 0 ] && ! sudo -n true 2>/dev/null; }; then
+  if ! sudo -n true 2>/dev/null && ! { [ -t 0 ] && sudo true; }; then
     obstacle="cannot install packages without root or sudo. Run this as root: $0 $*"
     obstacle+=$'\n'"These packages are missing: ${required[*]%:*}"
   fi
@@ -112,22 +113,28 @@ if [ -n "$obstacle" ]; then
 fi
 
 # Runs as root. Packages ask policy-rc.d before they start or stop a service, and systemd's presets
-# before they enable one. An administrator's own policy-rc.d stays in force.
+# before they enable one. This policy affects only this installation, so it is harmless if a crash
+# leaves it behind.
 install_without_services() {
-  local policy=/usr/sbin/policy-rc.d
-  created=(/run/systemd/system-preset/00-graftd.preset)
-  [ -e $policy ] || created+=("$policy")
-  trap 'rm -f "${created[@]}"' EXIT
-  [ -e $policy ] || { printf '#!/bin/sh\nexit 101\n' >$policy && chmod 755 $policy; }
-  mkdir -p "${created[0]%/*}" && echo 'disable *' >"${created[0]}"
-  DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install -q -y --no-install-recommends "$@"
+  policy=/usr/sbin/policy-rc.d preset=/run/systemd/system-preset/00-graftd.preset
+  mkdir -p "${preset%/*}" && exec 9<"${preset%/*}" && flock 9 || return
+  [ ! -e $policy ] || grep -q GRAFTD_INSTALLING $policy || mv $policy $policy.saved || return
+  trap 'rm -f $policy $preset; [ ! -e $policy.saved ] || mv $policy.saved $policy' EXIT
+  cat >$policy <<'POLICY' && chmod 755 $policy && echo 'disable *' >$preset || return
+#!/bin/sh
+[ -z "${GRAFTD_INSTALLING:-}" ] || exit 101
+[ ! -x "$0.saved" ] || exec "$0.saved" "$@"
+exit 104
+POLICY
+  GRAFTD_INSTALLING=1 DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 \
+    apt-get install -q -y --no-install-recommends "$@" 9<&-
 }
 install() {
   "${as_root[@]}" bash -c "$(declare -f install_without_services)"'; install_without_services "$@"' - "$@"
 }
 
 echo "install-deps: installing ${required[*]} ${optional[*]}"
-"${as_root[@]}" apt-get update -q
+"${as_root[@]}" apt-get update -q || true # One broken source need not stop the installation.
 ! install "${required[@]}" "${optional[@]}" || exit 0
 if ! install "${required[@]}"; then
   echo "install-deps: apt-get could not install ${required[*]}; see its output above" >&2
