@@ -6,6 +6,7 @@ site_dir: ../build/site
 use_directory_urls: false
 hooks: [site_hooks.py]
 plugins: [search]
+extra_javascript: [site_search.js]
 markdown_extensions:
   - toc: {permalink: true, toc_depth: 3}
   - pymdownx.highlight

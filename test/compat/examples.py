@@ -160,7 +160,8 @@ def lock_excludes_and_tokens_grow(language, cluster):
             [report] = keys(node, "report")
             assert report["value"] == "first"
             assert first_token < report["mod_revision"] < expect_token(second)
-            second.type("second")
+            second.process.stdin.write("second")  # The input may end without a newline.
+            second.process.stdin.close()
             second.expect("written")
             second.expect_exit(0)
     assert keys(node, "report")[0]["value"] == "second" and not keys(node, "locks/")

@@ -2,7 +2,7 @@
 # Prints the settings under config/, and then every change to them.
 set -euo pipefail
 api=http://${ENDPOINT:-127.0.0.1:11000}/v1
-show='if .deleted then "\(.key) deleted" else "\(.key) = \(.value)" end'
+show='(.key // .key_base64) + if .deleted then " deleted" else " = \(.value // .value_base64)" end'
 
 settings=$(curl -fsS --max-time 5 "$api/kv?prefix=config/")
 jq -r "if .more then error(\"the settings exceed one page\") else .keys[] | $show end" <<<"$settings"

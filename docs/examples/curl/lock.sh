@@ -17,7 +17,7 @@ while true; do
   esac
 done
 echo "locked with token $token; type a line"
-read -r line
+read -r line || true
 
 # The key may have expired by now. One transaction checks the token, writes and releases the lock.
 written=$(jq -n --arg lock "$lock" --argjson token "$token" --arg line "$line" '{

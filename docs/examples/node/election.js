@@ -4,7 +4,7 @@
 const { setTimeout: sleep } = require("node:timers/promises");
 const { Etcd3 } = require("etcd3");
 
-const name = process.argv[2];
+const name = process.argv[2] ?? `process ${process.pid}`;
 const client = new Etcd3({
   hosts: process.env.ENDPOINT ?? "127.0.0.1:11000",
   defaultCallOptions: (call) => (call.isStream ? {} : { deadline: Date.now() + 5000 }),

@@ -1,6 +1,6 @@
 // Acquires a lock, reads a line, and writes it to the key "report" only if the lock is still held.
 
-const readline = require("node:readline/promises");
+const readline = require("node:readline");
 const { setTimeout: sleep } = require("node:timers/promises");
 const { Etcd3, EtcdLockFailedError } = require("etcd3");
 
@@ -28,7 +28,7 @@ async function main() {
   const token = holder.create_revision;
   console.log(`locked with token ${token}; type a line`);
   const input = readline.createInterface({ input: process.stdin });
-  const line = await input.question("");
+  const { value: line = "" } = await input[Symbol.asyncIterator]().next();
   input.close();
 
   // The lease may have expired by now. The comparison and the write are one atomic step.

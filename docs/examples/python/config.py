@@ -9,8 +9,12 @@ host, port = os.environ.get("ENDPOINT", "127.0.0.1:11000").rsplit(":", 1)
 client = etcd3.client(host, port, timeout=5)
 
 
+def text(data):
+    return data.decode(errors="replace")
+
+
 def show(key, value):
-    print(f"{key.decode()} = {value.decode()}", flush=True)
+    print(f"{text(key)} = {text(value)}", flush=True)
 
 
 settings = client.get_prefix_response("config/")
@@ -22,6 +26,6 @@ for kv in settings.kvs:
 events, _ = client.watch_prefix("config/", start_revision=settings.header.revision + 1)
 for event in events:
     if isinstance(event, etcd3.events.DeleteEvent):
-        print(f"{event.key.decode()} deleted", flush=True)
+        print(f"{text(event.key)} deleted", flush=True)
     else:
         show(event.key, event.value)

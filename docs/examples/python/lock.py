@@ -28,7 +28,7 @@ while True:
 # Each holder creates the key anew, so its create revision is a token that only grows.
 token = holder.create_revision
 print(f"locked with token {token}; type a line", flush=True)
-line = input()
+line = sys.stdin.readline().rstrip("\n")
 
 # The lease may have expired by now. The comparison and the write are one atomic step.
 written, _ = client.transaction(
