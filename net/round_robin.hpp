@@ -41,8 +41,8 @@ class RoundRobin {
   using Queues = std::map<Key, Queue>;
 
   RoundRobin() = default;
-  RoundRobin(RoundRobin&&) = default;
-  RoundRobin& operator=(RoundRobin&&) = default;
+  RoundRobin(RoundRobin&&) noexcept = default;
+  RoundRobin& operator=(RoundRobin&&) noexcept = default;
 
   bool empty() const { return line_.empty(); }
 

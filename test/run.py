@@ -182,7 +182,8 @@ SUITES = [
     Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e",)),
     Suite("kubernetes", "compatibility", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
           compat_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
-    Suite("kubeadm", "compatibility", "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
+    Suite("kubeadm", "compatibility",
+          "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
           kubeadm_jobs, ("e2e", "manifests")),
     Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its pods in network namespaces (needs root)",
           compat_jobs("helm", "test/compat/helm.py"), ("e2e", "manifests")),
@@ -352,7 +353,7 @@ def report(results, begin):
 
 
 def choose_suites(parser, options):
-    known = [*GROUPS, *(suite.name for suite in SUITES)]
+    known = ["quick", "default", *GROUPS, *(suite.name for suite in SUITES)]
     for name in options.suites:
         if name not in known:
             parser.error(f'unknown group or suite "{name}"; the choices are {", ".join(known)}')

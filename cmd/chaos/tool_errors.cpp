@@ -50,6 +50,7 @@ StepsResult run_all_steps(Host& host, const std::vector<Step>& steps) {
 
 std::vector<std::string> format_steps(const std::vector<Step>& steps) {
   std::vector<std::string> lines;
+  lines.reserve(steps.size());
   for (const Step& step : steps) {
     lines.push_back(to_shell(step.command));
   }

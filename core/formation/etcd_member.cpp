@@ -156,7 +156,7 @@ Decision Formation::compare_logs(Instant now, const View& view, Reports reports)
   if (Decision waiting = await([](const Report&) { return true; }); !waiting.missing.empty()) {
     return waiting;
   }
-  const Decision await_candidate{Rule::await_etcd_members, *best, 0, {candidate_}};
+  Decision await_candidate{Rule::await_etcd_members, *best, 0, {candidate_}};
   if (!can_convert(*best->etcd)) {
     return is_candidate ? Decision{Rule::inconvertible} : await_candidate;
   }

@@ -49,7 +49,7 @@ void Formation::adopt_backup_members() {
   const std::string scheme = own->peer_urls.front().substr(0, own->peer_urls.front().find(':'));
   for (UnstartedMember& member : backup) {
     for (std::string& url : member.peer_urls) {
-      url = scheme + url.substr(url.find(':'));
+      url.replace(0, url.find(':'), scheme);
     }
   }
   settings_.join = configured_endpoints();

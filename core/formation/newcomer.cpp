@@ -48,7 +48,7 @@ Decision Formation::decide_as_newcomer(Instant now, const View& view, const Repo
   }
   update_rivals(reports);
   const Report* cluster = choose_cluster(view, reports);
-  const Decision decision = cluster != nullptr ? enter(view, *cluster) : elect(now, view, reports);
+  Decision decision = cluster != nullptr ? enter(view, *cluster) : elect(now, view, reports);
   const bool is_expected =
       cluster != nullptr &&
       (settings_.may_create || lists_store(cluster->configuration, view) ||
@@ -97,9 +97,9 @@ Decision Formation::enter(const View& view, const Report& cluster) const {
   if (is_prepared && cluster.is_committed && lists_store(cluster.configuration, view)) {
     return {Rule::joined, cluster};
   }
-  const Decision admission = is_prepared && lists_store(cluster.configuration, view)
-                                 ? Decision{Rule::join, cluster}
-                                 : find_admission(cluster);
+  Decision admission = is_prepared && lists_store(cluster.configuration, view)
+                           ? Decision{Rule::join, cluster}
+                           : find_admission(cluster);
   if (admission.rule != Rule::join) {
     return admission;
   }

@@ -218,7 +218,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     txn.comparisons.push_back(create_revision_equals(key, 0));
     txn.then_ops.emplace_back(kv::PutOp{key, value_, lease});
     txn.else_ops.emplace_back(kv::RangeOp{.range = kv::single_key_range(key)});
-    txn.else_ops.emplace_back(kv::PutOp{key, std::move(value_), lease});
+    txn.else_ops.emplace_back(kv::PutOp{key, value_, lease});
     context_->submit(
         kv::TxnRequest{std::move(txn)},
         [weak = weak_from_this(), context = context_, own_key = key, charges = std::move(charges_)](

@@ -95,7 +95,7 @@ class TxnHandler final : public ResultHandler {
 // revision.
 template <class ProtoResponse>
 void submit_write(ServiceContext& context,
-                  kv::Request request,
+                  kv::Request&& request,
                   const Responder<ProtoResponse>& respond) {
   context.submit(
       std::move(request),

@@ -38,7 +38,7 @@ bool WaitQueues::run(const StreamTable& streams, TimePoint started_at) {
   const auto resume = [&](std::int32_t id) {
     Stream* const stream = streams.find(id);
     ensure(stream != nullptr, "only open streams wait");
-    stream->resume();
+    stream->resume();  // NOLINT(clang-analyzer-core.CallAndMessage): ensure() has checked it.
   };
   // Each queue runs at least one stream per turn.
   for (auto is_over = is_turn_over; !resumed_.empty();) {

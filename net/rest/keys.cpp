@@ -127,7 +127,7 @@ ParseResult parse_put_raw(const RouteRequest& input) {
     return std::move(*error);
   }
   auto& [writes, lease] = std::get<LeaseOption>(lease_option);
-  kv::PutOp op{input.path_param, std::move(input.http_request.body), lease};
+  kv::PutOp op{input.path_param, input.http_request.body, lease};
   input.format.prev_kv = find_parameter(input, "prev") != nullptr;
   if (has_precondition(input) || lease != LeaseId{} || input.format.prev_kv) {
     if (input.format.prev_kv) {

@@ -77,8 +77,8 @@ void load_snapshot(const etcd_log::Snapshot& snapshot, RaftState& state) {
     throw CorruptionError("the store of the v2 API in its .snap file cannot be decoded");
   }
   const etcd_log::Snapshot::ConfState& configuration = snapshot.metadata().conf_state();
-  check_member_count(
-      static_cast<std::size_t>(configuration.voters_size() + configuration.learners_size()));
+  check_member_count(static_cast<std::size_t>(configuration.voters_size()) +
+                     static_cast<std::size_t>(configuration.learners_size()));
   for (const auto* ids : {&configuration.voters(), &configuration.learners()}) {
     for (const std::uint64_t id : *ids) {
       const auto read = [&](std::string_view name) {

@@ -128,6 +128,7 @@ bool for_each_readable_row(std::uint64_t first,
     Statement& query = seek(first);
     try {
       while (query.step()) {
+        // NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): It is read after an exception.
         first = visit(query) + 1;
       }
       return errors == 0;

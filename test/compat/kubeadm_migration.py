@@ -92,7 +92,8 @@ class Load:
         goal = len(self.written) + 20
         wait_until(f"writes {stage}", lambda: len(self.written) >= goal, DEADLINE_S, 0.2)
         written = set(self.written)
-        wait_until(f"the events {stage}", lambda: written <= set(self.events) or not self.watcher.is_alive(), DEADLINE_S)
+        wait_until(f"the events {stage}", lambda: written <= set(self.events) or not self.watcher.is_alive(),
+                   DEADLINE_S)
         assert self.watcher.is_alive(), f"the watch has ended with {self.events[-1:]}"
         events = list(self.events)
         assert len(set(events)) == len(events), events

@@ -271,7 +271,8 @@ def check_revert(cluster):
             server.kubectl("-n", "shop", "delete", "configmaps", "--all")
             assert config_maps() == {}
             print(client("history", "-prefix", "-limit", "6", prefix), end="")
-            deletes = [json.loads(line) for line in client("history", "-prefix", "-limit", "5", "-o", "json", prefix).splitlines()]
+            deletes = [json.loads(line)
+                       for line in client("history", "-prefix", "-limit", "5", "-o", "json", prefix).splitlines()]
             for change in deletes:
                 assert (change["type"], change["address"]) == ("delete", "127.0.0.1"), change
                 assert change["user"] == ("admin" if cluster.secure else ""), change

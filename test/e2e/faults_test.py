@@ -112,7 +112,8 @@ class FullDisk(unittest.TestCase):
                                           "-trailing-bytes-max", "1000000", "-snapshot-interval", "1h")
             cluster.wait_leader()
             wait_until("a full disk", lambda: node.put("a", "x" * 300_000).error_code == "no_space", 60)
-            wait_until("the last snapshot", lambda: node.status()["applied_index"] - node.status()["snapshot_index"] < 4)
+            wait_until("the last snapshot",
+                       lambda: node.status()["applied_index"] - node.status()["snapshot_index"] < 4)
             self.assertEqual(cluster.client("compact").returncode, 0)
             wait_until("a successful write", lambda: node.put("b", "2").status == 200)
 

@@ -60,7 +60,8 @@ class History(unittest.TestCase):
             self.assertEqual([before, *times], sorted([before, *times]))
             self.assertLess(times[-1], datetime.datetime.now(datetime.timezone.utc))
             self.assertEqual(changes(leader, "shop/a"), listed)
-            self.assertRegex(output(leader, "history", "shop/a"), r"lease expired +delete(.|\n)*till at 127.0.0.1 +delete")
+            self.assertRegex(output(leader, "history", "shop/a"),
+                             r"lease expired +delete(.|\n)*till at 127.0.0.1 +delete")
 
             self.assertEqual(output(cluster, "get", "-at", listed[3]["time"], "shop/a"), "one\n")
             self.assertEqual(output(cluster, "get", "-prefix", "-at", listed[1]["time"], "shop/"), "shop/a\ttwo\n")
@@ -137,7 +138,8 @@ class Revert(unittest.TestCase):
     def test_prefixes_return_to_a_revision_a_time_or_a_backup(self):
         node = self.node
         lease = str(2 ** 63 + 5)
-        self.assertEqual(node.request("POST", "/v3/lease/grant", json.dumps({"TTL": 3600, "ID": 5 - 2 ** 63})).status, 200)
+        self.assertEqual(node.request("POST", "/v3/lease/grant", json.dumps({"TTL": 3600, "ID": 5 - 2 ** 63})).status,
+                         200)
         node.request("POST", "/key", json.dumps({f"app/{number:04}": "old" for number in range(300)}))
         node.request("PUT", "/v1/kv/app/%FF", bytes(range(256)))
         node.request("PUT", "/v1/kv/app/large", os.urandom((3 << 19) - len("app/large")))
@@ -168,7 +170,8 @@ class Revert(unittest.TestCase):
         output(node, "lease", "revoke", lease)
         output(node, "del", "-prefix", "app/")
         output(node, "put", "app/d", "new")
-        with subprocess.Popen([graftd(), "client", "-endpoints", self.cluster.endpoints(), "revert", "app/", "-to", good],
+        with subprocess.Popen([graftd(), "client", "-endpoints", self.cluster.endpoints(),
+                               "revert", "app/", "-to", good],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               env=clean_environment()) as revert:
             self.assertEqual(revert.stderr.read(4), b"Make")
@@ -186,8 +189,9 @@ class Revert(unittest.TestCase):
             node.request("POST", "/key", json.dumps({f"app/{batch}-{number}": "old" for number in range(1000)}))
         before, good = state(node), revision(node)
         output(node, "del", "-prefix", "app/")
-        with subprocess.Popen([graftd(), "client", "-endpoints", self.cluster.endpoints(), "revert", "app/", "-to", good,
-                               "-yes"], stdout=subprocess.DEVNULL, env=clean_environment()) as revert:
+        with subprocess.Popen([graftd(), "client", "-endpoints", self.cluster.endpoints(),
+                               "revert", "app/", "-to", good, "-yes"],
+                              stdout=subprocess.DEVNULL, env=clean_environment()) as revert:
             wait_until("the first writes", lambda: node.status()["keys"] > 0, interval_s=0)
             revert.kill()
         self.assertIn("snapshot save", output(node, "revert", "app/", "-to", good, "-yes"))
@@ -199,7 +203,8 @@ class Revert(unittest.TestCase):
         for time, message in (("1h", b"first write was after"), ("2200-01-01T00:00:00Z", b"in the future")):
             self.assertIn(message, self.node.client("revert", "a", "-yes", "-to", time).stderr)
         output(self.node, "compact")
-        for source, message in ((("-to", "2"), b"compacted"), (("-to", "99"), b"future"), (("-to", "1h"), b"does not go back"),
+        for source, message in ((("-to", "2"), b"compacted"), (("-to", "99"), b"future"),
+                                (("-to", "1h"), b"does not go back"),
                                 (("-from", __file__), b"not a valid backup"), (("-to", "noon"), b"is not a time")):
             result = self.node.client("revert", "a", "-yes", *source)
             self.assertNotEqual(result.returncode, 0)
@@ -220,7 +225,8 @@ class Usage(unittest.TestCase):
             status = node.status()
             self.assertEqual((usage["keys"], usage["live_bytes"] + usage["history_bytes"], usage["history_bytes"]),
                              (status["keys"], status["used_bytes"], status["history_bytes"]))
-            self.assertRegex(output(node, "du", "/registry/"), r"\n1 .*/registry/leases/\n50 .*/registry/pods/\n51 .*total")
+            self.assertRegex(output(node, "du", "/registry/"),
+                             r"\n1 .*/registry/leases/\n50 .*/registry/pods/\n51 .*total")
 
     def test_the_quota_names_the_largest_prefix_and_the_cure(self):
         def fill(key_of):

@@ -48,7 +48,8 @@ def main():
                 for member in cluster.members:
                     member.header()
                 results.append(measure_downtime(cluster, program))
-            print(f"{mebibytes} MiB: restarts of etcd {results[0]:.1f} s and {results[1]:.1f} s, swap {results[2]:.1f} s")
+            print(f"{mebibytes} MiB: restarts of etcd {results[0]:.1f} s and {results[1]:.1f} s, "
+                  f"swap {results[2]:.1f} s")
 
 
 if __name__ == "__main__":

@@ -32,10 +32,13 @@ def in_own_network(test):
         if os.environ.get("GRAFTD_E2E_OWN_NETWORK"):
             subprocess.run(["ip", "link", "set", "lo", "mtu", "1500", "up"], check=True)
             return test(self)
-        if not shutil.which("nft") or subprocess.run(["unshare", "-n", "nft", "list", "tables"], check=False).returncode:
+        if not shutil.which("nft") or subprocess.run(["unshare", "-n", "nft", "list", "tables"],
+                                                     check=False).returncode:
             self.skipTest("needs nft, and permission to create a network namespace")
-        child = subprocess.run(["unshare", "-n", sys.executable, os.path.join(os.path.dirname(__file__), "run.py"), self.id()],
-                               env={**os.environ, "GRAFTD_E2E_OWN_NETWORK": "1"}, capture_output=True, text=True, check=False)
+        child = subprocess.run(["unshare", "-n", sys.executable, os.path.join(os.path.dirname(__file__), "run.py"),
+                                self.id()],
+                               env={**os.environ, "GRAFTD_E2E_OWN_NETWORK": "1"}, capture_output=True, text=True,
+                               check=False)
         return self.assertEqual(child.returncode, 0, child.stdout + child.stderr)
     return wrapper
 
@@ -149,7 +152,8 @@ class Troubles(TroubleCase):
     def test_leases_that_pile_up(self):
         self.start()
         for _ in range(4):
-            connection = self.enterContext(contextlib.closing(harness.http_connection(self.follower.http_port, 8, None)))
+            connection = self.enterContext(
+                contextlib.closing(harness.http_connection(self.follower.http_port, 8, None)))
             self.repeat(lambda connection=connection: (connection.request("POST", "/v1/leases?ttl=1h", headers=AGENT),
                                                        connection.getresponse().read()), 0.002)
         self.expect("lease-pileup", self.follower, CULPRIT)
@@ -223,7 +227,8 @@ class RequestLogs(unittest.TestCase):
                 lines = [line for line in map(json.loads, member.log().splitlines()) if "app/" in line.get("key", "")]
                 return lines if len(lines) == 5 else None
             lines = wait_until("five lines", logged)
-            self.assertCountEqual([(line["msg"], line["method"], line.get("range_end"), line["status"]) for line in lines],
+            self.assertCountEqual([(line["msg"], line["method"], line.get("range_end"), line["status"])
+                                   for line in lines],
                                   [("request", "/etcdserverpb.KV/Put", None, "OK"),
                                    ("request", "/etcdserverpb.KV/Range", "app0", "OK"),
                                    ("request", "/etcdserverpb.KV/DeleteRange", None, "200"),

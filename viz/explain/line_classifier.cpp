@@ -295,10 +295,9 @@ std::string describe_request(logformat::Line& line) {
     text += fmt::format("{} was for {}", text.empty() ? "" : " and", key);
   }
   text = text.empty() ? text : "The slowest" + text + ".";
-  const char* stage =
-      std::ranges::max({"queue", "disk", "quorum", "apply", "send"}, {}, [&](const char* name) {
-        return logformat::parse_duration_us(fields[name]);
-      });
+  constexpr std::array stages = {"queue", "disk", "quorum", "apply", "send"};
+  const char* stage = std::ranges::max(
+      stages, {}, [&](const char* name) { return logformat::parse_duration_us(fields[name]); });
   return fields.has(stage)
              ? fmt::format("{}{}Its longest stage was {}.", text, text.empty() ? "" : " ", stage)
              : text;

@@ -287,23 +287,22 @@ void Server::Impl::handle_store(const http::Request& request, const http::Respon
     store_threads = std::make_unique<boost::asio::thread_pool>(store_thread_count);
   }
   ++store_requests;
-  boost::asio::post(*store_threads,
-                    [this,
-                     weak = weak_from_this(),
-                     respond,
-                     call = std::move(call),
-                     uses_own_credentials = has_startup_token(request)]() mutable {
-                      boost::asio::post(
-                          loop,
-                          [weak,
-                           respond = std::move(respond),
-                           response = store_proxy.forward(std::move(call), uses_own_credentials)] {
-                            if (const auto self = weak.lock(); self && !self->stopped) {
-                              --self->store_requests;
-                              respond(response);
-                            }
-                          });
-                    });
+  boost::asio::post(
+      *store_threads,
+      [this,
+       weak = weak_from_this(),
+       respond,
+       call = std::move(call),
+       uses_own_credentials = has_startup_token(request)]() mutable {
+        boost::asio::post(
+            loop,
+            [weak, respond, response = store_proxy.forward(std::move(call), uses_own_credentials)] {
+              if (const auto self = weak.lock(); self && !self->stopped) {
+                --self->store_requests;
+                respond(response);
+              }
+            });
+      });
 }
 
 http::Response Server::Impl::handle_members() const {

@@ -140,7 +140,8 @@ class Api(unittest.TestCase):
     def test_the_quota_counts_small_values_by_their_encoded_size(self):
         port, = self.start(1, "--quota-backend-bytes=1048576")
         for batch in range(100):  # etcd needs about 70 bytes for each of these keys.
-            puts = [{"request_put": {"key": b64(f"k{batch:02}{number:02}"), "value": b64("v")}} for number in range(100)]
+            puts = [{"request_put": {"key": b64(f"k{batch:02}{number:02}"), "value": b64("v")}}
+                    for number in range(100)]
             self.assertIn("header", call(port, "kv/txn", success=puts), batch)
 
     def test_corrupt_alarms_reject_writes_until_each_is_disarmed(self):

@@ -26,14 +26,16 @@ class Attach(unittest.TestCase):
             with Vizor(cluster.directory, "serve", "-nodes", f"localhost:{seed.http_port}") as vizor:
                 def current():
                     return {member["id"] for member in vizor.get_json("/api/members")["members"] if member["current"]}
-                wait_until("the running members", lambda: current() == {node.id for node in cluster.nodes} - {leader.id})
+                wait_until("the running members",
+                           lambda: current() == {node.id for node in cluster.nodes} - {leader.id})
                 leader.process.send_signal(signal.SIGCONT)
                 wait_until("all members", lambda: len(current()) == 3)
                 seed.kill()
                 seed.start()
                 wait_until("the restart", lambda: len(vizor.get_json("/api/search?q=node.start")["numbers"]) == 4)
                 events = vizor.get_json("/api/events?n=5000")
-                self.assertFalse({event["type"] for event in events} & {"commit", "client.req", "msg.send", "log.append"})
+                self.assertFalse({event["type"] for event in events} & {"commit", "client.req", "msg.send",
+                                                                        "log.append"})
                 self.assertNotIn('"secret-1', json.dumps(events))
                 self.assert_complete(vizor)
 

@@ -42,7 +42,8 @@ class Check(unittest.TestCase):
         code, report = self.member.check("--proxy=on", "--host-whitelist=a.example", "--max-wals=3",
                                          "--discovery-srv=example.invalid")
         self.assertEqual(code, 1)
-        self.assertEqual(re.findall(r"(\S+) is not supported", errors(report, "flags")), ["--host-whitelist", "--proxy"])
+        self.assertEqual(re.findall(r"(\S+) is not supported", errors(report, "flags")),
+                         ["--host-whitelist", "--proxy"])
         self.assertEqual(re.findall(r"^warning +flags +(\S+) is ignored", report, re.M),
                          ["--discovery-srv", "--max-wals"])
 

@@ -187,13 +187,15 @@ class Files(unittest.TestCase):
             "empty database": (self.member.database, b""),
             "truncated database": (self.member.database, database[:3 * 4096]),
             "database without meta pages": (self.member.database, bytes(2 * 4096) + database[2 * 4096:]),
-            "database with overwritten pages": (self.member.database, database[:2 * 4096].ljust(len(database), b"\xff")),
+            "database with overwritten pages": (self.member.database,
+                                                database[:2 * 4096].ljust(len(database), b"\xff")),
             "database older than the snapshot": (self.member.database, outdated),
             "missing database": (self.member.database, None),
             "empty WAL": (segment, b""),
             "truncated WAL": (segment, wal[:middle]),
             "flipped bit in the WAL": (segment, wal.replace(b"marker 5", b"marker 4")),
-            "zeroed sector in the WAL": (segment, wal[:middle // 512 * 512] + bytes(512) + wal[middle // 512 * 512 + 512:]),
+            "zeroed sector in the WAL": (segment,
+                                         wal[:middle // 512 * 512] + bytes(512) + wal[middle // 512 * 512 + 512:]),
             "missing WAL": (segment, None)}
         for damage, (path, content) in damages.items():
             with self.subTest(damage):

@@ -58,7 +58,8 @@ class Client:
     def log_in(self):
         if self.login and not self.headers:
             name, password = self.login
-            self.headers = {"Authorization": self.post("auth/authenticate", dict(name=name, password=password))["token"]}
+            self.headers = {"Authorization": self.post("auth/authenticate",
+                                                       dict(name=name, password=password))["token"]}
 
     def attempt(self, path, /, **body):
         """Sends a request once and returns the response. Raises Rejected or OSError."""
