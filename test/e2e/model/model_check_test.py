@@ -27,6 +27,7 @@ QUOTA_BYTES = 4 << 20
 # etcd 3.6.6 has shown none. A rare stale-revision after a pause would be etcd issue 20418.
 KNOWN_ETCD_BUGS = {
     "3.4.": {
+        "lease-expiry": "a deposed leader revokes leases after a pause (etcd issue 15247)",
         "watch-compacted-delete": "compaction drops the tombstones of the compacted revision",
         "watch-progress-ahead": "a requested progress notification is not ordered with events",
         "watch-progress-behind": "a requested progress notification is not ordered with events",
