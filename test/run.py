@@ -213,7 +213,7 @@ SUITES = [
     Suite("vm", "packaging", "tc and nft faults in a real kernel under qemu",
           command("vm", "test/vm/run.sh"), ("machines",)),
     Suite("fuzz", "sanitizers", "libFuzzer on every parser of external input",
-          command("fuzz", "scripts/fuzz.sh"), ("clang",), targets=()),
+          command("fuzz", "scripts/fuzz.sh", "--seconds", "60"), ("clang",), targets=()),
     Suite("asan", "sanitizers", "AddressSanitizer and UndefinedBehaviorSanitizer",
           command("asan", "scripts/sanitize.sh", "address", timeout_s=7200), ("clang",), targets=()),
     Suite("tsan", "sanitizers", "ThreadSanitizer",
