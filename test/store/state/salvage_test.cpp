@@ -137,8 +137,9 @@ void check_losses_are_reported(const StoppedNode& node, const kv::StateMachine& 
       node.reports("the latest writes may be lost") || node.reports("the log is not applied") ||
       node.reports("nothing in state.db can be read");
   Values expected = values_of(node.source.state);
-  for (const auto& [key, value] : values_of(found)) {
-    CAPTURE(key);
+  for (const auto& pair : values_of(found)) {
+    CAPTURE(pair.first);
+    const auto& [key, value] = pair;
     const bool is_earlier = value == "first value of " + key;
     const bool is_current = expected.contains(key) && expected[key] == value;
     CHECK((is_current || (is_earlier && has_unnamed_losses) || node.reports('"' + key + '"')));
