@@ -165,40 +165,6 @@ std::string member_directory(const std::string& data_directory) {
 
 DataDirectory::DataDirectory(const std::string& path) : path_(without_trailing_slashes(path)) {
   open_or_create();
-  lock();
-  check_format();
-}
-
-// Runs before any file is interpreted, so that a downgrade is not mistaken for damage.
-void DataDirectory::check_format() const {
-  const auto check = [this](const char* name, std::int64_t format) {
-    if (format > 0 && format != format_version) {
-      throw StoreError(
-          fmt::format("{} has format {}, but this version of graftd supports format {} only; use "
-                      "the graftd version that wrote it",
-                      path_of(name),
-                      format,
-                      format_version));
-    }
-  };
-  if (const std::string text = DataDirectory::read("identity", 64).value_or("");
-      text.starts_with(format_prefix)) {
-    std::int64_t format = 0;
-    std::from_chars(text.data() + format_prefix.size(), text.data() + text.size(), format);
-    check("identity", format);
-  }
-  for (const char* name : {"raft.db", "raft2.db", "state.db"}) {
-    // https://www.sqlite.org/fileformat2.html#user_version_number
-    const std::string header = DataDirectory::read(name, 64).value_or("");
-    if (header.size() == 64 && header.starts_with("SQLite format 3")) {
-      std::uint32_t big_endian = 0;
-      std::memcpy(&big_endian, &header[60], sizeof big_endian);
-      check(name, static_cast<std::int32_t>(ntohl(big_endian)));
-    }
-  }
-}
-
-void DataDirectory::lock() {
   if (flock(directory_.get(), LOCK_EX | LOCK_NB) == 0) {
     return;
   }
@@ -210,6 +176,33 @@ void DataDirectory::lock() {
                   "another data directory",
                   path_,
                   find_lock_owner(directory_.get())));
+}
+
+void DataDirectory::check_format() const {
+  const auto check = [this](const char* name, std::int64_t format) {
+    if (format > 0 && format != format_version) {
+      throw StoreError(
+          fmt::format("{} has format {}, but this version of graftd supports format {} only; use "
+                      "the graftd version that wrote it",
+                      path_of(name),
+                      format,
+                      format_version));
+    }
+  };
+  if (const std::string text = read("identity", 64).value_or(""); text.starts_with(format_prefix)) {
+    std::int64_t format = 0;
+    std::from_chars(text.data() + format_prefix.size(), text.data() + text.size(), format);
+    check("identity", format);
+  }
+  for (const char* name : {"raft.db", "raft2.db", "state.db"}) {
+    // https://www.sqlite.org/fileformat2.html#user_version_number
+    const std::string header = read(name, 64).value_or("");
+    if (header.size() == 64 && header.starts_with("SQLite format 3")) {
+      std::uint32_t big_endian = 0;
+      std::memcpy(&big_endian, &header[60], sizeof big_endian);
+      check(name, static_cast<std::int32_t>(ntohl(big_endian)));
+    }
+  }
 }
 
 void DataDirectory::open_or_create() {

@@ -110,8 +110,8 @@ constexpr const char* damage_advice =
 class DataDirectory {
  public:
   // Opens and locks the directory at `path`, creating it and its parents with mode 0700 if they are
-  // missing. Changes nothing in an existing one. Throws StoreError if the directory is
-  // inaccessible, is locked by another process, or has another format than `format_version`.
+  // missing. Changes nothing in an existing one. Throws StoreError if the directory is inaccessible
+  // or is locked by another process.
   explicit DataDirectory(const std::string& path);
   virtual ~DataDirectory() = default;
   DataDirectory(const DataDirectory&) = delete;
@@ -120,6 +120,11 @@ class DataDirectory {
   // Returns the directory's path as the user gave it, without trailing slashes, for use in
   // messages.
   const std::string& path() const { return path_; }
+
+  // Throws StoreError if a file has another format than `format_version`. Call it before any file
+  // is interpreted, so that a downgrade is not mistaken for damage. Requires: no database is open,
+  // because closing a file releases the process's POSIX locks on it.
+  void check_format() const;
 
   // Sets the directory's mode to 0700. If that fails, returns a warning for the operator, and
   // otherwise an empty string.
@@ -162,8 +167,6 @@ class DataDirectory {
 
  private:
   void open_or_create();
-  void lock();
-  void check_format() const;
   // Opens a file without following a symbolic link. On failure, returns an invalid descriptor and
   // leaves errno set.
   FileDescriptor open_file(const std::string& name, int flags) const;

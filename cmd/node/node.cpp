@@ -90,6 +90,7 @@ int run_node(const Options& initial_options) {
     const std::string unrelated_files = unrelated_files_message(initial_options.data_directory);
     reject_member_directory(initial_options);
     store::DataDirectory directory(initial_options.member_directory());
+    directory.check_format();
     Options options = initial_options;
     options.id = choose_node_id(options, directory);
     logging::initialize(options.id.text, options.log_level, options.log_format);

@@ -227,7 +227,7 @@ Findings check_contents(const Options& options) {
     reject_member_directory(options);
     std::optional<store::DataDirectory> directory;
     if (std::error_code ignored; files::exists(options.member_directory(), ignored)) {
-      directory.emplace(options.member_directory());
+      directory.emplace(options.member_directory()).check_format();
     }
     const std::string database =
         find_etcd_database(options, directory ? read_record(*directory) : formation::Record{});

@@ -76,6 +76,7 @@ class WorkingCopy {
 void require_complete_store(const store::DataDirectory& directory, const ExportFlags& flags) {
   Record record;
   try {
+    directory.check_format();
     record = node::read_record(directory);
   } catch (const store::StoreError&) {
     if (!flags.salvage) {

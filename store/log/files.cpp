@@ -232,6 +232,7 @@ NodeId read_node_id(const DataDirectory& directory) {
 
 std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
                                                  const NodeId& expected_node) {
+  directory.check_format();
   const LoadProgress::Scope loading(directory.load_progress(), "raft.db");
   const std::optional<IdentityFile> identity_file = read_identity_file(directory);
   if (identity_file) {
