@@ -1,6 +1,7 @@
 #include "store/log/tables.hpp"
 
 #include "core/bytes.hpp"
+#include "store/data_directory.hpp"
 
 #include <fmt/core.h>
 

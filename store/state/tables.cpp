@@ -1,6 +1,7 @@
 #include "store/state/tables.hpp"
 
 #include "core/kv/snapshot.hpp"
+#include "store/data_directory.hpp"
 #include "store/log/recovery.hpp"
 
 #include <fmt/core.h>
