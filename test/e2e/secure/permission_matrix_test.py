@@ -6,6 +6,7 @@ docs/operations/security.md.
 
 import base64
 import collections
+import contextlib
 import fnmatch
 import functools
 import http.client
@@ -16,7 +17,7 @@ import shutil
 import subprocess
 import unittest
 
-from harness import REPOSITORY, Cluster, http_connection, run_graftd, serial, tls_context, wait_until
+from harness import REPOSITORY, Cluster, http_connection, run_graftd, tls_context, wait_until
 from secure.peer_port_test import expire_certificate
 
 ROOT = pathlib.Path(REPOSITORY)
@@ -85,13 +86,13 @@ def documented_permission(name):
                 if any(fnmatch.fnmatch(name, one) for one in re.findall("`(.*?)`", row)))
 
 
-@serial  # Thousands of TLS handshakes would starve tests that wait for elections.
 class PermissionMatrix(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
         self.cluster = cluster = self.enterContext(Cluster(1, secure=True)).start()
         self.node = cluster.nodes[0]
+        self.connections, self.connected_as = self.enterContext(contextlib.ExitStack()), None
         names = [name for name in [*ROLES, "nouser", "ended"] if name != "admin"]
         run_graftd("cert", "new", cluster.certs(),
                    *(argument for name in names for argument in ("-client", name))).check_returncode()
@@ -124,17 +125,29 @@ class PermissionMatrix(unittest.TestCase):
         return result.stdout.decode().strip()
 
     def send(self, caller, method, path, body, read_line=False, headers=None):
-        """Returns (HTTP status, first body line if `read_line`), or (None, None) if the connection fails."""
-        connection = http_connection(self.node.http_port, 30, cached_tls_context(caller.directory))
+        """Returns (HTTP status, first body line if `read_line`), or (None, None) if the connection fails.
+
+        Consecutive requests with the same certificate share a connection, because a handshake takes far
+        longer than a request.
+        """
+        if caller.directory != self.connected_as:
+            self.connections.close()
+            self.connection = self.connections.enter_context(contextlib.closing(
+                http_connection(self.node.http_port, 30, cached_tls_context(caller.directory))))
+            self.connected_as = caller.directory
         try:
             credentials = {"Authorization": "Bearer " + caller.token} if caller.token else {}
-            connection.request(method, path, body, credentials | (headers or {}))
-            response = connection.getresponse()
-            return response.status, response.readline() if read_line else None
+            self.connection.request(method, path, body, credentials | (headers or {}))
+            response = self.connection.getresponse()
+            line = response.readline() if read_line else None
+            if response.length is None:  # The response is a stream. The next request connects again.
+                self.connection.close()
+            else:
+                response.read()
+            return response.status, line
         except (OSError, http.client.HTTPException):
+            self.connection.close()
             return None, None
-        finally:
-            connection.close()
 
     def compare(self, required, column, send_all):
         """Checks that permitted callers get the same result as the admin and that all others are rejected.
