@@ -31,7 +31,7 @@ async function withLessons(run) {
 async function assertReadable(page, name) {
   for (const [width, height] of WIDTHS) {
     await page.setViewportSize({ width, height });
-    await page.screenshot({ path: join(ARTIFACTS, `lessons-${name}-${width}.png`) });
+    await page.screenshot({ path: join(ARTIFACTS, `lessons-${name}-${width}.png`), animations: "disabled" });
     const problems = () => page.evaluate(layoutProblems);
     await until("settle", async () => (await problems()).length === 0, 3000)
       .catch(async () => assert.deepEqual(await problems(), [], `${name}, ${width} px`));
