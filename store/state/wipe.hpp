@@ -9,16 +9,16 @@
 namespace graftd::store::state {
 
 // The files of the log and the snapshot, in the order in which they can be deleted.
-constexpr std::array store_files = {"state.db-journal",
-                                    "state.db",
-                                    "raft2.db-shm",
-                                    "raft2.db-wal",
-                                    "raft2.db",
-                                    "raft.db-shm",
-                                    "raft.db-wal",
-                                    "raft.db",
-                                    "incarnations",
-                                    "identity"};
+inline constexpr std::array store_files = {"state.db-journal",
+                                           "state.db",
+                                           "raft2.db-shm",
+                                           "raft2.db-wal",
+                                           "raft2.db",
+                                           "raft.db-shm",
+                                           "raft.db-wal",
+                                           "raft.db",
+                                           "incarnations",
+                                           "identity"};
 
 // Deletes the databases, their journals, and the `incarnations` and `identity` files, so that
 // `directory` can be initialized again. Other files are kept. The stores must be closed. Throws
