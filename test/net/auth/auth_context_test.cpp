@@ -231,11 +231,11 @@ TEST_CASE_FIXTURE(AuthFixture, "a lease does not give access to keys outside the
     REQUIRE(is_ok(submit(with_certificate("ann"), txn_with(kv::GrantLeaseOp{id, 1min}))));
     REQUIRE(is_ok(submit(with_certificate("ann"), txn_with(kv::PutOp{key, "1", id}))));
     const bool is_permitted = id == LeaseId{2};
-    const std::vector<kv::Request> requests = {kv::LeasesRequest{id},
+    const std::vector<kv::Request> attempts = {kv::LeasesRequest{id},
                                                kv::KeepAliveRequest{{id}},
                                                txn_with(kv::PutOp{"shop/b", "", id}),
                                                txn_with(kv::RevokeLeaseOp{id})};
-    for (const kv::Request& request : requests) {
+    for (const kv::Request& request : attempts) {
       const kv::Response response = submit(with_certificate("till"), request);
       CHECK((is_permitted ? is_ok(response) : has_error(response, kv::ErrorCode::forbidden)));
     }

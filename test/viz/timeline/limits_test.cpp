@@ -55,19 +55,19 @@ TEST_CASE("Random observations yield a consistent timeline within the limits") {
   std::mt19937 random(7);
   for (int round = 0; round < 20; ++round) {
     ObservationBuilder cluster(limits);
-    std::int64_t ms = 0;
+    std::int64_t at_ms = 0;
     for (int i = 0; i < 3000; ++i) {
-      ms += static_cast<std::int64_t>(random() % 2 == 0 ? random() % 20 : random() % 2000);
+      at_ms += static_cast<std::int64_t>(random() % 2 == 0 ? random() % 20 : random() % 2000);
       const auto delay_ms = static_cast<std::int64_t>(random() % 5 == 0 ? random() % 15'000 : 0);
       const auto random_name = [&] { return "node" + std::to_string(random() % 9); };
       cluster.inferred = round % 2 == 0;
-      cluster.observe(std::max<std::int64_t>(0, ms - delay_ms),
+      cluster.observe(std::max<std::int64_t>(0, at_ms - delay_ms),
                       random_name(),
                       random() % 50,
                       random_body(random, random_name()));
     }
     for (const Timeline& timeline :
-         {cluster.build_live(ms + 1000), cluster.builder.build_final()}) {
+         {cluster.build_live(at_ms + 1000), cluster.builder.build_final()}) {
       CHECK(timeline.members.size() <= limits.members);
       CHECK(timeline.incidents.size() <= limits.incidents);
       CHECK(timeline.now.states.size() == timeline.members.size());

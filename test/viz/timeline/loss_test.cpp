@@ -14,8 +14,8 @@ namespace {
 ObservationBuilder fully_traced_leader(std::int64_t until_ms) {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000, {"node1", "node2"});
-  for (std::int64_t ms = 300; ms < until_ms; ms += 30) {
-    cluster.observe(ms, "node0", 2, Alive{.full_trace = true});
+  for (std::int64_t at_ms = 300; at_ms < until_ms; at_ms += 30) {
+    cluster.observe(at_ms, "node0", 2, Alive{.full_trace = true});
   }
   return cluster;
 }
@@ -26,11 +26,11 @@ void elect_node1(ObservationBuilder& cluster) {
   cluster.campaign(10'398, "node1", 3).elect(10'400, "node1", 3, {"node2"});
 }
 
-// node0 follows node1 from `ms` on and restarts 3 s later, after which it no longer traces
+// node0 follows node1 from `at_ms` on and restarts 3 s later, after which it no longer traces
 // messages.
-void return_to_node1(ObservationBuilder& cluster, std::int64_t ms) {
-  cluster.observe(ms, "node0", 3, Following{"node1"});
-  cluster.observe(ms + 3'000, "node0", 3, Started{.had_data = true, .voters = {}});
+void return_to_node1(ObservationBuilder& cluster, std::int64_t at_ms) {
+  cluster.observe(at_ms, "node0", 3, Following{"node1"});
+  cluster.observe(at_ms + 3'000, "node0", 3, Started{.had_data = true, .voters = {}});
 }
 
 // Returns the incident of the leader change to term 3, or an empty incident if there is none.
@@ -82,12 +82,12 @@ TEST_CASE("A leader that responds to peers but emits no events has a stalled dis
 TEST_CASE("A leader's silence is not compared with its earlier event rate as a follower") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000, {"node1", "node2"});
-  for (std::int64_t ms = 300; ms < 8'500; ms += 400) {
-    cluster.observe(ms, "node0", 2, Alive{.full_trace = true});
+  for (std::int64_t at_ms = 300; at_ms < 8'500; at_ms += 400) {
+    cluster.observe(at_ms, "node0", 2, Alive{.full_trace = true});
   }
   cluster.elect(8'500, "node0", 3, {"node1", "node2"});
-  for (std::int64_t ms = 8'530; ms < 10'000; ms += 30) {
-    cluster.observe(ms, "node0", 3, Alive{.full_trace = true});
+  for (std::int64_t at_ms = 8'530; at_ms < 10'000; at_ms += 30) {
+    cluster.observe(at_ms, "node0", 3, Alive{.full_trace = true});
   }
   cluster.observe(10'000, "node1", 3, Following{});
   cluster.campaign(10'298, "node1", 4).elect(10'300, "node1", 4, {"node2"});
@@ -179,9 +179,9 @@ TEST_CASE("When there are too many faults, the newest are kept") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
   const auto begin_fault = [&cluster](
-                               std::int64_t ms, const std::string& id, const std::string& kind) {
+                               std::int64_t at_ms, const std::string& id, const std::string& kind) {
     cluster.observe(
-        ms,
+        at_ms,
         "node0",
         2,
         Fault{.active = true, .id = id, .kind = kind, .detail = {}, .members = {"node0"}});
@@ -368,12 +368,12 @@ TEST_CASE("A member that has just been reconnected and votes does not make a cra
   for (const std::int64_t elected_ms : {20'500, 40'500}) {
     ObservationBuilder cluster;
     cluster.start_three_nodes().advance_to(9'000);
-    for (std::int64_t ms = 10'000; ms <= 20'000; ms += 1000) {
-      cluster.advance_to(ms).observe(ms, "node2", 2, Following{});
+    for (std::int64_t at_ms = 10'000; at_ms <= 20'000; at_ms += 1000) {
+      cluster.advance_to(at_ms).observe(at_ms, "node2", 2, Following{});
     }
     cluster.lose_connection(20'100, "node1", "node0");
-    for (std::int64_t ms = 21'000; ms < elected_ms; ms += 1000) {
-      cluster.advance_to(ms, {"node1", "node2"}).observe(ms, "node2", 2, Following{});
+    for (std::int64_t at_ms = 21'000; at_ms < elected_ms; at_ms += 1000) {
+      cluster.advance_to(at_ms, {"node1", "node2"}).observe(at_ms, "node2", 2, Following{});
     }
     cluster.campaign(elected_ms - 2, "node1", 3).elect(elected_ms, "node1", 3, {"node2"});
     const Incident incident = cluster.builder.build_final().incidents.front();

@@ -29,12 +29,12 @@ class ObservationBuilder {
 
   explicit ObservationBuilder(Limits limits = {}) : builder(limits) {}
 
-  ObservationBuilder& observe(std::int64_t ms,
+  ObservationBuilder& observe(std::int64_t at_ms,
                               const std::string& member,
                               std::uint64_t term,
                               Body body) {
     Observation observation;
-    observation.when = {midnight_us + ms * 1000, midnight_us + ms * 1000};
+    observation.when = {midnight_us + at_ms * 1000, midnight_us + at_ms * 1000};
     observation.member = member;
     observation.cluster_id = cluster_id;
     observation.term = term;
@@ -84,35 +84,38 @@ class ObservationBuilder {
     return *this;
   }
 
-  ObservationBuilder& campaign(std::int64_t ms, const std::string& member, std::uint64_t term) {
+  ObservationBuilder& campaign(std::int64_t at_ms, const std::string& member, std::uint64_t term) {
     return observe(
-        ms, member, term, RoleChanged{.role = Role::candidate, .votes = {}, .term_source = {}});
+        at_ms, member, term, RoleChanged{.role = Role::candidate, .votes = {}, .term_source = {}});
   }
 
   // Makes `member` the leader of `term` with its own vote and those of `voters`, which follow it 1
   // ms later.
-  ObservationBuilder& elect(std::int64_t ms,
+  ObservationBuilder& elect(std::int64_t at_ms,
                             const std::string& member,
                             std::uint64_t term,
                             const std::vector<std::string>& voters) {
     std::vector<std::string> votes = voters;
     votes.push_back(member);
-    observe(ms, member, term, RoleChanged{.role = Role::leader, .votes = votes, .term_source = {}});
+    observe(
+        at_ms, member, term, RoleChanged{.role = Role::leader, .votes = votes, .term_source = {}});
     for (const std::string& other : voters) {
-      observe(ms + 1, other, term, Following{member});
+      observe(at_ms + 1, other, term, Following{member});
     }
     return *this;
   }
 
   // Records that `member` has lost its connection to `peer`.
-  ObservationBuilder& lose_connection(std::int64_t ms,
+  ObservationBuilder& lose_connection(std::int64_t at_ms,
                                       const std::string& member,
                                       const std::string& peer,
                                       Connection::Loss loss = Connection::Loss::refused) {
-    return observe(ms, member, 0, Connection{.peer = peer, .up = false, .loss = loss});
+    return observe(at_ms, member, 0, Connection{.peer = peer, .up = false, .loss = loss});
   }
 
-  Timeline build_live(std::int64_t ms) const { return builder.build_live(midnight_us + ms * 1000); }
+  Timeline build_live(std::int64_t at_ms) const {
+    return builder.build_live(midnight_us + at_ms * 1000);
+  }
 
   // Returns the newest incident of the final timeline as text, or "" if there is none.
   std::string last_incident_text() const { return format_last_incident(builder.build_final()); }

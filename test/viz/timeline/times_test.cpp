@@ -29,9 +29,9 @@ TEST_CASE("The start of a follower's pause is known to within one second") {
 TEST_CASE("A log truncation belongs to only one incident") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
-  const auto isolate = [&](std::int64_t ms, const std::string& id, bool active) {
+  const auto isolate = [&](std::int64_t at_ms, const std::string& id, bool active) {
     cluster.observe(
-        ms,
+        at_ms,
         "",
         0,
         Fault{.active = active, .id = id, .kind = "isolate", .detail = {}, .members = {"node2"}});
