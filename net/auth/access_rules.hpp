@@ -55,8 +55,8 @@ struct AccessRules {
   bool any_user_may_hold_leases = false;
   // A user may read the TTL of a lease without a grant for the keys of that lease.
   bool any_user_may_read_lease_ttl = false;
-  // A user without the permission "observe" may call LeaseLeases, and Alarm to list the alarms.
-  bool any_user_may_list_leases_and_alarms = false;
+  // A user without the permission "observe" may call LeaseLeases.
+  bool any_user_may_list_leases = false;
   // A user may call UserGet for itself and RoleGet for its own roles.
   bool any_user_may_read_own_roles = false;
   // A user who is not an administrator may call AuthStatus.
@@ -84,7 +84,7 @@ constexpr AccessRules etcd_access_rules{
     .any_user_may_use_key_routes = true,
     .any_user_may_hold_leases = true,
     .any_user_may_read_lease_ttl = true,
-    .any_user_may_list_leases_and_alarms = true,
+    .any_user_may_list_leases = true,
     .any_user_may_read_own_roles = true,
     .any_user_may_read_auth_status = false,
     .anyone_may_read_metrics = true,

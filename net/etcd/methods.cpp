@@ -149,8 +149,9 @@ constexpr std::array methods = {
     unary<handle_status>(auth::RequiredPermission::authenticated,
                          "/etcdserverpb.Maintenance/Status",
                          "/maintenance/status"),
-    unary<handle_alarm>(
-        auth::RequiredPermission::observe, "/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm"),
+    unary<handle_alarm>(auth::RequiredPermission::authenticated,
+                        "/etcdserverpb.Maintenance/Alarm",
+                        "/maintenance/alarm"),
     unary<handle_defragment>(auth::RequiredPermission::admin,
                              "/etcdserverpb.Maintenance/Defragment",
                              "/maintenance/defragment"),
@@ -236,7 +237,7 @@ auth::RequiredPermission required_permission(const Method& method, const auth::A
     return method.required;
   }
   const std::string_view name = method.name.substr(method.name.rfind('/') + 1);
-  if ((rules.any_user_may_list_leases_and_alarms && (name == "Alarm" || name == "LeaseLeases")) ||
+  if ((rules.any_user_may_list_leases && name == "LeaseLeases") ||
       (rules.any_user_may_read_own_roles && (name == "UserGet" || name == "RoleGet"))) {
     return auth::RequiredPermission::authenticated;
   }

@@ -233,6 +233,13 @@ class PermissionMatrix(unittest.TestCase):
 
         self.compare({name: entry[1] for name, entry in methods.items() if entry[0]}, 1, send_all)
 
+    def test_only_an_admin_raises_and_disarms_alarms(self):
+        for action in ("ACTIVATE", "DEACTIVATE"):
+            body = json.dumps({"action": action, "alarm": "NOSPACE", "memberID": 1})
+            statuses = {role: self.send(self.callers[f"{role} by token"], "POST", "/v3/maintenance/alarm", body)[0]
+                        for role in ROLES}
+            self.assertEqual(statuses, dict.fromkeys(ROLES, 403) | {"admin": 200})
+
     def test_etcd_grpc_methods_require_the_documented_permissions(self):
         methods = self.methods()
 

@@ -150,6 +150,7 @@ class Users(unittest.TestCase):
                     (ann + "put app/a blue", "OK"), (ann + "get --prefix app/", "blue"),
                     (ann + "put one 1", "permission denied"), (ann + "watch two", "permission denied"),
                     (ann + "lock app/lock echo held", "held"), (ann + "endpoint health", "is healthy"),
+                    (ann + "alarm list -w json", "cluster_id"),  # Part of "endpoint health" since etcdctl 3.5.
                     ("--user ann:wrong get one", "authentication failed"),
                     (root + "role get app", "[app/, app0) (prefix app/)"), (root + "user get ann", "Roles: app"),
                     (root + "role revoke-permission app --prefix app/", "revoked"),
