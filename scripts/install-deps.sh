@@ -39,7 +39,7 @@ for group in "$@"; do
       required+=(python3:python3 curl:curl iproute2:tc nftables:nft procps:ps openssl:openssl nodejs:node
         npm:npm chromium:chromium)
       optional+=(zsh:zsh fish:fish mandoc:mandoc sslscan:sslscan tcpdump:tcpdump etcd-server:etcd
-        etcd-client:etcdctl faketime:faketime)
+        etcd-client:etcdctl faketime:faketime strace:strace)
       ;;
     clang) required+=(clang:clang++ clang-tidy-14:clang-tidy-14) optional+=(libclang-rt-dev) ;;
     static) required+=(shellcheck:shellcheck flake8:flake8) ;;

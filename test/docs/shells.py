@@ -105,7 +105,7 @@ class PageRunner:
         self.directory = directory
         self.tree = os.path.join(directory, "graftd")
         self.make_tree(program)
-        self.environment = {"HOME": self.directory, "PATH": os.environ["PATH"], "LANG": "C.UTF-8",
+        self.environment = {"HOME": self.directory, "PATH": os.environ["PATH"] + ":/usr/sbin", "LANG": "C.UTF-8",
                             "TERM": "dumb", "USER": "reader"}
         self.outputs = 0
         self.has_cluster = False

@@ -23,7 +23,7 @@ def require_client_certificates(cluster):
                         "-pkeyopt", "ec_paramgen_curve:P-256", "-keyout", name + ".key", "-out", name + ".crt",
                         "-subj", subject, *extra], cwd=cluster.directory, check=True, capture_output=True)
     signed = "-CA", "ca.crt", "-CAkey", "ca.key"
-    issue("ca", "/CN=ca", "-addext", "basicConstraints=CA:TRUE")
+    issue("ca", "/CN=ca", "-addext", "basicConstraints=critical,CA:TRUE", "-addext", "keyUsage=keyCertSign")
     issue("member", "/CN=member", "-addext", "subjectAltName=IP:127.0.0.1", *signed)
     issue("tls", "/O=clients", *signed)  # etcd's gateway rejects a certificate with a common name.
     for side in ("--", "--peer-"):

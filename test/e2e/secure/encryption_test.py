@@ -10,12 +10,8 @@ import ssl
 import subprocess
 import unittest
 
+from dropin.etcd_cluster import require_program
 from harness import Cluster, Vizor, chaos, request, run_client, run_graftd, wait_until
-
-
-def require_program(program):
-    if not shutil.which(program):
-        raise unittest.SkipTest(f"needs {program}: scripts/install-deps.sh e2e")
 
 
 def connect(port, context):
