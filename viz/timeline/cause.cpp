@@ -234,9 +234,14 @@ std::optional<Cause> detect_likely_stop(const CauseInput& input) {
     cause.evidence.push_back(started->evidence);
     cause.likely = started->when.from_us > input.until_us;
   }
-  const std::optional<std::int64_t> next =
-      input.activity.next_active_us(input.member, input.from_us + 50 * ms);
-  const bool was_alive = next && *next < input.until_us;
+  // A restart can follow so soon that the gap in the member's events does not count as a silence.
+  const bool is_gap_hidden =
+      started != nullptr && !lost_connections.empty() &&
+      !input.activity.would_detect_silence(input.member, input.from_us, started->when.from_us);
+  const std::int64_t after_us = input.from_us + 50 * ms;
+  const std::optional<std::int64_t> next = input.activity.next_active_us(input.member, after_us);
+  const bool was_alive = is_gap_hidden ? was_active_between(input, after_us, input.until_us)
+                                       : next && *next < input.until_us;
   return cause.likely && was_alive ? std::nullopt : std::optional(cause);
 }
 

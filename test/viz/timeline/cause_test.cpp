@@ -31,6 +31,19 @@ std::string leader_incident_title(const ObservationBuilder& cluster) {
 
 }  // namespace
 
+TEST_CASE("A killed leader is still reported as stopped after it has restarted at once") {
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(10'000);
+  for (const char* follower : {"node1", "node2"}) {
+    cluster.lose_connection(10'100, follower, "node0", Connection::Loss::other);
+  }
+  cluster.campaign(10'198, "node2", 3).elect(10'200, "node2", 3, {"node1"});
+  REQUIRE(cluster.build_live(10'300).incidents.front().kind == "leader-stopped");
+  cluster.observe(10'400, "node0", 2, Started{.had_data = true, .voters = {}});
+  cluster.observe(10'410, "node0", 3, Following{"node2"}).advance_to(14'000);
+  CHECK(cluster.builder.build_final().incidents.front().kind == "leader-stopped");
+}
+
 TEST_CASE("A brief loss of a leader that logs little may be a pause or a partition") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
