@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 #include <arpa/inet.h>
+#include <cerrno>
 #include <cstdlib>
 #include <fstream>
 #include <functional>
@@ -18,6 +19,7 @@
 #include <string>
 #include <sys/socket.h>
 #include <sys/wait.h>
+#include <system_error>
 #include <unistd.h>
 #include <vector>
 
@@ -82,15 +84,16 @@ struct ChildResult {
 };
 
 // Runs `test` in a child process with a new network namespace. The child reports through a pipe:
-// "+" and the failure message, if any, or "-" if it could not create the namespace.
+// "+" and the failure message, if any, or "-" and why it could not create the namespace.
 ChildResult run_in_netns(const std::function<void(NetnsShell&)>& test) {
   std::array<int, 2> fds{};
   REQUIRE(::pipe(fds.data()) == 0);
   const pid_t pid = ::fork();
   if (pid == 0) {
-    std::string report = "-";
-    if (::unshare(CLONE_NEWNET) == 0) {
-      report = "+";
+    std::string report = "+";
+    if (::unshare(CLONE_NEWNET) != 0) {
+      report = "-" + std::generic_category().message(errno);
+    } else {
       try {
         NetnsShell shell;
         test(shell);
