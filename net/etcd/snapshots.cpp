@@ -32,13 +32,13 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
       if (failure != nullptr) {
         return finish(to_grpc_status(failure->body));
       }
-      has_started_ = true;
+      needs_chunk_ = true;
       on_writable();
     }));
   }
 
   void on_writable() override {
-    if (has_started_) {
+    if (is_writable() && std::exchange(needs_chunk_, false)) {
       backup_->next_chunk(
           if_alive([this](std::optional<http::Chunk> chunk) { on_chunk(std::move(chunk)); }));
     }
@@ -53,6 +53,7 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
     response.set_remaining_bytes(backup_->remaining_bytes());
     response.set_blob(std::move(chunk->bytes));
     response.set_version(std::string(net::etcd_cluster_version));
+    needs_chunk_ = !chunk->last;  // The transport may pull again from within send().
     send(response);
     if (chunk->last) {
       finish({});
@@ -60,7 +61,7 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
   }
 
   std::shared_ptr<service::BackupStream> backup_;
-  bool has_started_ = false;
+  bool needs_chunk_ = false;  // The backup has another chunk, which has not been requested yet.
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "net/service/backup.hpp"
 
+#include "core/ensure.hpp"
 #include "core/kv/state_machine.hpp"
 
 #include <algorithm>
@@ -125,6 +126,7 @@ void BackupStream::begin_pass() {
 
 // After a compaction, the member keeps the history for the backup only up to a limit.
 void BackupStream::next_chunk(ChunkCallback on_chunk) {
+  ensure(remaining_bytes() > 0, "no chunk of a backup is requested after the last");
   if (output_offset_ < output_.size()) {
     return deliver(on_chunk);
   }

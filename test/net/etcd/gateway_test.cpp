@@ -328,6 +328,25 @@ TEST_CASE("a snapshot is a backup that ends with its checksum") {
         1);
 }
 
+TEST_CASE("a snapshot ends although the transport asks for more from within each write") {
+  EtcdNode node;
+  for (int i = 0; i < 4; ++i) {
+    node.call("/kv/put", R"({"key":"YQ==","value":")" + std::string(200'000, 'A') + R"("})");
+  }
+  const http::Response snapshot = node.call("/maintenance/snapshot", "{}");
+  std::vector<http::Chunk> chunks;
+  const http::ChunkWriter write_chunk = [&](http::Chunk chunk) {
+    if (!chunks.emplace_back(std::move(chunk)).last) {
+      snapshot.next_chunk(write_chunk);
+    }
+  };
+  snapshot.next_chunk(write_chunk);
+  node.run_pending();
+  REQUIRE(chunks.size() > 1);
+  CHECK(chunks.back().last);
+  CHECK(chunks.back().bytes.empty());  // An error would be reported here.
+}
+
 TEST_CASE("a method with one request and a stream of responses ignores further requests") {
   EtcdNode node;
   const auto count_responses = [&](const std::string& body) {
