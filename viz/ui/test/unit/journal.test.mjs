@@ -49,7 +49,7 @@ test("the nearest event with a flag is found across chunks, folds and unloaded r
   };
   const all = [3, CHUNK_ROWS - 1, CHUNK_ROWS, far, far + 1];
   assert.deepEqual(steps(2, 1, PRESENT), all);
-  assert.deepEqual(steps(far + 2, -1, PRESENT), all.toReversed());
+  assert.deepEqual(steps(far + 2, -1, PRESENT), [...all].reverse());
   assert.deepEqual(steps(2, 1, ELECTION), [3, far + 1]);
   assert.deepEqual(steps(far + 1, -1, ELECTION), [3]);
   assert.equal(journal.nearest(3, -1, PRESENT), -1);
