@@ -211,7 +211,8 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   assert.match(await storeRequest(url, { method: "GET", target: "/v1/snapshot" }), /^400/);
 
   const site = createServer((_, response) => response.end("another site")).listen(0, "127.0.0.1");
-  t.after(() => site.close().closeAllConnections());
+  t.after(() => site.close());
+  t.after(() => site.closeAllConnections());
   await until("listen", () => site.listening);
   const { page: attacker } = await newTab(`http://127.0.0.1:${site.address().port}/`);
   await attacker.evaluate(([to, body]) => Promise.allSettled([fetch(to, { method: "POST", body, mode: "no-cors" }),

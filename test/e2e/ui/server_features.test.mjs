@@ -54,7 +54,7 @@ test("search covers all stored events, forward and backward", { skip }, async ()
     assert.ok(numbers.length >= 2 && numbers[0] < 1000, String(numbers));
     await page.keyboard.press("F");
     await page.keyboard.type('"to":"LEADER"');
-    for (const n of numbers.toReversed()) {
+    for (const n of [...numbers].reverse()) {
       await page.keyboard.press("Shift+Enter");
       await waitForCursor(page, n);
     }
