@@ -34,8 +34,8 @@ constexpr std::size_t client_hello_bytes_max = 16 << 10;
 constexpr long client_chain_bytes_max = 24 << 10;
 constexpr std::size_t client_handshake_bytes_max = 32 << 10;
 
-// What OpenSSL 3.5 holds for a server connection during the handshake, and afterward without its
-// record buffers. test/net/tls/session_test.cpp compares these with the heap.
+// The memory that OpenSSL 3.5 holds for a server connection during the handshake, and afterward
+// without its record buffers. test/net/tls/session_test.cpp compares these with the heap.
 constexpr std::size_t openssl_handshake_bytes = 64 << 10;
 constexpr std::size_t openssl_established_bytes = 24 << 10;
 constexpr std::size_t openssl_record_bytes = 17 << 10;
