@@ -97,7 +97,7 @@ check_ports() {
 
 build_graftd() {
   "$repository/scripts/install-deps.sh" || exit 1
-  print 'Building graftd. The first build takes about seven minutes on two cores.'
+  print 'Building graftd. The first build takes about eight minutes on two cores.'
   { cmake -S "$repository" --preset release --log-level=WARNING >/dev/null &&
     cmake --build "$repository/build/release" --target graftd; } ||
     fail 'the build failed; the errors are above'
