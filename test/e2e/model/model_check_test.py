@@ -26,6 +26,8 @@ QUOTA_BYTES = 4 << 20
 # The rules that a version of etcd is known to violate: {version prefix: {rule: bug}}.
 # etcd 3.6.6 has shown none. A rare stale-revision after a pause would be etcd issue 20418.
 KNOWN_ETCD_BUGS = {
+    # Seen with 3.4.23. The same race is in v3rpc/watch.go of 3.6.13.
+    "3.": {"watch-prev-kv-missing": "a new watch can receive events before its option prev_kv is recorded"},
     "3.4.": {
         "lease-expiry": "a deposed leader revokes leases after a pause (etcd issue 15247)",
         "watch-compacted-delete": "compaction drops the tombstones of the compacted revision",
