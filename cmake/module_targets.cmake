@@ -8,7 +8,7 @@ option(GRAFTD_MUTANTS "Build the libraries that the mutation tests need" OFF)
 set(graftd_not_unity store)
 if(GRAFTD_MUTANTS)
   list(APPEND graftd_not_unity core core/kv core/raft core/replica core/formation store/log
-       store/state net/discovery)
+       store/state)
 endif()
 
 # These modules parse command lines and print results, and are compiled with -O1. -O2 would take 50%
@@ -67,7 +67,7 @@ function(graftd_library name directory)
       target_compile_options(${name} PRIVATE ${graftd_cold_options})
       set(variant COLD)
     endif()
-    if(top MATCHES "core|store" OR directory MATCHES "net/discovery|net/auth")
+    if(top MATCHES "core|store" OR directory MATCHES "net/auth")
       set(headers std)
     elseif(directory MATCHES "^(cmd/sim|net/tcp)$")
       set(headers json)

@@ -54,6 +54,16 @@ std::string address_of_url(const std::string& url) {
   return address != nullptr ? to_string(*address) : "";
 }
 
+std::vector<std::string> Member::peer_addresses() const {
+  std::vector<std::string> addresses = {raft_address};
+  for (const std::string& url : peer_urls) {
+    if (const std::string other = address_of_url(url); std::ranges::count(addresses, other) == 0) {
+      addresses.push_back(other);
+    }
+  }
+  return addresses;
+}
+
 bool Configuration::is_voter(const NodeId& id) const {
   const Member* member = find(id);
   return member != nullptr && member->role == MemberRole::voter;

@@ -41,6 +41,9 @@ struct Member {
   std::vector<std::string> client_urls{};
   bool operator==(const Member&) const = default;
 
+  // Returns the distinct "host:port" at which peers dial the member, beginning with raft_address.
+  std::vector<std::string> peer_addresses() const;
+
   // Returns true if the member stays a learner until an operator promotes it.
   bool is_permanent_learner() const { return role == MemberRole::learner && !auto_promote; }
 

@@ -180,9 +180,9 @@ DataDirectory::DataDirectory(const std::string& path) : path_(without_trailing_s
 
 void DataDirectory::check_format() const {
   const auto check = [this](const char* name, std::int64_t format) {
-    if (format > 0 && format != format_version) {
+    if (format > format_version) {
       throw StoreError(
-          fmt::format("{} has format {}, but this version of graftd supports format {} only; use "
+          fmt::format("{} has format {}, but this version of graftd supports formats up to {}; use "
                       "the graftd version that wrote it",
                       path_of(name),
                       format,

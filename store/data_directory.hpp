@@ -91,8 +91,15 @@ std::string member_directory(const std::string& data_directory);
 
 // The format of all files in a data directory, which a change to any of them must increment. It is
 // stored as each database's user_version, and in the first line of the file `identity`.
-constexpr std::int64_t format_version = 1;
-// The text before the number in that line. No later format may change it.
+constexpr std::int64_t format_version = 2;
+
+// Returns true if this version reads files of the given format. Each start rewrites the file
+// `identity`, after which an earlier version refuses the directory.
+constexpr bool is_readable_format(std::int64_t format) {
+  return format >= 1 && format <= format_version;
+}
+
+// The text before the number in the file `identity`. No later format may change it.
 constexpr std::string_view format_prefix = "graftd data directory, format ";
 
 // The end of every message about stored data that fails verification.
@@ -121,7 +128,7 @@ class DataDirectory {
   // messages.
   const std::string& path() const { return path_; }
 
-  // Throws StoreError if a file has another format than `format_version`. Call it before any file
+  // Throws StoreError if a file has a later format than `format_version`. Call it before any file
   // is interpreted, so that a downgrade is not mistaken for damage. Requires: no database is open,
   // because closing a file releases the process's POSIX locks on it.
   void check_format() const;

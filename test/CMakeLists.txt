@@ -66,7 +66,6 @@ graftd_test_module(net)
 graftd_test_module(net/tls)
 graftd_test_module(net/http)
 graftd_test_module(net/metrics)
-graftd_test_module(net/discovery)
 graftd_test_module(net/peers LIBRARIES graftd_core_replica)
 graftd_test_module(net/auth)
 graftd_test_module(net/backup)
@@ -134,7 +133,7 @@ endif()
 # Mutation tests: every mutant in test/mutants must be caught by a scenario or by the simulator.
 if(GRAFTD_MUTANTS)
   set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_cmd_sim>
-                $<TARGET_FILE:graftd_net_discovery> $<TARGET_FILE:graftd_viz_check>
+                $<TARGET_FILE:graftd_viz_check>
                 $<TARGET_FILE:graftd_viz_common>)
   foreach(top core store)
     get_property(modules GLOBAL PROPERTY graftd_modules_${top})

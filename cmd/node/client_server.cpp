@@ -398,7 +398,8 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   node_info_.uptime = now - started_at_;
   node_info_.time = wall_now();
   if (call.route.kind == rest::RouteKind::probe) {
-    return prober_.handle(call, now - callbacks_.last_tick(), respond);
+    return prober_.handle(
+        call, now - callbacks_.last_tick(), callbacks_.member->sees_duplicate, respond);
   }
   if (call.route.kind == rest::RouteKind::metrics || call.route.kind == rest::RouteKind::openapi) {
     return queue_rendering(auth_context->requester(), {std::move(call.route), std::move(respond)});

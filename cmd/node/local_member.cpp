@@ -29,27 +29,15 @@ LocalMember::LocalMember(boost::asio::io_context& loop,
       formation_(formation),
       survey_task_(loop) {}
 
-void LocalMember::connect(Configuration known_members,
-                          const std::vector<formation::Report>& reports) {
+void LocalMember::connect(Configuration known_members) {
   known_members_ = std::move(known_members);
-  peers_.call([this](peers::Network& network) {
-    network.set_configuration(known_members_);
-    network.learn_addresses(known_members_);
-  });
+  dial_members();
   refresh();
-  learn_addresses(reports);
 }
 
-// After all members have moved, only -join or -peers still leads to them.
-void LocalMember::learn_addresses(const std::vector<formation::Report>& reports) {
-  Configuration seen;
-  for (const formation::Report& report : reports) {
-    if (report.cluster == identity_.cluster && known_members_.contains(report.node)) {
-      seen.members[report.node] = {.raft_address = report.peer_address,
-                                   .storage_id = report.storage_id};
-    }
-  }
-  peers_.call([&](peers::Network& network) { network.learn_addresses(seen); });
+void LocalMember::dial_members() {
+  const Configuration located = formation_.machine().locate(known_members_);
+  peers_.call([&](peers::Network& network) { network.set_configuration(located); });
 }
 
 bool LocalMember::refresh() {
@@ -62,7 +50,7 @@ bool LocalMember::refresh() {
     return false;
   }
   known_members_ = std::move(current);
-  peers_.call([this](peers::Network& network) { network.set_configuration(known_members_); });
+  dial_members();
   formation_.machine().on_configuration(view());
   return true;
 }
@@ -76,7 +64,7 @@ void LocalMember::on_tick(const kv::StatusResponse& status) {
   // The configuration has other addresses if the node runs on an old copy of its data directory.
   if (status.caught_up && !shutdown_.in_progress() &&
       announced_at_ != replica_.configuration_index()) {
-    announce_address(false);
+    announce_address();
   }
 }
 
@@ -102,8 +90,8 @@ void LocalMember::decide(const SurveyResult& survey) {
   if (shutdown_.in_progress()) {
     return;
   }
-  learn_addresses(survey.reports);
   const auto [decision, explanation] = formation_.decide(view(), survey);
+  dial_members();
   if (decision.action() == formation::Action::exit) {
     logging::log_error(explanation.message, {{"detail", explanation.detail}});
     shutdown_.stop(explanation.exit_code);
@@ -161,28 +149,25 @@ void LocalMember::publish(etcd::LocalMemberState& state) const {
   }
 }
 
-void LocalMember::announce_address(bool is_starting) {
+void LocalMember::announce_address() {
   const Member* self = replica_.configuration().find(identity_.node);
   if (self == nullptr || self->storage_id != identity_.storage_id) {
     return;
   }
   kv::JoinRequest request = make_own_join_request(options_, identity_.storage_id);
-  // A running node must not undo a MemberUpdate, and etcd's flag gives only the initial peer URLs.
-  const bool follows = options_.policy.follows_peer_address;
-  const bool keeps_peer_urls = !self->peer_urls.empty() && !(follows && is_starting);
-  if (keeps_peer_urls || !follows) {
+  const bool has_moved = formation_.machine().is_moving(*self);
+  if (!has_moved) {
     request.member_id = member_id_of(identity_.node, *self);
+    request.raft_address = self->raft_address;
+    request.peer_urls = self->peer_urls;
   }
-  const bool has_moved = (!keeps_peer_urls && self->raft_address != request.raft_address) ||
-                         (follows && self->http_address != request.http_address);
-  if (!has_moved && self->client_urls == request.client_urls &&
-      self->quota_bytes == request.quota_bytes &&
+  if (!has_moved && self->http_address == request.http_address &&
+      self->client_urls == request.client_urls && self->quota_bytes == request.quota_bytes &&
       self->strict_quota_bytes == request.strict_quota_bytes) {
     return;
   }
   announced_at_ = replica_.configuration_index();
-  // A member restored from a backup has no address.
-  if (has_moved && !self->raft_address.empty()) {
+  if (has_moved) {
     logging::log_info(
         "announcing new peer address",
         {{"address", request.raft_address}, {"previous_address", self->raft_address}});

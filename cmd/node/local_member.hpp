@@ -34,13 +34,12 @@ class LocalMember {
               StoredFormation& formation);
 
   // Opens peer connections to `known_members`, the members that a joining node knows before it has
-  // a configuration; empty for other nodes. `reports` may have addresses that the configuration
-  // lacks. Call it once, before the other methods.
-  void connect(Configuration known_members, const std::vector<formation::Report>& reports);
+  // a configuration; empty for other nodes. Call it once, before the other methods.
+  void connect(Configuration known_members);
 
-  // Submits a request to update this node's addresses and quota if the cluster configuration lists
-  // different ones. Only with `is_starting` does that undo a MemberUpdate.
-  void announce_address(bool is_starting);
+  // Submits a request to update this node's client addresses and quota if the cluster configuration
+  // lists different ones, and its peer address if it has moved.
+  void announce_address();
 
   // Updates the peer connections to match the replica's cluster configuration. Returns true if that
   // changed known_members(). Does not allocate while the configuration is committed and unchanged.
@@ -51,7 +50,9 @@ class LocalMember {
   void on_tick(const kv::StatusResponse& status);
 
   // See formation::Formation.
-  void on_dialed(const std::string& address) { formation_.machine().on_dialed(address); }
+  void on_dialed(const std::string& address, const ClusterId& cluster) {
+    formation_.machine().on_dialed(view(), address, cluster);
+  }
 
   void on_link_rejected();
 
@@ -68,7 +69,7 @@ class LocalMember {
   formation::View view() const;
   void survey();
   void decide(const SurveyResult& survey);
-  void learn_addresses(const std::vector<formation::Report>& reports);
+  void dial_members();
 
   const Options& options_;
   const raft::Identity& identity_;

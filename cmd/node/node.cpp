@@ -88,7 +88,7 @@ int run_node(const Options& initial_options) {
   }
   try {
     const std::string unrelated_files = unrelated_files_message(initial_options.data_directory);
-    reject_member_directory(initial_options);
+    reject_part_of_directory(initial_options.data_directory);
     store::DataDirectory directory(initial_options.member_directory());
     directory.check_format();
     Options options = initial_options;

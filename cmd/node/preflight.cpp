@@ -224,7 +224,7 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
 // problem.
 Findings check_contents(const Options& options) {
   try {
-    reject_member_directory(options);
+    reject_part_of_directory(options.data_directory);
     std::optional<store::DataDirectory> directory;
     if (std::error_code ignored; files::exists(options.member_directory(), ignored)) {
       directory.emplace(options.member_directory()).check_format();
@@ -669,6 +669,9 @@ Findings check_directory(const Options& options) {
   const std::string existing = nearest_existing_path(path);
   std::error_code ignored;
   const bool exists = files::exists(path, ignored);
+  if (store::etcd::is_fence(path)) {
+    return check_contents(options);
+  }
   if (!files::is_directory(existing, ignored)) {
     return {{Severity::error, existing + " is not a directory; choose another path"}};
   }

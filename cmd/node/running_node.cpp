@@ -28,14 +28,18 @@ using boost::system::error_code;
 
 // How long a health report may wait for a log write.
 constexpr Duration stat_delay_max = std::chrono::milliseconds(200);
+// How long /health fails after two processes have run as one member.
+constexpr Duration duplicate_memory = std::chrono::seconds(5);
 
 Options with_random_seed(Options options) {
   options.replica.seed = cli::random_number();
   return options;
 }
 
-raft::Identity with_advertised_addresses(raft::Identity identity, const Options& options) {
-  identity.raft_address = to_string(options.raft_advertised);
+raft::Identity with_advertised_addresses(raft::Identity identity,
+                                         const Options& options,
+                                         const formation::Formation& formation) {
+  identity.raft_address = formation.peer_address();
   identity.http_address = to_string(options.http_advertised);
   return identity;
 }
@@ -63,7 +67,7 @@ void log_node_start(const Options& options,
        {"cluster", identity.cluster.text},
        {"incarnation", std::to_string(identity.incarnation.value)},
        {"client_address", format_listen_addresses(options.http_listen)},
-       {"peer_address", to_string(options.raft_advertised)},
+       {"peer_address", identity.raft_address},
        {"tls", options.client_uses_tls() ? "true" : "false"},
        {"quota", cli::format_bytes(options.configured_quota_bytes())},
        {"hint",
@@ -107,7 +111,7 @@ RunningNode::RunningNode(const Options& options,
       liveness_(liveness),
       options_(with_random_seed(options)),
       log_store_(std::move(opened.stores.log)),
-      identity_(with_advertised_addresses(log_store_.identity(), options_)),
+      identity_(with_advertised_addresses(log_store_.identity(), options_, formation.machine())),
       events_(
           make_event_stream_options(options_),
           [cluster_id = identity_.cluster.text, &liveness](const event::Event& event,
@@ -157,7 +161,7 @@ RunningNode::RunningNode(const Options& options,
 void RunningNode::start(OpenedStore& opened) {
   peers_.call([this](peers::Network& network) { network.listen(options_.raft_listen); });
   auth_.start(std::exchange(logged_auth_, {}));
-  member_.connect(std::move(opened.known_members), opened.reports);
+  member_.connect(std::move(opened.known_members));
   member_.publish(*liveness_.member);
   refresh_members();
   operator_log_.start(current_members(replica_, member_.known_members()),
@@ -172,7 +176,7 @@ void RunningNode::start(OpenedStore& opened) {
       on_signal();
     }
   });
-  member_.announce_address(true);
+  member_.announce_address();
   systemd_.notify_ready();
   log_node_start(options_, identity_, opened.mode);
 }
@@ -280,7 +284,8 @@ peers::Callbacks RunningNode::peer_callbacks() {
             emit(std::move(body));
           },
       .on_handshake = [this](raft::PeerHandshake peer) { replica_loop_.step(std::move(peer)); },
-      .on_unknown_dialer = [this](const std::string& address) { member_.on_dialed(address); },
+      .on_unknown_dialer = [this](const auto& address,
+                                  const auto& cluster) { member_.on_dialed(address, cluster); },
       .on_superseded =
           [this](const std::string& reason) {
             if (!shutdown_.in_progress()) {
@@ -356,6 +361,9 @@ Timestamps RunningNode::read_clock() {
 // Publishes the health report, and emits the `node.stat` event that carries it.
 void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now) {
   const std::map<NodeId, peers::LinkHealth> links = peers_.call(&peers::Network::link_health);
+  liveness_.member->sees_duplicate = std::ranges::any_of(links, [&](const auto& link) {
+    return link.second.last_duplicate > now.mono - duplicate_memory;
+  });
   viz::diagnosis::MemberReport report =
       health_.report({.now = now,
                       .status = status,

@@ -1,6 +1,7 @@
 // `graftd export`: writes a backup from the directory of a stopped node.
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/private_file.hpp"
+#include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
@@ -206,6 +207,7 @@ int run_export(const ExportFlags& flags, const std::vector<std::string>& operand
     throw cli::UsageError(
         "export requires a data directory and a file: export ~/node0 store.backup");
   }
+  node::reject_part_of_directory(operands[0]);
   const std::string member = store::member_directory(operands[0]);
   const std::string& file = operands[1];
   if (std::error_code ignored;

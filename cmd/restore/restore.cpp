@@ -35,19 +35,20 @@ std::string normalize_address(const char* flag,
 // Marks the directory as being restored. Deletes the remains of an interrupted restore, but throws
 // if the directory holds data.
 void prepare_directory(store::DataDirectory& directory) {
-  const Record::Stage stage = node::read_record(directory).stage;
+  const Record record = node::read_record(directory);
+  const Record::Stage stage = record.stage;
   const bool has_store = stage != Record::Stage::restoring && stage != Record::Stage::discarding &&
                          store::log::LogStore::exists(directory);
-  if (has_store || stage == Record::Stage::converting ||
+  if (has_store || record.relies_on_etcd() ||
       store::etcd::has_unfenced_database(directory.path())) {
     throw std::runtime_error(directory.path() +
                              " already contains a node's data and was not modified; move it aside, "
                              "or choose an empty directory");
   }
+  node::write_record(directory, {.stage = Record::Stage::restoring});
   if (const std::string warning = node::claim_directory(directory); !warning.empty()) {
     std::cerr << "graftd restore: warning: " << warning << "\n";
   }
-  node::write_record(directory, {.stage = Record::Stage::restoring});
   store::state::remove_stores(directory);
 }
 

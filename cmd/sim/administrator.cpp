@@ -53,9 +53,6 @@ void Administrator::join(std::size_t node_index) {
 }
 
 void Administrator::try_join(std::size_t node_index) {
-  if (queries_addresses_) {
-    cluster_.discovery.query_addresses(node_index);
-  }
   Node* contact = pick_contact(node_index);
   const auto retry = [this, node_index] {
     cluster_.scheduler.after(retry_delay, [this, node_index] { try_join(node_index); });
@@ -143,9 +140,6 @@ void Administrator::submit_in_order(std::size_t node_index,
     cluster_.scheduler.after(is_done ? Duration(0) : retry_delay,
                              [this, node_index, rest] { submit_in_order(node_index, rest); });
   };
-  if (queries_addresses_) {
-    cluster_.discovery.query_addresses(node_index);
-  }
   if (Node* contact = pick_contact(node_index)) {
     cluster_.requests.submit(*contact, requests.front(), request_timeout, proceed);
   } else {
@@ -278,20 +272,6 @@ void Administrator::roll_back_member_disk() {
   }
 }
 
-// Returns true if the configuration on every member's disk has the current Raft address of every
-// member.
-bool Administrator::are_addresses_known() const {
-  const std::vector<std::size_t> members = nodes_in_state(Membership::member);
-  return std::ranges::all_of(members, [&](std::size_t node_index) {
-    const Configuration& configuration =
-        cluster_.nodes[node_index]->disk().configuration().configuration;
-    return std::ranges::all_of(members, [&](std::size_t other) {
-      const Member* member = configuration.find(cluster_.nodes[other]->id());
-      return member != nullptr && member->raft_address == cluster_.discovery.raft_address_of(other);
-    });
-  });
-}
-
 void Administrator::change_addresses() {
   std::vector<std::size_t> moving = nodes_in_state(Membership::member);
   if (!is_idle() || moving.empty()) {
@@ -303,12 +283,14 @@ void Administrator::change_addresses() {
   for (const std::size_t node_index : moving) {
     cluster_.nodes[node_index]->crash("killed");
   }
-  // After a swap the old addresses lead to other members, which pass on the new addresses, so the
-  // nodes do not need to query them.
-  const bool swapped = are_addresses_known() && cluster_.rng.chance(500'000);
-  swapped ? cluster_.discovery.rotate_addresses(moving)
-          : cluster_.discovery.assign_new_addresses(moving);
-  queries_addresses_ = !swapped;
+  const bool swapped = cluster_.rng.chance(500'000);
+  for (const std::size_t node_index : moving) {
+    if (swapped) {
+      std::swap(cluster_.addresses[node_index], cluster_.addresses[moving.front()]);
+    } else {
+      cluster_.addresses[node_index] = fmt::format("host{}:12000", cluster_.rng.next());
+    }
+  }
   cluster_.coverage.add(Counter::address_changes);
   cluster_.trace(swapped ? "# members exchange their addresses" : "# members get new addresses");
   for (const std::size_t node_index : moving) {

@@ -103,7 +103,6 @@ class Administrator {
   bool is_safe_to_wipe() const;
   std::optional<std::size_t> crash_random_member();
   void replace_disk(std::size_t node_index);
-  bool are_addresses_known() const;
   void finish_shutdown(std::size_t node_index, std::uint64_t generation);
 
   Cluster& cluster_;
@@ -111,7 +110,6 @@ class Administrator {
   std::uint64_t last_member_id_ = 0;
   Duration last_removal_{-std::chrono::hours(1)};
   bool joins_through_members_ = false;
-  bool queries_addresses_ = false;  // Whether joining nodes first query the other nodes' addresses.
   std::size_t next_contact_ = 0;
   std::size_t pending_transfers_ = 0;  // Transfer requests without a response yet.
   Duration last_transfer_{-std::chrono::hours(1)};

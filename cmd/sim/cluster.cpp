@@ -43,10 +43,12 @@ Cluster::Cluster(const Plan& run_plan, StorageFactory storage_factory)
               scheduler,
               rng,
               [this](const Packet& packet) { deliver(packet); }),
-      discovery(nodes, network, run_plan.voters + run_plan.spares),
       checker(nodes, run_plan.voters + run_plan.spares, coverage),
       requests(scheduler, coverage),
       storage_factory_(std::move(storage_factory)) {
+  while (addresses.size() < plan.voters + plan.spares) {
+    addresses.push_back(fmt::format("host{}:12000", addresses.size()));
+  }
   make_nodes();
 }
 
@@ -85,7 +87,7 @@ void Cluster::install_disk(Node& node, Disk disk, const replica::RecoveredState&
 
 Member Cluster::make_member(std::size_t node_index, MemberRole role) const {
   return {.role = role,
-          .raft_address = discovery.raft_address_of(node_index),
+          .raft_address = addresses[node_index],
           .http_address = fmt::format("service{}:11000", node_index),
           .storage_id = nodes[node_index]->disk().storage_id(),
           .auto_promote = false,
@@ -117,7 +119,6 @@ void Cluster::start(std::size_t node_index) {
   }
   nodes[node_index]->recover(cluster_id);
   checker.on_start(*nodes[node_index]);
-  discovery.on_start(node_index);
   nodes[node_index]->start(cluster_id, plan.options);
   coverage.add(Counter::restarts);
   if (const auto kill_fault = kill_faults_.extract(node_index); !kill_fault.empty()) {
@@ -266,10 +267,6 @@ void Cluster::on_send(Node& node, const raft::Message& message) {
   raft::encode_message(message, encoded_);
   packet.bytes = encoded_;  // The copy allocates only the bytes that it needs.
   trace_hash.add(packet.bytes);
-  if (coverage.get(Counter::address_changes) > 0 && !discovery.can_reach(packet.from, to)) {
-    coverage.add(Counter::peer_address_unknown);
-    return;
-  }
   network.send(std::move(packet));
 }
 

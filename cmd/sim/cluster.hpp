@@ -3,7 +3,6 @@
 #include "cmd/sim/check/checker.hpp"
 #include "cmd/sim/check/trace_hash.hpp"
 #include "cmd/sim/clients.hpp"
-#include "cmd/sim/discovery.hpp"
 #include "cmd/sim/network.hpp"
 #include "cmd/sim/output/event_lines.hpp"
 #include "cmd/sim/plan.hpp"
@@ -93,7 +92,8 @@ class Cluster final : public NodeObserver {
   Coverage coverage;
   Nodes nodes;  // The initial voters, followed by the spare nodes.
   Network network;
-  Discovery discovery;
+  // The peer address that each node announces. Messages find a node wherever it is.
+  std::vector<std::string> addresses;
   Checker checker;
   RequestTracker requests;
   TraceHash trace_hash;

@@ -36,7 +36,6 @@ constexpr std::array<std::string_view, counter_count> counter_names{
     "disk rollbacks",
     "forged messages",
     "address changes",
-    "messages to an unknown peer address",
     "duplicate node IDs rejected",
     "node IDs taken over",
     "pauses",

@@ -41,7 +41,6 @@ enum class Counter : std::uint8_t {
   disk_rollbacks,
   forged_messages,
   address_changes,
-  peer_address_unknown,  // Messages dropped because the sender could not find the receiver.
   duplicate_ids_rejected,
   node_ids_taken_over,  // Joins with a duplicate node ID that were not rejected.
   pauses,

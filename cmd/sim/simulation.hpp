@@ -33,7 +33,7 @@
 //   Cluster         owns and connects the nodes, the network and the checker
 //   Node            one replica with its clock, its disk and its crash points
 //   Disk, Storage   a model of durable state, and optionally the real storage code as well
-//   Network         lossy links that can be cut; Discovery models address changes
+//   Network         lossy links that can be cut
 //   Nemesis         the fault injector; Administrator performs the operator actions
 //   Clients         the workload: reads, writes, transactions, watches and leases
 //   AuthClients     an optional workload that changes the replicated users and roles

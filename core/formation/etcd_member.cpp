@@ -2,6 +2,7 @@
 #include "core/formation/formation.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 
 namespace graftd::formation {
@@ -62,15 +63,17 @@ const Report* find_conflict(const EtcdLog& own, const std::vector<Report>& repor
 }
 
 // Returns the voters of `best` that have no report for which `is_ready` holds, or nothing if the
-// conversion can do without them. With `is_majority_enough` it can, and also if they never started.
-template <class IsReady>
+// conversion can do without them: if they never started, or if a majority remains and `may_skip`
+// holds for the name of each.
+template <class MaySkip, class IsReady>
 std::vector<std::string> find_missing(const EtcdLog& best,
                                       const std::vector<Report>& reports,
-                                      bool is_majority_enough,
+                                      MaySkip may_skip,
                                       IsReady is_ready) {
   std::vector<std::string> missing;
   std::size_t voters = 0;
   bool has_any_started = false;
+  bool is_any_needed = false;
   for (const auto& [id, member] : best.members) {
     const auto answers = [&, id = id](const Report& other) {
       return other.etcd && other.etcd->member_id == id && is_ready(other);
@@ -79,11 +82,50 @@ std::vector<std::string> find_missing(const EtcdLog& best,
     if (!member.is_learner && std::ranges::none_of(reports, answers)) {
       missing.push_back(member.name.empty() ? member.peer_urls.front() : member.name);
       has_any_started = has_any_started || !member.name.empty();
+      is_any_needed = is_any_needed || (!member.name.empty() && !may_skip(member.name));
     }
   }
-  const bool is_dispensable = is_majority_enough ? 2 * missing.size() < voters
-                                                 : !has_any_started && 2 * missing.size() <= voters;
+  const bool is_dispensable = has_any_started ? !is_any_needed && 2 * missing.size() < voters
+                                              : 2 * missing.size() <= voters;
   return is_dispensable ? std::vector<std::string>() : missing;
+}
+
+// Returns true if either node has the other in the given list. Often only one of two can compare.
+bool either_lists(std::vector<std::string> Report::* list, const Report& a, const Report& b) {
+  return std::ranges::count(a.*list, b.node.text) + std::ranges::count(b.*list, a.node.text) > 0;
+}
+
+// Returns the names of the voters of `best` that have a report for which `condition` holds.
+template <class Condition>
+std::vector<std::string> find_voters(const EtcdLog& best,
+                                     const std::vector<Report>& reports,
+                                     Condition condition) {
+  std::set<std::string> names;  // A node responds at each of its addresses.
+  for (const Report& other : reports) {
+    if (other.etcd && has_voter(best, other.etcd->member_id) && condition(other)) {
+      names.insert(other.node.text);
+    }
+  }
+  return {names.begin(), names.end()};
+}
+
+// Returns nullopt if no two voters differ. A voter is odd if it differs from a majority.
+std::optional<Decision> find_difference(const EtcdLog& best, const std::vector<Report>& reports) {
+  const auto differing_from_more_than = [&](std::size_t count) {
+    return find_voters(best, reports, [&](const Report& one) {
+      const auto differs = [&](const Report& other) {
+        return either_lists(&Report::differing, one, other);
+      };
+      return find_voters(best, reports, differs).size() > count;
+    });
+  };
+  const std::size_t half =
+      find_voters(best, reports, [](const Report&) { return true; }).size() / 2;
+  if (const auto odd = differing_from_more_than(half); !odd.empty() && odd.size() <= half) {
+    return Decision{Rule::odd_members, {}, 0, odd};
+  }
+  const Decision tie{Rule::differing_members, {}, 0, differing_from_more_than(0)};
+  return tie.members.empty() ? std::nullopt : std::optional(tie);
 }
 
 }  // namespace
@@ -93,85 +135,173 @@ Decision Formation::decide_as_etcd_member(Instant now, const View& view, const R
   if (view.has_data) {
     return {last_rule_ != Rule::convert ? Rule::run : settings_.force ? Rule::force : Rule::create};
   }
-  const auto rank = [](const Report& other) {
-    return std::tuple(!other.configuration.members.empty(), other.is_established, other.is_current);
+  compare_data(own, reports);
+  if (settings_.force) {
+    return force_conversion(view, reports);
+  }
+  std::set<std::string> abandoned(settings_.abandoned.begin(), settings_.abandoned.end());
+  Report cluster{};
+  for (const Report& other : reports) {
+    abandoned.insert(other.abandoned.begin(), other.abandoned.end());
+    const auto rank = [&](const Report& report) {
+      return std::tuple(report.is_established,
+                        report.is_current,
+                        report.configuration.members.size(),
+                        report.cluster == view.cluster);
+    };
+    cluster = !other.configuration.members.empty() && rank(other) > rank(cluster) ? other : cluster;
+  }
+  register_etcd_member(own, etcd_members_);
+  register_etcd_member(own, cluster.configuration.unstarted);
+  candidate_.clear();
+  // If this node were fenced, its data could enter a second conversion.
+  if (abandoned.contains(settings_.name.text) && !cluster.is_established) {
+    return {Rule::abandoned};
+  }
+  if ((cluster.is_established || cluster.is_current) && !mixed_source_) {
+    hopeful_at_ = now;
+    return enter_converted(view, cluster);
+  }
+  const Decision decision = compare_logs(now, view, reports, abandoned);
+  const bool has_cluster = !cluster.configuration.members.empty();
+  return has_cluster && decision.rule == Rule::await_etcd_members
+             ? Decision{Rule::await_leader, cluster}
+             : decision;
+}
+
+Decision Formation::force_conversion(const View& view, const Reports& reports) const {
+  const EtcdLog& own = *view.etcd;
+  const auto end_of_log = [](const Report* other) {
+    return other->etcd ? std::tie(other->etcd->last_term, other->etcd->last_index)
+                       : std::tie(other->lineage.etcd_term, other->lineage.etcd_index);
   };
-  const auto cluster = std::ranges::max_element(reports, {}, rank);
-  const bool has_cluster = cluster != reports.end() && !cluster->configuration.members.empty();
-  if (!settings_.force) {
-    return has_cluster && !mixed_source_ ? enter_converted(view, *cluster)
-                                         : compare_logs(now, view, reports);
+  const Report self = report(view);
+  std::vector<const Report*> better;
+  for (const Report& other : reports) {
+    if ((other.etcd ? other.etcd->source_id : other.lineage.backup_id) != own.source_id) {
+      continue;
+    }
+    if (other.is_established || other.is_current) {
+      return {Rule::other_source, other};
+    }
+    if (end_of_log(&other) > end_of_log(&self) || either_lists(&Report::differing, self, other)) {
+      better.push_back(&other);
+    }
   }
-  if (has_cluster && cluster->lineage.backup_id == own.source_id) {
-    return {Rule::other_source, *cluster};
+  // The others may still be reading their files, or comparing.
+  if (surveyed_at_ - *searching_since_ < listen_period ||
+      std::ranges::any_of(reports, &Report::is_starting)) {
+    return {Rule::listen};
   }
-  return {!own.is_convertible ? Rule::inconvertible
-          : is_fenced(view)   ? Rule::convert
-                              : Rule::fence};
+  std::ranges::stable_sort(better, std::greater(), end_of_log);
+  return check_force(better).value_or(Decision{!own.is_convertible ? Rule::inconvertible
+                                               : is_fenced(view)   ? Rule::convert
+                                                                   : Rule::fence});
 }
 
 // If the operator has taken the fence down and etcd has run again, this log has a later term.
 Decision Formation::enter_converted(const View& view, const Report& cluster) const {
   const EtcdLog& own = *view.etcd;
   const Lineage& source = cluster.lineage;
+  const Configuration& members = cluster.configuration;
+  const Member* namesake = members.find(settings_.name);
+  const bool has_place = members.unstarted.contains(own.member_id) || lists_store(members, view) ||
+                         (own.is_fenced && namesake != nullptr && namesake->is_pending_voter());
   if (source.backup_id != own.source_id ||
       std::tie(own.last_term, own.commit_index) > std::tie(source.etcd_term, source.etcd_index) ||
-      !cluster.configuration.unstarted.contains(own.member_id)) {
+      !has_place) {
     return {Rule::other_source, cluster};
   }
   if (!cluster.is_current) {
     return {Rule::await_leader, cluster};
   }
-  return {is_fenced(view) ? Rule::prepare : Rule::fence, cluster};
+  return is_fenced(view) ? enter(view, cluster) : Decision{Rule::fence, cluster};
 }
 
-// A restored directory has no write that its copies lack, so a majority of them suffices, as in
-// etcd. The others get some time to show that they were not restored.
-Decision Formation::compare_logs(Instant now, const View& view, Reports reports) {
+// Leases and users have no history, so they can be compared only where two logs end alike.
+void Formation::compare_data(const EtcdLog& own, const Reports& reports) {
+  matching_.clear();
+  differing_.clear();
+  for (const Report& other : reports) {
+    if (!own.history || !other.etcd || other.etcd->source_id != own.source_id) {
+      continue;
+    }
+    const EtcdLog& log = *other.etcd;
+    const bool ends_alike = log.last_term == own.last_term && log.last_index == own.last_index &&
+                            log.leases_and_users != Digest{} && own.leases_and_users != Digest{};
+    if (ends_alike && log.leases_and_users != own.leases_and_users) {
+      differing_.push_back(other.node.text);
+    } else if (const std::optional<bool> matches = own.history->matches(log.checkpoint)) {
+      (*matches ? matching_ : differing_).push_back(other.node.text);
+    }
+  }
+}
+
+// The best log of any majority has every committed write. The conversion still waits for all
+// voters, so that a rolling swap can be undone and all data is compared. Fenced and restored
+// directories are past that point, and wait only for a while.
+Decision Formation::compare_logs(Instant now,
+                                 const View& view,
+                                 Reports reports,
+                                 const std::set<std::string>& abandoned) {
   const EtcdLog& own = *view.etcd;
+  std::erase_if(reports, [&](const Report& other) { return abandoned.contains(other.node.text); });
   reports.push_back(report(view));
   if (const Report* conflict = find_conflict(own, reports)) {
     mixed_source_ = *conflict;
   }
-  const Report* best = find_best_log(own, reports);
-  candidate_ = best != nullptr && !mixed_source_ ? best->node.text : "";
-  reports.back().candidate = candidate_;
   if (mixed_source_) {
     return {Rule::mixed_sources, *mixed_source_};
   }
+  const Report* best = find_best_log(own, reports);
   if (best == nullptr) {
     return {Rule::await_etcd_members, {}, 0, {"any voter"}};
   }
-  etcd_members_ = best->etcd->members;
-  const bool is_majority_enough =
-      own.is_restored && now - *searching_since_ > settings_.join_timeout;
-  const auto await = [&](auto is_ready) {
-    return Decision{Rule::await_etcd_members,
-                    *best,
-                    0,
-                    find_missing(*best->etcd, reports, is_majority_enough, is_ready)};
+  const EtcdLog& log = *best->etcd;
+  etcd_members_ = log.members;
+  const auto any = [](const auto&) { return true; };
+  const auto is_abandoned = [&](const std::string& name) { return abandoned.contains(name); };
+  const auto is_final = [](const Report& other) {
+    return other.etcd->is_fenced || other.etcd->is_restored;
   };
-  const auto agrees = [&](const Report& other) { return other.candidate == candidate_; };
-  const bool is_candidate = best->etcd->member_id == own.member_id;
-  if (Decision waiting = await([](const Report&) { return true; }); !waiting.missing.empty()) {
+  hopeful_at_ = find_missing(log, reports, is_abandoned, any).empty() ? now : hopeful_at_;
+  const bool is_majority_enough = now - hopeful_at_ > settings_.join_timeout &&
+                                  find_missing(log, reports, any, is_final).empty();
+  const auto await = [&](auto is_ready) {
+    const auto may_skip = [&](const auto& name) {
+      return is_majority_enough || is_abandoned(name);
+    };
+    return Decision{
+        Rule::await_etcd_members, *best, 0, find_missing(log, reports, may_skip, is_ready)};
+  };
+  if (Decision waiting = await(any); !waiting.members.empty()) {
     return waiting;
   }
-  Decision await_candidate{Rule::await_etcd_members, *best, 0, {candidate_}};
-  if (!can_convert(*best->etcd)) {
+  if (const std::optional<Decision> difference = find_difference(log, reports)) {
+    return *difference;
+  }
+  reports.back().candidate = candidate_ = best->node.text;
+  const auto agrees = [&](const Report& other) { return other.candidate == candidate_; };
+  const bool is_candidate = log.member_id == own.member_id;
+  Decision await_candidate{Rule::await_conversion, *best};
+  if (!can_convert(log)) {
     return is_candidate ? Decision{Rule::inconvertible} : await_candidate;
   }
-  if (Decision waiting = await(agrees); !waiting.missing.empty()) {
-    return waiting;
+  if (!await(agrees).members.empty()) {
+    return await_candidate;
   }
   if (!is_fenced(view) && etcd_members_.contains(own.member_id)) {
     return {Rule::fence, *best};
   }
-  if (!is_candidate) {
+  const auto is_ready = [&](const Report& other) { return agrees(other) && other.etcd->is_fenced; };
+  if (!is_candidate || !await(is_ready).members.empty()) {
     return await_candidate;
   }
-  const Decision waiting =
-      await([&](const Report& other) { return agrees(other) && other.etcd->is_fenced; });
-  return waiting.missing.empty() ? Decision{Rule::convert} : waiting;
+  const auto is_unchecked = [&](const Report& other) {
+    return !own.is_restored && other.node != best->node &&
+           !either_lists(&Report::matching, *best, other);
+  };
+  return {Rule::convert, {}, 0, find_voters(log, reports, is_unchecked)};
 }
 
 Record Formation::make_conversion_record(const EtcdLog& own) const {

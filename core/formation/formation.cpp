@@ -30,9 +30,8 @@ std::vector<Endpoint> endpoints_of(const Configuration& configuration, const Nod
     if (name == excluded) {
       continue;
     }
-    endpoints.push_back({member.raft_address});
-    for (const std::string& url : member.peer_urls) {
-      endpoints.push_back({address_of_url(url)});
+    for (const std::string& address : member.peer_addresses()) {
+      endpoints.push_back({address});
     }
   }
   return endpoints;
@@ -60,7 +59,9 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   }
   if (view.etcd) {
     etcd_members_ = etcd_members_.empty() ? view.etcd->members : etcd_members_;
-    return {.endpoints = update_etcd_peers(*view.etcd), .timeout = survey_timeout};
+    std::vector<Endpoint> endpoints = update_etcd_peers(*view.etcd);
+    std::ranges::copy(own_endpoints(), std::back_inserter(endpoints));
+    return {.endpoints = endpoints, .timeout = survey_timeout};
   }
   on_configuration(view);
   const bool has_doubt = !view.has_leader || is_forming(view) || view.disputed_entry ||
@@ -70,10 +71,11 @@ Survey Formation::begin_survey(Instant now, const View& view) {
     dialers_.clear();
     return {};
   }
-  // A clone finds the original at the address that the cluster has for this node.
   const bool is_starting = view.has_data && !view.is_running && !is_restored();
-  std::vector<Endpoint> endpoints =
-      endpoints_of(known_members_, is_starting ? NodeId{} : settings_.name);
+  std::vector<Endpoint> endpoints = endpoints_of(locate(known_members_), settings_.name);
+  if (!view.is_running) {
+    std::ranges::copy(own_endpoints(), std::back_inserter(endpoints));
+  }
   std::ranges::copy(configured_endpoints(), std::back_inserter(endpoints));
   std::ranges::copy(dialers_, std::back_inserter(endpoints));
   std::set<Endpoint> distinct(endpoints.begin(), endpoints.end());
@@ -92,6 +94,11 @@ void Formation::on_configuration(const View& view) {
   if (is_listed || (known_members_.members.empty() && !is_restored())) {
     known_members_ = view.configuration;
   }
+  update_registration(view, view.configuration, view.configuration_index);
+  std::erase_if(moves_, [&](const auto& move) {
+    const Member* member = known_members_.find(move.first);
+    return member == nullptr || member->raft_address != move.second.from;
+  });
 }
 
 Decision Formation::decide(Instant now, const View& view, const std::vector<Report>& all_reports) {
@@ -105,23 +112,37 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
   // A dialer proves nothing by its handshake, but its cluster may really list this node.
   Reports reports = all_reports;
   std::erase_if(reports, [&](const Report& other) {
-    return !view.etcd && is_dialer(other.endpoint) &&
-           !other.configuration.contains(settings_.name) && last_rule_ != Rule::join;
+    const bool is_own = other.node == settings_.name && other.cluster.text.empty() &&
+                        is_registered(other.endpoint.address);
+    return is_own || (!view.etcd && is_dialer(other.endpoint) &&
+                      !other.configuration.contains(settings_.name) && last_rule_ != Rule::join);
   });
-  const bool wants_force = settings_.force && !view.is_running;
-  Decision decision{Rule::run};
-  if (view.etcd) {
-    decision = confirm(now, decide_as_etcd_member(now, view, reports));
-  } else if (wants_force && !view.has_data) {
-    decision = {Rule::nothing_to_force};
-  } else if (view.is_running || (view.has_data && (!is_restored() || wants_force))) {
-    decision = confirm(now, decide_as_member(view, reports));
-  } else if (last_rule_ != Rule::create) {
-    decision = confirm(now, decide_as_newcomer(now, view, reports));
+  learn_addresses(view, reports);
+  Decision decision = select_rule(now, view, reports);
+  const bool takes_part =
+      view.etcd ? !settings_.force && decision.action() != Action::exit
+                : decision.action() == Action::run || decision.action() == Action::join;
+  if (takes_part) {
+    decision = check_address(view, reports).value_or(decision);
   }
+  decision = confirm(now, decision);
   apply(now, view, decision);
   last_rule_ = decision.rule;
   return decision;
+}
+
+Decision Formation::select_rule(Instant now, const View& view, const Reports& reports) {
+  const bool wants_force = settings_.force && !view.is_running;
+  if (view.etcd && last_rule_ != Rule::join) {
+    return decide_as_etcd_member(now, view, reports);
+  }
+  if (wants_force && !view.has_data) {
+    return {Rule::nothing_to_force};
+  }
+  if (view.is_running || (view.has_data && (!is_restored() || wants_force))) {
+    return decide_as_member(view, reports);
+  }
+  return last_rule_ == Rule::create ? Decision{Rule::run} : decide_as_newcomer(now, view, reports);
 }
 
 Decision Formation::confirm(Instant now, Decision decision) {
@@ -146,6 +167,8 @@ Decision Formation::confirm(Instant now, Decision decision) {
 void Formation::apply(Instant now, const View& view, const Decision& decision) {
   const Report& evidence = decision.evidence;
   const Action action = decision.action();
+  const Record::Stage settled_stage =
+      record_.relies_on_etcd() ? Record::Stage::converted : Record::Stage::ordinary;
   if (!view.has_data && !view.etcd && settings_.may_create && evidence.is_established &&
       evidence.configuration.contains(settings_.name) && record_.lineage.backup_id == 0) {
     // The members stop dialing this node if it is removed, while its supervisor keeps restarting
@@ -154,17 +177,16 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
   }
   if (action == Action::discard || decision.rule == Rule::rejected) {
     ensure(!view.is_running, "no replica runs on a store that is discarded");
-    record_.stage = Record::Stage::discarding;
-    record_.created_here = false;
-    record_.has_seen_cluster = evidence.is_established && settings_.may_create;
-    record_.lineage = {.backup_id = record_.lineage.backup_id};
-    known_members_ = {};
-    was_listed_ = false;
+    forget_store(evidence);
     hopeful_at_ = now;
-  } else if (action == Action::fence) {
+  } else if (action == Action::restart) {
+    hopeful_at_ = now;
+  } else if (decision.rule == Rule::move) {
+    old_address_ = evidence.endpoint.address;
+  } else if (action == Action::fence || action == Action::convert) {
     record_ = make_conversion_record(*view.etcd);
   } else if (action == Action::prepare) {
-    record_.stage = Record::Stage::ordinary;  // A node with etcd's data gives that up.
+    record_.stage = settled_stage;
     record_.has_seen_cluster = evidence.is_established;
   } else if (action == Action::create) {
     record_.created_here = !is_restored() && !view.etcd;
@@ -176,10 +198,11 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     record_.is_forcing = true;
     remember(record_.lineage.forced_from, view.cluster);
     has_just_forced_ = true;
+    registration_ = {};
   } else if (decision.rule == Rule::outlive) {
     remember(record_.outlived, evidence.cluster);
   } else if (action == Action::run) {
-    record_.stage = Record::Stage::ordinary;
+    record_.stage = settled_stage;
     surveys_due_ = 1;  // A node that is alone leads at once, and would never check its endpoints.
   } else if (decision.rule == Rule::diverged) {
     // After a restart, the leader would overwrite the entries, which are no longer known to be
@@ -191,6 +214,26 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     record_.has_seen_cluster = evidence.is_established;
     known_members_ = evidence.configuration;
   }
+  is_in_place_ = is_in_place_ || action == Action::prepare || action == Action::create ||
+                 action == Action::run;
+  // A node that is alone commits its configuration, and serves, as soon as it runs.
+  const bool is_committed =
+      view.is_committed || (action == Action::run && view.configuration.members.size() == 1);
+  record_.has_seen_cluster = record_.has_seen_cluster || (is_committed && !is_forming(view));
+  if (record_.has_seen_cluster && record_.stage == Record::Stage::converted) {
+    record_.stage = Record::Stage::ordinary;  // etcd's files may lack writes from now on.
+  }
+}
+
+void Formation::forget_store(const Report& evidence) {
+  record_.stage = record_.relies_on_etcd() && !evidence.is_established ? Record::Stage::converting
+                                                                       : Record::Stage::discarding;
+  record_.created_here = false;
+  record_.has_seen_cluster = evidence.is_established && settings_.may_create;
+  record_.lineage = {.backup_id = record_.lineage.backup_id};
+  known_members_ = {};
+  registration_ = {};
+  was_listed_ = false;
 }
 
 // A force on a restored store is the way to restore to other members, whose copies may then join.
@@ -206,7 +249,9 @@ void Formation::finish_force(const View& view) {
   record_ = {.has_forced = settings_.force, .lineage = std::move(lineage)};
 }
 
-void Formation::on_dialed(const std::string& address) {
+// Members dial only registered addresses.
+void Formation::on_dialed(const View& view, const std::string& address, const ClusterId& cluster) {
+  is_in_place_ = is_in_place_ || cluster == view.cluster;
   const Endpoint dialer{address_of_url(address)};
   surveys_due_ = std::max(surveys_due_, 1);
   if (std::ranges::count(dialers_, dialer) == 0) {
@@ -217,16 +262,14 @@ void Formation::on_dialed(const std::string& address) {
   }
 }
 
-// A member that is alone serves clients at once, and has nobody to ask whether its store is
-// current.
-bool Formation::must_listen(const View& view) const {
-  const bool is_alone = view.configuration.members.size() == 1 && last_rule_ == Rule::listen;
-  return !view.is_running && (!view.has_data || is_restored() || is_alone);
-}
-
 Report Formation::report(const View& view) const {
-  Report own{
-      .node = settings_.name, .peer_address = settings_.peer_address, .lineage = record_.lineage};
+  Report own{.node = settings_.name,
+             .peer_address = peer_address(),
+             .lineage = record_.lineage,
+             .last_index = view.last_index,
+             .stored_cluster = view.cluster,
+             .last_term = view.last_term,
+             .abandoned = settings_.abandoned};
   if (!view.is_running) {
     own.is_starting = view.has_data && !is_restored();
     own.list_id = listed_member_id("");
@@ -239,6 +282,8 @@ Report Formation::report(const View& view) const {
     own.can_create = can_create() && !own.is_starting && !view.etcd;
     own.candidate = candidate_;
     own.etcd = view.etcd;
+    own.matching = matching_;
+    own.differing = differing_;
     return own;
   }
   own.cluster = view.cluster;
@@ -250,7 +295,6 @@ Report Formation::report(const View& view) const {
   own.is_leader = view.is_leader;
   own.is_established = !is_forming(view);
   own.has_just_forced = has_just_forced_;
-  own.last_index = view.last_index;
   return own;
 }
 

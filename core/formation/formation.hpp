@@ -30,9 +30,16 @@
 // is preferred as the candidate. The others give up their copies and receive the candidate's.
 //
 // The directories of stopped etcd members are no copies: only the most advanced log has every
-// acknowledged write. Its node converts it once all voters have named that node and have *fenced*
-// their directories, so that etcd cannot go on beside the new cluster. Until a replica runs, each
-// start begins again from etcd's files.
+// acknowledged write. Its node converts it once the voters have compared their data, have named
+// that node and have *fenced* their directories, so that etcd cannot go on beside the new cluster.
+// As in an election, a majority of the voters is enough for safety. A node relies on etcd's files
+// until its store has data, so the others can convert again exactly as long as no majority has the
+// converted store.
+//
+// A copy of a directory has all that the original has, except its place in the network. A member of
+// a cluster of several therefore takes part only once it has been *reached* at the peer address
+// that the cluster has registered, by itself or by a peer, or once the operator says that it has
+// moved.
 //
 // The class performs no I/O and reads no clock. Not thread-safe.
 
@@ -73,6 +80,13 @@ struct Settings {
   Duration join_timeout{};  // How long a node that can create no cluster looks for one.
   bool force = false;       // Force a new cluster, unless that was done since this was last false.
   ClusterId confirmed_cluster{};  // Force a new cluster in any case if the store is of this one.
+  // The members whose data a conversion or a force may leave behind, by name.
+  std::vector<std::string> abandoned{};
+  std::set<std::string> listen_addresses{};  // The "host:port" that the peer port is bound to.
+  std::string moved_from{};  // If the member is registered here, it has moved to `peer_address`.
+  // If true, `peer_address` replaces the registered address where no copy can gain by that: if the
+  // member is alone, or if it is a name for the registered IP address.
+  bool follows_address = false;
 };
 
 // The questions of one round.
@@ -87,7 +101,9 @@ struct Decision {
   Report evidence{};  // The report that the rule rests on, if there is one.
   // With Rule::join, the reserved place to claim. With Rule::lost_data, the member that has it.
   std::uint64_t member_id = 0;
-  std::vector<std::string> missing{};  // With Rule::await_etcd_members, the voters to wait for.
+  // The members that the rule is about: the missing, odd or differing ones, those with a better log
+  // or, with Rule::convert, those whose data could not be compared.
+  std::vector<std::string> members{};
 
   Action action() const { return info_of(rule).action; }
 };
@@ -112,13 +128,22 @@ class Formation {
   // Reports a change of the configuration. A node can be added and removed between two surveys.
   void on_configuration(const View& view);
 
-  // Reports that an unknown node has dialed this node by name, from the peer address
-  // `address`. The handshake may be forged.
-  void on_dialed(const std::string& address);
+  // Reports that a node of `cluster` at the peer address `address` has dialed this node by name,
+  // and is unknown to the replica, if one runs. The handshake may be forged. The caller must listen
+  // on the peer port during every survey.
+  void on_dialed(const View& view, const std::string& address, const ClusterId& cluster);
+  // Reports a query that has arrived while no replica runs.
+  void on_query(const Query& query);
 
-  // Returns true if the caller must listen on the peer port, for queries and on_dialed(), although
-  // no replica runs. Otherwise it must not, because it would reject the handshakes of members.
-  bool must_listen(const View& view) const;
+  // Returns the peer address that the cluster should have for this node.
+  const std::string& peer_address() const;
+
+  // Returns true if the node should replace the address in `self`, its entry in a configuration.
+  bool is_moving(const Member& self) const { return self.raft_address == old_address_; }
+
+  // Returns `members` with the addresses to dial. A move reaches the log only through a leader, so
+  // until then the members find each other through their reports.
+  Configuration locate(Configuration members) const;
 
   // Reports that a member has rejected this node's handshake.
   void on_link_rejected() { surveys_due_ = surveys_after_rejection; }
@@ -140,6 +165,28 @@ class Formation {
   // A rejected handshake is reported only once, and a single survey may time out.
   static constexpr int surveys_after_rejection = 3;
 
+  // What the newest known configuration says about this node.
+  struct Registration {
+    Index index{};
+    std::vector<std::string> addresses{};  // Empty if none lists it.
+    bool is_alone = true;
+  };
+
+  struct Move {
+    std::string from;
+    std::string to;
+  };
+
+  // address.cpp
+  void update_registration(const View& view, const Configuration& configuration, Index index);
+  void register_etcd_member(const EtcdLog& own,
+                            const std::map<std::uint64_t, UnstartedMember>& members);
+  void learn_addresses(const View& view, const Reports& reports);
+  std::vector<Endpoint> own_endpoints();
+  std::optional<Decision> check_address(const View& view, const Reports& reports);
+  bool is_registered(const std::string& address) const;
+  bool prefers_name() const;
+
   // member_list.cpp
   void adopt_backup_members();
   const UnstartedMember* own_entry() const;
@@ -159,13 +206,19 @@ class Formation {
 
   // etcd_member.cpp
   Decision decide_as_etcd_member(Instant now, const View& view, const Reports& reports);
+  Decision force_conversion(const View& view, const Reports& reports) const;
   Decision enter_converted(const View& view, const Report& cluster) const;
-  Decision compare_logs(Instant now, const View& view, Reports reports);
+  void compare_data(const EtcdLog& own, const Reports& reports);
+  Decision compare_logs(Instant now,
+                        const View& view,
+                        Reports reports,
+                        const std::set<std::string>& abandoned);
   Record make_conversion_record(const EtcdLog& own) const;
   bool is_fenced(const View& view) const;
   std::vector<Endpoint> update_etcd_peers(const EtcdLog& own);
 
   // member.cpp
+  std::optional<Decision> check_force(const std::vector<const Report*>& better) const;
   Decision decide_as_member(const View& view, const Reports& reports) const;
   std::optional<Decision> check_replaced(const View& view, const Reports& reports) const;
   std::optional<Decision> check_membership(const View& view, const Reports& reports) const;
@@ -173,8 +226,10 @@ class Formation {
   Decision find_warning(const View& view, const Reports& reports) const;
 
   // formation.cpp
+  Decision select_rule(Instant now, const View& view, const Reports& reports);
   Decision confirm(Instant now, Decision decision);
   void apply(Instant now, const View& view, const Decision& decision);
+  void forget_store(const Report& evidence);
 
   void finish_force(const View& view);
 
@@ -190,6 +245,12 @@ class Formation {
   bool defers_to_backup_members_ = false;  // They can create the cluster without this node.
   Configuration known_members_;            // The latest nonempty configuration of its cluster.
   bool was_listed_ = false;                // Its own log has listed this store.
+  Registration registration_;
+  std::vector<std::string> surveyed_addresses_;  // The registered ones at the latest survey.
+  std::set<std::string> reached_at_ = settings_.listen_addresses;
+  bool is_in_place_ = false;                // This process is known to be the member, and no copy.
+  std::optional<std::string> old_address_;  // The registered address that it gives up.
+  std::map<NodeId, Move> moves_;            // Those of other members that the log may lack.
   std::deque<Endpoint> dialers_;
   // The endpoints whose latest report forbids creating a cluster. A node does not respond while it
   // creates one, so its silence changes nothing.
@@ -199,6 +260,8 @@ class Formation {
   std::map<std::uint64_t, UnstartedMember> etcd_members_;  // Those of the most advanced log.
   std::set<Endpoint> etcd_peers_;       // Those of each log that was the most advanced for a while.
   std::optional<Report> mixed_source_;  // Kept, because that member exits too.
+  std::vector<std::string> matching_;   // See Report.
+  std::vector<std::string> differing_;
   std::optional<Instant> searching_since_;
   Instant surveyed_at_;
   Instant hopeful_at_;  // When waiting last had a prospect of success.

@@ -2,6 +2,8 @@
 #include "core/formation/formation.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <tuple>
 
 namespace graftd::formation {
 
@@ -12,10 +14,51 @@ bool lacks_entry(const Report& leader, const Position& entry) {
                                      : leader.last_index < entry.index;
 }
 
+bool has_any_leader(const View& view, const std::vector<Report>& reports) {
+  return view.has_leader || std::ranges::any_of(reports, [&](const Report& other) {
+           return other.cluster == view.cluster && other.is_current;
+         });
+}
+
+// Returns the reports with a more advanced log of the same cluster, the best first (thesis §3.6.1).
+std::vector<const Report*> find_better_logs(const View& view, const std::vector<Report>& reports) {
+  // An earlier version reports no term.
+  const auto rank = [&](const Report* other) {
+    return std::tuple(other->last_term != Term{} ? other->last_term : view.last_term,
+                      other->last_index);
+  };
+  std::vector<const Report*> better;
+  for (const Report& other : reports) {
+    if (other.stored_cluster == view.cluster &&
+        rank(&other) > std::tie(view.last_term, view.last_index)) {
+      better.push_back(&other);
+    }
+  }
+  std::ranges::stable_sort(better, std::greater(), rank);
+  return better;
+}
+
 }  // namespace
 
+std::optional<Decision> Formation::check_force(const std::vector<const Report*>& better) const {
+  const auto kept = std::ranges::find_if(better, [&](const Report* other) {
+    return std::ranges::count(settings_.abandoned, other->node.text) == 0;
+  });
+  if (kept == better.end()) {
+    return std::nullopt;
+  }
+  std::set<std::string> names;
+  for (const Report* other : better) {
+    names.insert(other->node.text);
+  }
+  return Decision{Rule::better_log, **kept, 0, {names.begin(), names.end()}};
+}
+
 Decision Formation::decide_as_member(const View& view, const Reports& reports) const {
-  if (must_listen(view) && surveyed_at_ - *searching_since_ < listen_period) {
+  // A member that is alone serves clients at once, and has nobody to ask whether its store is
+  // current.
+  const bool is_alone = view.configuration.members.size() == 1 && last_rule_ == Rule::listen;
+  if (!view.is_running && is_alone && surveyed_at_ - *searching_since_ < listen_period) {
     return {Rule::listen};
   }
   if (const std::optional<Decision> replaced = check_replaced(view, reports)) {
@@ -23,7 +66,7 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   }
   const bool is_confirmed = settings_.confirmed_cluster == view.cluster;
   if (!view.is_running && (is_confirmed || (settings_.force && !record_.has_forced))) {
-    return {Rule::force};
+    return check_force(find_better_logs(view, reports)).value_or(Decision{Rule::force});
   }
   if (const std::optional<Decision> conflict = check_membership(view, reports)) {
     return *conflict;
@@ -31,6 +74,9 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   if (const std::optional<Decision> conflict = check_other_clusters(view, reports)) {
     const bool must_stop = view.is_running && conflict->action() == Action::discard;
     return must_stop ? Decision{Rule::stop_to_leave, conflict->evidence} : *conflict;
+  }
+  if (record_.relies_on_etcd() && !view.has_data && !has_any_leader(view, reports)) {
+    return {Rule::converter_lost};
   }
   if (view.is_running) {
     return find_warning(view, reports);
@@ -42,9 +88,7 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
 // forced store that is started again later may be an old copy, from a force that the operator has
 // taken back. It must not stop a cluster that works, not even when that cluster later restarts.
 std::optional<Decision> Formation::check_replaced(const View& view, const Reports& reports) const {
-  const bool has_leader = view.has_leader || std::ranges::any_of(reports, [&](const Report& other) {
-                            return other.cluster == view.cluster && other.is_current;
-                          });
+  const bool has_leader = has_any_leader(view, reports);
   for (const Report& other : reports) {
     if (std::ranges::count(other.lineage.forced_from, view.cluster) == 0) {
       continue;
@@ -81,9 +125,6 @@ std::optional<Decision> Formation::check_membership(const View& view,
   for (const Report& other : reports) {
     if (other.cluster != view.cluster) {
       continue;
-    }
-    if (!view.is_running && other.storage_id == view.storage_id) {
-      return Decision{Rule::clone, other};
     }
     // This node may have sent one promotion that it did not store before a crash.
     const bool has_moved_on = other.configuration_index > view.last_index &&

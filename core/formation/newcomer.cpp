@@ -53,7 +53,8 @@ Decision Formation::decide_as_newcomer(Instant now, const View& view, const Repo
       cluster != nullptr &&
       (settings_.may_create || lists_store(cluster->configuration, view) ||
        cluster->configuration.unstarted.contains(find_place(cluster->configuration)));
-  const bool awaits_restore = record_.lineage.backup_id != 0 && own_entry() != nullptr;
+  const bool awaits_restore =
+      record_.lineage.backup_id != 0 && own_entry() != nullptr && !record_.has_seen_cluster;
   if (is_expected || awaits_restore || can_create() || !candidate_.empty()) {
     hopeful_at_ = now;
   }

@@ -39,11 +39,13 @@ struct Record {
     discarding,  // The store is being deleted. Finish that instead of opening it.
     diverged,    // The store has committed entries that its cluster has lost.
     converting,  // etcd's files still have the data. A store is incomplete, and must be deleted.
+    converted,   // The store's cluster is forming. While the store is empty, etcd's files count.
   };
 
   Stage stage = Stage::ordinary;
   bool created_here = false;  // This node created its cluster without data, possibly in error.
-  // The node belongs to an established cluster, whatever its store contains.
+  // The node belongs to an established cluster, whatever its store contains, and even if it
+  // has lost that. It never starts over without data.
   bool has_seen_cluster = false;
   bool has_forced = false;  // Settings::force was applied, and has been set at every start since.
   // A force may have been interrupted. The store's cluster ID shows whether it took effect.
@@ -55,6 +57,9 @@ struct Record {
   bool has_chosen_members = false;   // The operator has given them, so they replace any other list.
   std::uint64_t etcd_member_id = 0;  // The ID that this node had in etcd, or 0.
   bool operator==(const Record&) const = default;
+
+  // Returns true if a node without data in its store must read etcd's files.
+  bool relies_on_etcd() const { return stage == Stage::converting || stage == Stage::converted; }
 
   // Returns true if a start must delete the store instead of opening it.
   bool has_obsolete_store() const {

@@ -50,7 +50,48 @@ EtcdLog read_etcd_log(ByteReader& in) {
   return log;
 }
 
+void write_later_fields(ByteWriter& out, const Report& report) {
+  out.text(report.stored_cluster.text);
+  out.varint(report.last_term.value);
+  write_urls(out, report.abandoned);
+  write_urls(out, report.matching);
+  write_urls(out, report.differing);
+  if (report.etcd) {
+    out.varint(report.etcd->checkpoint.index.value);
+    out.varint(report.etcd->checkpoint.revision.value);
+    out.fixed64(report.etcd->checkpoint.digest.value);
+    out.fixed64(report.etcd->leases_and_users.value);
+  }
+}
+
+void read_later_fields(ByteReader& in, Report& report) {
+  report.stored_cluster.text = in.text();
+  report.last_term = {in.varint()};
+  report.abandoned = read_urls(in);
+  report.matching = read_urls(in);
+  report.differing = read_urls(in);
+  if (report.etcd) {
+    report.etcd->checkpoint = {{in.varint()}, {in.varint()}, {in.fixed64()}};
+    report.etcd->leases_and_users = {in.fixed64()};
+  }
+}
+
 }  // namespace
+
+std::optional<bool> EtcdHistory::matches(const EtcdCheckpoint& other) const {
+  if (other.index == Index{} || other.index > last_index) {
+    return std::nullopt;
+  }
+  const auto next = revisions.upper_bound(other.index);
+  if (next == revisions.begin() ? other.revision > next->second
+                                : other.revision != std::prev(next)->second) {
+    return false;
+  }
+  if (other.revision < first_revision) {
+    return std::nullopt;
+  }
+  return digests[other.revision.value - first_revision.value] == other.digest;
+}
 
 View view_of(const raft::Identity& identity, const replica::RecoveredState& stored) {
   const kv::SnapshotMetadata& snapshot = stored.snapshot.metadata;
@@ -59,10 +100,13 @@ View view_of(const raft::Identity& identity, const replica::RecoveredState& stor
             .configuration = snapshot.configuration,
             .has_data = !stored.entries.empty() || snapshot.position.index != Index{},
             .may_have_writes = stored.base.index != Index{},
-            .last_index = stored.entries.empty() ? stored.base.index : stored.entries.back().index};
+            .last_index = stored.entries.empty() ? stored.base.index : stored.entries.back().index,
+            .last_term = stored.entries.empty() ? stored.base.term : stored.entries.back().term,
+            .configuration_index = snapshot.configuration_index};
   for (const Entry& entry : stored.entries) {
     if (std::optional<Configuration> configuration = decode_configuration_entry(entry.payload)) {
       view.configuration = *std::move(configuration);
+      view.configuration_index = entry.index;
     } else if (!view.may_have_writes) {
       view.may_have_writes = kv::decode_command(entry.payload) != kv::Command(kv::Noop{});
     }
@@ -80,8 +124,9 @@ View view_of(const raft::Identity& identity, const replica::Replica& replica, In
       .configuration = replica.configuration(),
       .has_data = status.last_index != Index{},
       .last_index = status.last_index,
-      .is_running = true,
+      .last_term = status.last_term,
       .configuration_index = replica.configuration_index(),
+      .is_running = true,
       .is_committed = replica.configuration_is_committed(),
       .has_leader = has_leader,
       .is_current = has_leader && status.caught_up,
@@ -99,6 +144,7 @@ std::string encode_query(const Query& query) {
   if (query.join) {
     kv::write_request(out, *query.join);
   }
+  out.text(query.address);
   return body;
 }
 
@@ -114,6 +160,7 @@ std::optional<Query> decode_query(std::string_view body) {
     }
     query.join = *join;
   }
+  query.address = in.finished() ? "" : in.text();
   return in.ok() ? std::optional(std::move(query)) : std::nullopt;
 }
 
@@ -147,6 +194,7 @@ std::string encode_report(Report report) {
   out.boolean(report.has_joined);
   out.text(report.join_rejection);
   out.boolean(report.is_starting);
+  write_later_fields(out, report);
   return body;
 }
 
@@ -175,6 +223,10 @@ std::optional<Report> decode_report(std::string_view body) {
                 .has_joined = in.boolean(),
                 .join_rejection = std::string(in.text()),
                 .is_starting = in.boolean()};
+  report.stored_cluster = report.cluster;
+  if (!in.finished()) {
+    read_later_fields(in, report);
+  }
   return in.ok() ? std::optional(std::move(report)) : std::nullopt;
 }
 

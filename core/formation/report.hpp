@@ -8,6 +8,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,27 @@
 // The inputs of Formation: what a node knows about itself, and what it asks and tells others.
 
 namespace graftd::formation {
+
+// The keys in the database of an etcd member.
+struct EtcdCheckpoint {
+  Index index{};  // The last applied entry, or 0 if nothing is known.
+  Revision revision{};
+  Digest digest{};
+};
+
+// The committed states that one etcd member can reconstruct: earlier ones than its database from
+// the history of its keys, and later ones from its log.
+struct EtcdHistory {
+  // The revision from each index on, beginning with the member's own checkpoint.
+  std::map<Index, Revision> revisions{};
+  Index last_index{};  // The last entry that `revisions` covers.
+  Revision first_revision{};
+  std::vector<Digest> digests{};  // Of the keys at each revision from `first_revision` on.
+
+  // Returns whether the checkpoint of another member fits this history, or nullopt if it is too far
+  // ahead or behind to tell.
+  std::optional<bool> matches(const EtcdCheckpoint& other) const;
+};
 
 // The Raft log of the stopped etcd member whose directory a node has.
 struct EtcdLog {
@@ -31,6 +53,9 @@ struct EtcdLog {
   bool is_restored = false;     // `etcdutl snapshot restore` wrote it, and etcd has not run since.
   bool is_convertible = false;  // The node could replay the log exactly.
   bool is_fenced = false;       // etcd can no longer start on the directory.
+  EtcdCheckpoint checkpoint{};
+  Digest leases_and_users{};                     // After the last entry; 0 if that is unknown.
+  std::shared_ptr<const EtcdHistory> history{};  // Null without a checkpoint. Not encoded.
 };
 
 // A node's own store or, while it runs, its replica. Without a store, it has the default value.
@@ -41,11 +66,12 @@ struct View {
   bool has_data = false;          // There is a log entry or a snapshot.
   bool may_have_writes = true;    // False only if no client can have written to this log.
   Index last_index{};
+  Term last_term{};
+  Index configuration_index{};
   std::optional<EtcdLog> etcd{};  // Set while etcd's files have the node's data.
 
   // The other fields are set only while the replica runs.
   bool is_running = false;
-  Index configuration_index{};
   bool is_committed = false;  // The configuration is known to be committed.
   bool has_leader = false;    // The node leads, or has heard from a leader within a second.
   bool is_current = false;    // It has also caught up.
@@ -74,6 +100,7 @@ struct Query {
   std::optional<kv::JoinRequest> join{};
   ClusterId cluster{};
   std::uint64_t backup_id = 0;  // The backup that the sender of `join` was restored from, or 0.
+  std::string address{};        // The peer address that the sender has dialed.
 };
 
 // What a node tells others. A node either runs in a cluster or waits for one.
@@ -100,13 +127,22 @@ struct Report {
   bool is_leader = false;
   bool is_established = false;
   bool has_just_forced = false;  // The running process has forced the cluster.
-  Index last_index{};
+  Index last_index{};            // Also set while the node waits with a store.
   Term entry_term{};             // The term at Query::entry_index; 0 if there is no entry.
   bool has_joined = false;       // Query::join is committed.
   std::string join_rejection{};  // Why the cluster rejected it; empty if a retry may help.
 
   // The node has a store on which it is about to run, or only its client port has responded.
   bool is_starting = false;
+
+  // Earlier versions do not send these.
+  ClusterId stored_cluster{};  // That of the store, also while the node waits.
+  Term last_term{};
+  std::vector<std::string> abandoned{};  // See Settings.
+  // The nodes whose etcd data this node has found to be like its own, and unlike it.
+  std::vector<std::string> matching{};
+  std::vector<std::string> differing{};
+
   Endpoint endpoint{};  // Where the report came from. Not encoded.
 };
 

@@ -9,6 +9,9 @@ RuleInfo info_of(Rule rule) {
   // clang-format off
   switch (rule) {
     case Rule::listen: return {"listen", Action::wait};
+    case Rule::clone: return {"clone", Action::exit};
+    case Rule::unreached: return {"unreached", Action::wait};
+    case Rule::move: return {"move", Action::wait, confirmed};
     case Rule::await_majority: return {"await_majority", Action::wait};
     case Rule::await_rival: return {"await_rival", Action::wait};
     case Rule::create: return {"create", Action::create};
@@ -25,12 +28,18 @@ RuleInfo info_of(Rule rule) {
     case Rule::no_place: return {"no_place", Action::exit, confirmed};
     case Rule::not_found: return {"not_found", Action::exit};
     case Rule::await_etcd_members: return {"await_etcd_members", Action::wait};
+    case Rule::await_conversion: return {"await_conversion", Action::wait};
     case Rule::mixed_sources: return {"mixed_sources", Action::exit, confirmed};
+    case Rule::odd_members: return {"odd_members", Action::wait, confirmed};
+    case Rule::differing_members: return {"differing_members", Action::wait, confirmed};
+    case Rule::abandoned: return {"abandoned", Action::wait};
     case Rule::inconvertible: return {"inconvertible", Action::exit};
     case Rule::fence: return {"fence", Action::fence};
     case Rule::convert: return {"convert", Action::convert};
     case Rule::other_source: return {"other_source", Action::exit, confirmed};
+    case Rule::converter_lost: return {"converter_lost", Action::restart, confirmed};
     case Rule::nothing_to_force: return {"nothing_to_force", Action::exit};
+    case Rule::better_log: return {"better_log", Action::exit};
     case Rule::force: return {"force", Action::force};
     case Rule::ignore_force: return {"ignore_force", Action::run};
     case Rule::force_needs_confirmation:
@@ -38,7 +47,6 @@ RuleInfo info_of(Rule rule) {
     case Rule::run: return {"run", Action::run};
     case Rule::stay: return {"stay", Action::wait};
     case Rule::suspect: return {"suspect", Action::wait};
-    case Rule::clone: return {"clone", Action::exit};
     case Rule::outdated: return {"outdated", Action::exit};
     case Rule::evicted: return {"evicted", Action::exit};
     case Rule::replaced: return {"replaced", Action::exit, confirmed};

@@ -25,6 +25,11 @@ enum class Action : std::uint8_t {
 enum class Rule : std::uint8_t {
   listen,  // The members of an existing cluster may not have dialed this node yet.
 
+  // A node that has the directory of a member, and is about to take part.
+  clone,      // Another process runs on a copy of this store.
+  unreached,  // This process has not been reached at the member's registered address.
+  move,       // The operator says that the member has left that address.
+
   // A node that is not a member.
   await_majority,  // No majority of the listed voters names this node as its candidate.
   await_rival,     // A peer has a cluster, or may create one from another member list.
@@ -43,16 +48,22 @@ enum class Rule : std::uint8_t {
   not_found,       // This node may not create a cluster, and could join none in time.
 
   // A node with etcd's data.
-  await_etcd_members,  // A voter has not answered, names another candidate, or is not fenced.
+  await_etcd_members,  // A voter that is needed has not answered.
+  await_conversion,    // Another node is the candidate, or a voter has not agreed and fenced yet.
   mixed_sources,       // A member has data from another source, or has the same name as another.
-  inconvertible,       // This node has the most advanced log, but cannot replay it exactly.
-  fence,               // All voters name one candidate, or its cluster exists.
-  convert,             // They name this node, and are fenced.
-  other_source,        // A cluster exists, but was not converted from this log or a later one.
+  odd_members,  // The committed data of a minority of the voters differs from that of the others.
+  differing_members,  // The data differs, and no majority agrees.
+  abandoned,          // The operator has excluded this node from the conversion.
+  inconvertible,      // This node has the most advanced log, but cannot replay it exactly.
+  fence,              // All voters name one candidate, or its cluster exists.
+  convert,            // They name this node, and are fenced.
+  other_source,       // A cluster exists, but was not converted from this log or a later one.
+  converter_lost,     // The replica runs without data, and no leader is there to send it.
 
   // A force.
-  nothing_to_force,          // There is no data.
-  force,                     // The operator has asked for it, and has not had it yet.
+  nothing_to_force,  // There is no data.
+  better_log,  // A reachable member that the operator has not abandoned has writes that this lacks.
+  force,       // The operator has asked for it, and has not had it yet.
   ignore_force,              // The operator has already had it. The node runs.
   force_needs_confirmation,  // It was ignored, and the cluster has no leader.
 
@@ -60,7 +71,6 @@ enum class Rule : std::uint8_t {
   run,               // Nothing speaks against running the replica.
   stay,              // Nothing speaks against the running replica.
   suspect,           // A rule applies, but has not applied for long enough.
-  clone,             // Another process runs on a copy of this store.
   outdated,          // The store is a copy from when this node was the only voter.
   evicted,           // A member has just replaced this cluster by force.
   replaced,          // This cluster was replaced by force earlier, and has no leader.

@@ -36,7 +36,8 @@ Member make_joined_member(const kv::JoinRequest& join,
   if (existing == nullptr || is_other_storage) {
     desired.min_incarnation = min_incarnation;
   }
-  if (join.member_id != 0 ? desired.peer_urls.empty() : desired.raft_address != join.raft_address) {
+  // A request with a member ID never moves the member.
+  if (existing == nullptr || (join.member_id == 0 && desired.raft_address != join.raft_address)) {
     desired.raft_address = join.raft_address;
     desired.peer_urls = join.peer_urls;
   }

@@ -1,6 +1,7 @@
 #include "net/backup/snapshot_file.hpp"
 
 #include "core/ensure.hpp"
+#include "core/etcd_fence.hpp"
 #include "core/kv/freed_value.hpp"
 #include "core/replica/options.hpp"
 #include "net/backup/row_name.hpp"
@@ -124,7 +125,9 @@ class StampReader {
 std::string_view verify(std::string_view file, SnapshotFile::Checksum checksum) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
   if (!BoltFile::has_magic(file)) {
-    throw CorruptFileError("it is not a snapshot of graftd or etcd");
+    throw CorruptFileError(file.starts_with(fence_header)
+                               ? fence_explanation
+                               : "it is not a snapshot of graftd or etcd");
   }
   if (file.size() % 512 != digest.size()) {
     if (checksum != SnapshotFile::Checksum::ignore && file.size() % 512 != 0) {

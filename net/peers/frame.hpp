@@ -106,7 +106,10 @@ struct Limits {
   Duration redial_max = std::chrono::milliseconds(400);
   // A link that has been up for this long is redialed without delay when it breaks.
   Duration stable_after = std::chrono::seconds(1);
-  // How long one peer must keep reporting that a newer process has taken this server's place before
+  // A process that has sent nothing for this long loses its link to another process of the same
+  // member. A running one sends a probe every second.
+  Duration silent_after = std::chrono::seconds(3);
+  // How long one peer must keep reporting that another process has this server's place before
   // Callbacks::on_superseded is called.
   Duration superseded_after = std::chrono::seconds(3);
   // The time allowed for sending the queued messages to a peer that has left the configuration.

@@ -2,7 +2,6 @@
 
 #include "core/bytes.hpp"
 #include "core/raft/message.hpp"
-#include "net/discovery/address_selection.hpp"
 
 #include <fmt/core.h>
 
@@ -37,6 +36,29 @@ void read_incarnations(ByteReader& in,
   }
 }
 
+// Earlier versions send a list with the addresses of all members. Only the sender's own counts.
+void write_address(ByteWriter& out, const Hello& hello) {
+  out.varint(1);
+  out.text(hello.node.text);
+  out.varint(hello.storage_id.value);
+  out.varint(hello.incarnation.value);
+  out.text(hello.address);
+  out.text("");  // The client address.
+}
+
+std::string read_address(ByteReader& in, const NodeId& sender) {
+  std::string own;
+  for (std::uint64_t remaining = in.list_size(5); remaining > 0 && in.ok(); --remaining) {
+    const bool is_sender = in.text() == sender.text;
+    in.varint();
+    in.varint();
+    const std::string_view address = in.text();
+    in.text();
+    own = is_sender ? std::string(address) : own;
+  }
+  return own;
+}
+
 // Returns true if parsing succeeded. Trailing bytes are allowed only from a newer version, which
 // may append fields.
 bool is_fully_parsed(const ByteReader& reader, std::uint8_t max_version) {
@@ -61,7 +83,7 @@ std::optional<HelloResponse> parse_hello_response(std::string_view bytes) {
   response.node.text = reader.text();
   response.storage_id = {reader.fixed64()};
   read_incarnations(reader, response.incarnations, response.your_last_incarnation);
-  response.addresses = discovery::read_address_book(reader);
+  read_address(reader, response.node);
   const bool is_valid = response.max_version >= raft::wire_version_min &&
                         is_fully_parsed(reader, response.max_version) &&
                         status <= static_cast<std::uint8_t>(HelloStatus::superseded) &&
@@ -93,7 +115,8 @@ Hello make_hello(const raft::Identity& self_identity, const NodeId& to) {
           .storage_id = self_identity.storage_id,
           .incarnation = self_identity.incarnation,
           .to = to,
-          .incarnations = self_identity.incarnations};
+          .incarnations = self_identity.incarnations,
+          .address = self_identity.raft_address};
 }
 
 raft::PeerHandshake to_peer_handshake(const Hello& hello, StorageId receiver) {
@@ -112,16 +135,6 @@ raft::PeerHandshake to_peer_handshake(const HelloResponse& response) {
           response.max_version};
 }
 
-discovery::AddressBook self_addresses(const raft::Identity& self_identity) {
-  discovery::AddressBook book;
-  book.update(self_identity.node,
-              {self_identity.storage_id,
-               self_identity.incarnation,
-               self_identity.raft_address,
-               self_identity.http_address});
-  return book;
-}
-
 bool is_hello_response(std::string_view payload) { return payload.starts_with(magic); }
 
 void encode_hello(const Hello& hello, std::string& out) {
@@ -137,7 +150,7 @@ void encode_hello(const Hello& hello, std::string& out) {
   if (hello.your_last_incarnation) {
     writer.fixed64(hello.your_storage_id.value);
   }
-  discovery::write_address_book(writer, hello.addresses);
+  write_address(writer, hello);
 }
 
 std::variant<Hello, HandshakeError> decode_hello(std::string_view bytes) {
@@ -165,7 +178,7 @@ std::variant<Hello, HandshakeError> decode_hello(std::string_view bytes) {
   if (hello.your_last_incarnation) {
     hello.your_storage_id = {reader.fixed64()};
   }
-  hello.addresses = discovery::read_address_book(reader);
+  hello.address = read_address(reader, hello.node);
   if (!is_fully_parsed(reader, hello.max_version) || hello.incarnation > incarnation_max ||
       !is_valid_id(hello.cluster.text) || !is_valid_id(hello.node.text) ||
       !is_valid_id(hello.to.text)) {
@@ -184,7 +197,7 @@ void encode_hello_response(const HelloResponse& response, std::string& out) {
   writer.text(response.node.text);
   writer.fixed64(response.storage_id.value);
   write_incarnations(writer, response.incarnations, response.your_last_incarnation);
-  discovery::write_address_book(writer, response.addresses);
+  writer.varint(0);  // No addresses; see write_address().
 }
 
 std::optional<HelloResponse> decode_hello_response(std::string_view bytes) {
@@ -192,6 +205,10 @@ std::optional<HelloResponse> decode_hello_response(std::string_view bytes) {
     return std::nullopt;
   }
   return parse_hello_response(bytes.substr(magic.size()));
+}
+
+bool is_replaced(StorageId storage_id, const Member& member) {
+  return storage_id.value != 0 && member.storage_id.value != 0 && storage_id != member.storage_id;
 }
 
 bool is_ack_from_replaced_member(const raft::MessageBody& body,
@@ -203,13 +220,15 @@ bool is_ack_from_replaced_member(const raft::MessageBody& body,
                        std::holds_alternative<raft::InstallSnapshotReply>(body) ||
                        std::holds_alternative<raft::WriteInProgress>(body);
   const Member* member = configuration.find(from);
-  return counted && member != nullptr && discovery::is_replaced(storage_id, *member);
+  return counted && member != nullptr && is_replaced(storage_id, *member);
 }
 
 std::optional<HandshakeError> validate_hello(const Hello& hello,
                                              const raft::Identity& self_identity) {
-  if (hello.cluster != self_identity.cluster && hello.to == self_identity.node &&
-      !self_identity.cluster.text.empty()) {
+  if (self_identity.cluster.text.empty()) {
+    return HandshakeError{self_identity.node.text + " is starting", HelloStatus::unavailable};
+  }
+  if (hello.cluster != self_identity.cluster && hello.to == self_identity.node) {
     return HandshakeError{fmt::format(
         "{} belongs to cluster {}, but {} to cluster {}; these are separate clusters: if one was "
         "restored or forced, stop the members of the other; if {} only reuses a member's address, "
@@ -221,52 +240,23 @@ std::optional<HandshakeError> validate_hello(const Hello& hello,
         self_identity.node.text)};
   }
   if (hello.cluster != self_identity.cluster) {
-    return HandshakeError{fmt::format("{} belongs to cluster {}, but {} to {}; check the addresses",
-                                      hello.node.text,
-                                      hello.cluster.text,
-                                      self_identity.node.text,
-                                      self_identity.cluster.text.empty()
-                                          ? "no cluster yet"
-                                          : "cluster " + self_identity.cluster.text)};
+    return HandshakeError{
+        fmt::format("{} belongs to cluster {}, but {} to cluster {}; check the addresses",
+                    hello.node.text,
+                    hello.cluster.text,
+                    self_identity.node.text,
+                    self_identity.cluster.text)};
   }
   if (hello.to != self_identity.node) {
     return HandshakeError{fmt::format("{} expected {}, but found {} at its address",
                                       hello.node.text,
                                       hello.to.text,
                                       self_identity.node.text),
-                          HelloStatus::wrong_node};
+                          HelloStatus::unavailable};
   }
   if (hello.node == self_identity.node) {
     return HandshakeError{
         fmt::format("two servers have the ID {}; give each its own -id", self_identity.node.text)};
-  }
-  return std::nullopt;
-}
-
-std::optional<HandshakeError> check_duplicate_process(const Hello& connected,
-                                                      const Hello& newcomer,
-                                                      std::optional<Incarnation> last_known) {
-  const bool is_earlier = newcomer.incarnation < connected.incarnation;
-  const Hello& earlier = is_earlier ? newcomer : connected;
-  const Hello& later = is_earlier ? connected : newcomer;
-  const bool have_diverged = !earlier.incarnations.empty() && !later.incarnations.empty() &&
-                             !raft::includes_incarnation(later.incarnations, earlier.incarnation);
-  if (have_diverged) {
-    if (last_known && raft::includes_incarnation(newcomer.incarnations, *last_known) &&
-        !raft::includes_incarnation(connected.incarnations, *last_known)) {
-      return std::nullopt;
-    }
-    return HandshakeError{
-        newcomer.node.text +
-        " is already running with another copy of this data directory and remains the "
-        "member; stop the process with the older copy"};
-  }
-  if (is_earlier) {
-    return HandshakeError{
-        newcomer.node.text +
-            " has since been restarted with this data directory or a copy of it; this "
-            "process is superseded",
-        HelloStatus::superseded};
   }
   return std::nullopt;
 }

@@ -4,7 +4,6 @@
 #include "core/raft/effects.hpp"
 #include "core/raft/message.hpp"
 #include "core/types.hpp"
-#include "net/discovery/address_book.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -33,7 +32,7 @@ struct Hello {
   // that its own disk was rolled back.
   std::optional<Incarnation> your_last_incarnation{};
   StorageId your_storage_id{};  // The data directory that had it, which may have been replaced.
-  discovery::AddressBook addresses{};             // The member addresses that the sender knows.
+  std::string address{};        // The sender's peer address; may be empty.
   std::uint8_t max_version = raft::wire_version;  // The sender's newest wire protocol version.
   bool operator==(const Hello&) const = default;
 };
@@ -41,14 +40,12 @@ struct Hello {
 // Whether the receiver of a Hello accepts the connection, and if not, why.
 enum class HelloStatus : std::uint8_t {
   accepted,
-  rejected,    // For a reason that needs an operator, such as a cluster ID mismatch.
-  wrong_node,  // Another member has this address; the expected one has moved.
-  superseded,  // A later incarnation of the dialer is connected, so the dialer should exit.
+  rejected,     // For a reason that needs an operator, such as a cluster ID mismatch.
+  unavailable,  // For a reason that may pass, such as a start or another member at the address.
+  superseded,   // Another process answers at the dialer's address, so the dialer should exit.
 };
 
-// The reply to a Hello, which accepts or rejects the connection and identifies the responder. After
-// the handshake, either side may send further HelloResponse frames as address updates; only their
-// `addresses` are used.
+// The reply to a Hello, which accepts or rejects the connection and identifies the responder.
 struct HelloResponse {
   HelloStatus status = HelloStatus::accepted;
   std::string reason;  // Why the Hello was rejected; empty if and only if it was accepted.
@@ -59,7 +56,6 @@ struct HelloResponse {
   std::vector<Incarnation> incarnations{};
   // The latest incarnation of the dialer that the responder knows of, if any.
   std::optional<Incarnation> your_last_incarnation{};
-  discovery::AddressBook addresses{};             // The member addresses that the responder knows.
   std::uint8_t max_version = raft::wire_version;  // The responder's newest wire protocol version.
 
   // Returns true if the responder accepted the handshake.
@@ -81,7 +77,7 @@ constexpr std::size_t hello_bytes_max = 16384;
 bool is_valid_id(std::string_view id);
 
 // Returns the first handshake frame that this server sends when it dials the member `to`. The
-// caller fills in Hello::your_last_incarnation and Hello::addresses.
+// caller fills in Hello::your_last_incarnation.
 Hello make_hello(const raft::Identity& self_identity, const NodeId& to);
 
 // Converts an accepted Hello to the input for the Raft state machine that describes the dialing
@@ -92,13 +88,9 @@ raft::PeerHandshake to_peer_handshake(const Hello& hello, StorageId receiver);
 // responding peer: its identity, its recent process starts (incarnations) and its protocol version.
 raft::PeerHandshake to_peer_handshake(const HelloResponse& response);
 
-// Returns an address book that contains only this server's own addresses, or an empty one if
-// `self_identity` has no valid Raft address.
-discovery::AddressBook self_addresses(const raft::Identity& self_identity);
-
 // Returns true if the frame `payload` starts with the handshake's magic prefix, which no Raft
-// message does. After the handshake, such a frame is a HelloResponse that announces member
-// addresses. Does not validate the rest of the payload.
+// message does. After the handshake, only earlier versions send such frames, to spread
+// addresses, and they are ignored.
 bool is_hello_response(std::string_view payload);
 
 // Appends the encoding of `hello` to `out`, without a frame header. It starts with a magic prefix
@@ -115,6 +107,11 @@ void encode_hello_response(const HelloResponse& response, std::string& out);
 // Decodes the frame payload `bytes` as a HelloResponse. Returns nullopt if it is malformed or comes
 // from a version that is too old. Ignores the extra fields of a newer version.
 std::optional<HelloResponse> decode_hello_response(std::string_view bytes);
+
+// Returns true if `storage_id`, the ID of a server's data directory, differs from the one with
+// which `member` joined, for example because its disk was wiped. Returns false if either ID is
+// unknown (0).
+bool is_replaced(StorageId storage_id, const Member& member);
 
 // Returns true if `body` is a vote or acknowledgment and its sender `from` has a different data
 // directory (`storage_id`) than `configuration` records for that member. The receiver must drop
@@ -140,20 +137,5 @@ std::string replaced_storage_message(const NodeId& node);
 // and one that lags has an old one.
 std::optional<HandshakeError> validate_hello(const Hello& hello,
                                              const raft::Identity& self_identity);
-
-// Chooses between two processes that present the same node ID and data directory ID. `connected`
-// already has a connection to this server, and `newcomer` requests one. Returns nullopt if the
-// newcomer replaces that connection, or else the error with which the newcomer is rejected.
-//
-// Each Hello lists the recent process starts (incarnations) on its data directory. If the newer
-// process lists the older one, the newer one wins, and an older newcomer gets `superseded`, which
-// makes it exit.
-//
-// Otherwise one process runs on an old copy of the directory. The newcomer then wins only if it
-// lists `last_known`, the latest start that this server has recorded, and `connected` does not. A
-// losing newcomer gets `rejected` and keeps running, because `connected` may be a dead machine.
-std::optional<HandshakeError> check_duplicate_process(const Hello& connected,
-                                                      const Hello& newcomer,
-                                                      std::optional<Incarnation> last_known);
 
 }  // namespace graftd::peers

@@ -1,7 +1,6 @@
 #include "net/peers/inbound.hpp"
 
 #include "core/raft/message.hpp"
-#include "net/discovery/address_selection.hpp"
 #include "net/tls/certificates.hpp"
 
 #include <fmt/core.h>
@@ -73,6 +72,7 @@ void InboundLink::start_reading() {
 
 void InboundLink::on_frame(std::string_view payload) {
   const auto self = shared_from_this();  // A handler may release this link.
+  heard_at_ = Clock::now();
   if (state_ == State::awaiting_hello) {
     const std::optional<Query> query = handlers_.on_query ? decode_query(payload) : std::nullopt;
     return query ? on_query(*query) : on_hello(payload);
@@ -84,9 +84,6 @@ void InboundLink::on_frame(std::string_view payload) {
     return handlers_.on_probe(hello_.node, *probe);
   }
   if (is_hello_response(payload)) {
-    if (const auto update = decode_hello_response(payload)) {
-      handlers_.on_address_update(update->addresses);
-    }
     return;
   }
   auto message = raft::decode_message(payload, hello_.node, identity_.node);
@@ -170,11 +167,13 @@ void InboundLink::send_probe(const Probe& probe) {
   }
 }
 
-void InboundLink::send_address_update(std::string update) {
-  if (state_ == State::accepted) {
-    queue_.set_address_update(std::move(update));
-    flush();
+// The last frames of a process that has just ended can arrive after its successor's Hello.
+bool InboundLink::contest() {
+  const Clock::time_point now = Clock::now();
+  if (now - std::exchange(contested_at_, now) > limits_.silent_after) {
+    contested_since_ = now;
   }
+  return heard_at_ - contested_since_ > limits_.silent_after / 3;
 }
 
 void InboundLink::flush() {
@@ -262,8 +261,6 @@ void Acceptor::on_accept(tcp::socket socket) {
           [this](InboundLink& from, raft::Message message) {
             handlers_.on_message(std::move(message), from.hello().storage_id);
           },
-      .on_address_update =
-          [this](const discovery::AddressBook& update) { handlers_.on_address_update(update); },
       .on_probe = handlers_.on_probe,
       .on_drop = [this](const raft::Message& message,
                         const std::string& reason) { handlers_.on_drop(message, reason); },
@@ -288,28 +285,27 @@ HelloResponse Acceptor::handle_hello(const Hello& hello) {
   if (hello.cluster != identity_.cluster && hello.to == identity_.node) {
     handlers_.on_cluster_mismatch(hello);
   }
-  if (rejection->status != HelloStatus::wrong_node) {
+  if (rejection->status != HelloStatus::unavailable) {
     handlers_.on_rejected(hello.node, rejection->reason);
   }
   return {.status = rejection->status,
           .reason = rejection->reason,
           .cluster = identity_.cluster,
           .node = identity_.node,
-          .storage_id = identity_.storage_id,
-          .addresses = self_addresses(identity_)};
+          .storage_id = identity_.storage_id};
 }
 
 std::optional<HandshakeError> Acceptor::validate(const Hello& hello) const {
   if (auto rejection = validate_hello(hello, identity_)) {
     return rejection;
   }
-  const InboundLink* old = find(hello.node);
+  InboundLink* old = find(hello.node);
   if (old != nullptr && hello.storage_id == old->hello().storage_id) {
-    return check_duplicate_process(old->hello(), hello, handlers_.last_incarnation_of(hello));
+    return choose_process(*old, hello);
   }
   const Member* member = configuration_.find(hello.node);
-  if (old != nullptr && member != nullptr && discovery::is_replaced(hello.storage_id, *member) &&
-      !discovery::is_replaced(old->hello().storage_id, *member)) {
+  if (old != nullptr && member != nullptr && is_replaced(hello.storage_id, *member) &&
+      !is_replaced(old->hello().storage_id, *member)) {
     return HandshakeError{fmt::format(
         "the name {} belongs to a running member; give each server its own -id", hello.node.text)};
   }
@@ -319,6 +315,28 @@ std::optional<HandshakeError> Acceptor::validate(const Hello& hello) const {
                                       limits_.non_member_links_max)};
   }
   return std::nullopt;
+}
+
+// Of two processes with one storage ID, the member is the one at the registered address. If that is
+// not known, the connected one stays as long as it runs.
+std::optional<HandshakeError> Acceptor::choose_process(InboundLink& connected,
+                                                       const Hello& newcomer) const {
+  const Incarnation dialed = handlers_.dialed_incarnation(newcomer.node);
+  if (is_same_process(connected.hello(), newcomer) || newcomer.incarnation == dialed ||
+      connected.is_silent()) {
+    return std::nullopt;
+  }
+  if (!connected.contest()) {
+    return HandshakeError{
+        fmt::format("another process of {} is still connected", newcomer.node.text),
+        HelloStatus::unavailable};
+  }
+  handlers_.on_duplicate(newcomer.node);
+  return HandshakeError{
+      fmt::format("two processes run as {} on copies of one data directory; stop the one that the "
+                  "other members do not reach at its registered peer address",
+                  newcomer.node.text),
+      connected.hello().incarnation == dialed ? HelloStatus::superseded : HelloStatus::rejected};
 }
 
 bool Acceptor::is_full_for(const NodeId& peer) const {
@@ -344,7 +362,7 @@ void Acceptor::register_link(InboundLink& link) {
   }
   handlers_.on_up(peer);
   if (const Member* member = configuration_.find(peer);
-      member != nullptr && discovery::is_replaced(link.hello().storage_id, *member)) {
+      member != nullptr && is_replaced(link.hello().storage_id, *member)) {
     handlers_.on_rejected(peer, replaced_storage_message(peer));
   }
 }
@@ -368,8 +386,7 @@ void Acceptor::set_configuration(const Configuration& next) {
   std::vector<NodeId> obsolete;
   for (const auto& [peer, link] : accepted_) {
     const Member* member = configuration_.find(peer);
-    if (member == nullptr ? old.contains(peer)
-                          : discovery::is_replaced(link->hello().storage_id, *member)) {
+    if (member == nullptr ? old.contains(peer) : is_replaced(link->hello().storage_id, *member)) {
       obsolete.push_back(peer);
     }
   }
@@ -382,12 +399,6 @@ void Acceptor::set_configuration(const Configuration& next) {
                             ? "replaced by another server with the same node ID"
                             : "no longer a member");
     }
-  }
-}
-
-void Acceptor::send_address_update(const std::string& update) {
-  for (const auto& [peer, link] : accepted_) {
-    link->send_address_update(update);
   }
 }
 

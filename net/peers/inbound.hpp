@@ -13,6 +13,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <list>
@@ -35,8 +36,6 @@ struct InboundHandlers {
   // Called after an accepting response has been passed to the socket.
   std::function<void(InboundLink&)> on_accepted;
   std::function<void(InboundLink&, raft::Message)> on_message;
-  // Receives the member addresses that the peer sent after the handshake.
-  std::function<void(const discovery::AddressBook&)> on_address_update;
   // Receives a probe, or the reply to one, from `peer`.
   std::function<void(const NodeId& peer, const Probe&)> on_probe;
   // Reports an outgoing message that was dropped as "closed", "too-long" or "queue-full".
@@ -66,9 +65,6 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   // Queues `message` for the peer. Passes it to on_drop instead if the handshake is incomplete, the
   // link is closed, the message is too large, or the queue is full.
   void send(raft::Message message);
-  // Sends `update`, a complete frame with a HelloResponse that carries member addresses, ahead of
-  // the queued messages. Replaces an unsent update. Does nothing unless the link is accepted.
-  void send_address_update(std::string update);
   // Sends `probe` ahead of the queued messages. Does nothing if the link is not established.
   void send_probe(const Probe& probe);
   // Closes the connection and discards the queued messages without calling any handler.
@@ -90,7 +86,15 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   // Returns true if the connection carried a query instead of a handshake.
   bool is_query() const { return is_query_; }
 
+  // Returns true if no frame has arrived for Limits::silent_after.
+  bool is_silent() const { return Clock::now() - heard_at_ >= limits_.silent_after; }
+
+  // Records that another process of the same member asks for a link. Returns true if such requests
+  // and the frames on this link have overlapped for long enough to show that both processes run.
+  bool contest();
+
  private:
+  using Clock = std::chrono::steady_clock;
   enum class State : std::uint8_t { awaiting_hello, rejected, accepted, closed };
 
   void on_tls_handshake(const tls::HandshakeResult& handshake, bool allows_plaintext);
@@ -110,6 +114,9 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   State state_ = State::awaiting_hello;
   bool is_query_ = false;
   Hello hello_;
+  Clock::time_point heard_at_;
+  Clock::time_point contested_since_;
+  Clock::time_point contested_at_;
   SendQueue queue_;
   std::string frames_;  // Encoded frames for the next write.
   boost::asio::steady_timer timer_;
@@ -124,13 +131,12 @@ struct AcceptorHandlers {
   // Called for a Hello that passed validation, before any other callback for that link. Returns the
   // response that identifies this server.
   std::function<HelloResponse(const Hello&)> on_hello;
-  // Returns the latest incarnation (the number of a process start) that this server has recorded
-  // for the Hello's node ID and data directory, or nullopt if there is none.
-  std::function<std::optional<Incarnation>(const Hello&)> last_incarnation_of;
+  // Returns the incarnation of the process that this server has reached by dialing `peer`, or 0.
+  std::function<Incarnation(const NodeId& peer)> dialed_incarnation;
+  // Called repeatedly while two processes run as `peer`, on copies of one data directory.
+  std::function<void(const NodeId& peer)> on_duplicate;
   // Called for a Hello from another cluster that is addressed to this server's node ID.
   std::function<void(const Hello&)> on_cluster_mismatch;
-  // Receives the member addresses that a peer sent after its handshake.
-  std::function<void(const discovery::AddressBook&)> on_address_update;
   // Receives a probe, or the reply to one, from `peer`.
   std::function<void(const NodeId& peer, const Probe&)> on_probe;
   // Reports a message that could not be sent on an inbound link.
@@ -173,9 +179,6 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   // it or whose data directory ID differs from the one in `next`, and calls on_down for each.
   void set_configuration(const Configuration& next);
 
-  // Sends `update`, a complete frame that carries member addresses, on every accepted link.
-  void send_address_update(const std::string& update);
-
   // Returns the accepted link from `peer`, or null if there is none. The acceptor owns the link; do
   // not keep the pointer.
   InboundLink* find(const NodeId& peer) const;
@@ -197,6 +200,7 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   void on_accept(boost::asio::ip::tcp::socket socket);
   HelloResponse handle_hello(const Hello& hello);
   std::optional<HandshakeError> validate(const Hello& hello) const;
+  std::optional<HandshakeError> choose_process(InboundLink& connected, const Hello& newcomer) const;
   // Returns true if `peer` is not a member and the limit for links of non-members is reached.
   bool is_full_for(const NodeId& peer) const;
   void register_link(InboundLink& link);

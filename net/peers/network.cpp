@@ -1,6 +1,5 @@
 #include "net/peers/network.hpp"
 
-#include "net/discovery/address_selection.hpp"
 #include "net/peers/inbound.hpp"
 #include "net/peers/link_faults.hpp"
 #include "net/peers/outbound.hpp"
@@ -57,7 +56,6 @@ struct Network::Impl : std::enable_shared_from_this<Network::Impl> {
   void on_hello_response(const NodeId& peer, const HelloResponse& response);
   void on_superseded(const NodeId& by, const std::string& reason);
   void report_unknown_dialer(const Hello& hello) const;
-  void update_addresses(const discovery::AddressBook& update, const NodeId& sender = {});
 
   void receive(raft::Message message, StorageId from);
   void apply_faults(LinkDirection direction, raft::Message message, StorageId from);
@@ -89,7 +87,6 @@ struct Network::Impl : std::enable_shared_from_this<Network::Impl> {
 
   std::shared_ptr<Acceptor> acceptor;
   Configuration configuration;
-  discovery::AddressBook addresses;
   std::map<NodeId, std::shared_ptr<OutboundLink>> outbound;
   std::map<NodeId, std::shared_ptr<OutboundLink>> draining;  // Links to removed members.
   // Peers without an inbound link, which send on the link that this server dialed.
@@ -149,13 +146,18 @@ Network::Impl::Impl(boost::asio::io_context& io,
           .on_message = [this](raft::Message message,
                                StorageId from) { receive(std::move(message), from); },
           .on_hello = [this](const Hello& hello) { return handle_hello(hello); },
-          .last_incarnation_of =
-              [this](const Hello& hello) {
-                return last_incarnation_of(hello.node, hello.storage_id);
+          .dialed_incarnation =
+              [this](const NodeId& peer) {
+                const auto link = outbound.find(peer);
+                return link != outbound.end() ? link->second->peer_incarnation() : Incarnation{};
+              },
+          .on_duplicate =
+              [this](const NodeId& peer) {
+                if (const auto link = link_health.find(peer); link != link_health.end()) {
+                  link->second.last_duplicate = steady_now();
+                }
               },
           .on_cluster_mismatch = [this](const Hello& hello) { report_unknown_dialer(hello); },
-          .on_address_update =
-              [this](const discovery::AddressBook& update) { update_addresses(update); },
           .on_probe = [this](const NodeId& from,
                              const Probe& probe) { route_probe(LinkDirection::in, from, probe); },
           .on_drop = callbacks.on_drop,
@@ -172,7 +174,6 @@ Network::Impl::Impl(boost::asio::io_context& io,
           .on_auth_failure = callbacks.on_auth_failure,
           .on_query = callbacks.on_query,
       });
-  addresses = self_addresses(identity);
   faults.set_listeners({
       .on_event = callbacks.on_fault,
       .on_change = [this](const NodeId& peer) { on_faults_changed(peer); },
@@ -218,8 +219,7 @@ void Network::Impl::dial_members() {
     if (!link) {
       link = make_outbound(peer);
     }
-    link->set_target(discovery::dial_addresses(peer, identity.node, configuration, addresses),
-                     member.storage_id);
+    link->set_target(member.peer_addresses(), member.storage_id);
   }
 }
 
@@ -242,8 +242,6 @@ std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
           .make_hello = [this, peer] { return hello_for(peer); },
           .on_hello_response =
               [this, peer](const HelloResponse& response) { on_hello_response(peer, response); },
-          .on_address_update =
-              [this](const discovery::AddressBook& update) { update_addresses(update); },
           .on_probe = [this](const NodeId& from,
                              const Probe& probe) { route_probe(LinkDirection::in, from, probe); },
           .on_up =
@@ -274,8 +272,9 @@ void Network::Impl::on_inbound_up(const NodeId& peer) {
   reported_errors.erase(peer);
   outbound_only_peers.erase(peer);
   callbacks.on_link(peer, LinkState::up, "");
-  if (const auto link = outbound.find(peer); link != outbound.end()) {
-    link->second->dial_now();
+  const InboundLink* inbound = acceptor->find(peer);
+  if (const auto link = outbound.find(peer); link != outbound.end() && inbound != nullptr) {
+    link->second->dial_now(inbound->hello().incarnation);
   }
 }
 
@@ -528,14 +527,6 @@ void Network::set_configuration(const Configuration& configuration) {
   impl_->set_configuration(configuration);
 }
 
-void Network::learn_addresses(const Configuration& members) {
-  discovery::AddressBook hints;
-  for (const auto& [id, member] : members.members) {
-    hints.update(id, {member.storage_id, {}, member.raft_address, member.http_address});
-  }
-  impl_->update_addresses(hints);
-}
-
 void Network::send(raft::Message message) {
   impl_->apply_faults(LinkDirection::out, std::move(message), {});
 }
@@ -555,7 +546,7 @@ LinkFaults& Network::faults() { return impl_->faults; }
 
 void Network::close() { impl_->close(); }
 
-// ---- handshakes, addresses and statistics ----
+// ---- handshakes and statistics ----
 std::optional<Incarnation> Network::Impl::last_incarnation_of(const NodeId& peer,
                                                               StorageId storage_id) const {
   return callbacks.last_incarnation_of ? callbacks.last_incarnation_of(peer, storage_id)
@@ -568,18 +559,16 @@ Hello Network::Impl::hello_for(const NodeId& peer) const {
     hello.your_last_incarnation = last_incarnation_of(peer, member->storage_id);
     hello.your_storage_id = member->storage_id;
   }
-  hello.addresses = addresses;
   return hello;
 }
 
 HelloResponse Network::Impl::handle_hello(const Hello& hello) {
-  update_addresses(hello.addresses, hello.node);
-  HelloResponse response{.cluster = identity.cluster,
-                         .node = identity.node,
-                         .storage_id = identity.storage_id,
-                         .incarnations = identity.incarnations,
-                         .your_last_incarnation = last_incarnation_of(hello.node, hello.storage_id),
-                         .addresses = addresses};
+  HelloResponse response{
+      .cluster = identity.cluster,
+      .node = identity.node,
+      .storage_id = identity.storage_id,
+      .incarnations = identity.incarnations,
+      .your_last_incarnation = last_incarnation_of(hello.node, hello.storage_id)};
   if (callbacks.on_handshake) {
     callbacks.on_handshake(to_peer_handshake(hello, identity.storage_id));
   }
@@ -589,16 +578,10 @@ HelloResponse Network::Impl::handle_hello(const Hello& hello) {
   return response;
 }
 
-// Addresses are also taken from a member other than the expected one, because two members may have
-// swapped addresses.
 void Network::Impl::on_hello_response(const NodeId& peer, const HelloResponse& response) {
-  if (response.cluster != identity.cluster) {
-    return;
-  }
-  update_addresses(response.addresses, response.node);
   // The link tries its addresses in turn, so responses from other servers alternate with the
   // peer's. They must not restart the time for which the peer has been rejecting this server.
-  if (response.node != peer) {
+  if (response.cluster != identity.cluster || response.node != peer) {
     return;
   }
   if (response.accepted() && callbacks.on_handshake) {
@@ -622,33 +605,9 @@ void Network::Impl::on_superseded(const NodeId& by, const std::string& reason) {
 }
 
 void Network::Impl::report_unknown_dialer(const Hello& hello) const {
-  const discovery::PeerAddress* sender = hello.addresses.find(hello.node);
-  if (callbacks.on_unknown_dialer && sender != nullptr) {
-    callbacks.on_unknown_dialer(sender->raft_address);
+  if (callbacks.on_unknown_dialer) {
+    callbacks.on_unknown_dialer(hello.address, hello.cluster);
   }
-}
-
-// Merges `update` into the address book. If that changes the book, sends it on all links and
-// updates the dial targets.
-void Network::Impl::update_addresses(const discovery::AddressBook& update, const NodeId& sender) {
-  const bool changed = discovery::merge_addresses(
-      addresses, update, sender, {identity.node, configuration, [this](const NodeId& peer) {
-                                    const auto link = outbound.find(peer);
-                                    return link != outbound.end() && link->second->is_up();
-                                  }});
-  if (!changed || closed) {
-    return;
-  }
-  std::string frame;
-  const std::size_t start = begin_frame(frame);
-  encode_hello_response(
-      {.cluster = identity.cluster, .node = identity.node, .addresses = addresses}, frame);
-  finish_frame(frame, start);
-  for (const auto& [peer, link] : outbound) {
-    link->send_address_update(frame);
-  }
-  acceptor->send_address_update(frame);
-  dial_members();
 }
 
 // Also removes the counters of non-members without a link, so that arbitrary node IDs in handshakes

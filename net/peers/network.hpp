@@ -31,8 +31,7 @@
 // A connection starts with a handshake. The dialer sends a Hello with its cluster ID, node ID,
 // storage ID (the random ID of its data directory) and incarnation (which increases with each
 // restart), and the other side accepts or rejects it. This detects a wrong cluster or address, a
-// replaced data directory, and two processes that claim to be the same member. Both sides also
-// exchange the member addresses that they know (net/discovery).
+// replaced data directory, and two processes that claim to be the same member.
 //
 //   frame.hpp        length-prefixed, checksummed frames, and all limits and timeouts
 //   handshake.hpp    Hello, HelloResponse and the rules for accepting a peer
@@ -96,11 +95,11 @@ struct Callbacks {
   // that peer, which can then detect that its disk was rolled back.
   std::function<std::optional<Incarnation>(const NodeId&, StorageId)> last_incarnation_of = {};
   // Called when a member of another cluster, or a server that is not in the configuration, dials
-  // this server by name. This server's disk may have been lost or rolled back. The argument is the
-  // sender's unverified peer address.
-  std::function<void(const std::string&)> on_unknown_dialer = {};
-  // Called when a process that was started later on this data directory, or on a copy of it, has
-  // taken this server's place. This process should exit.
+  // this server by name. This server's disk may have been lost or rolled back. The arguments are
+  // the sender's unverified peer address and cluster.
+  std::function<void(const std::string&, const ClusterId&)> on_unknown_dialer = {};
+  // Called when a process with a copy of this data directory answers at this member's
+  // registered address. This process should exit.
   std::function<void(const std::string& reason)> on_superseded = {};
   // Called when an incoming connection from the address `remote` has no valid certificate for the
   // member that it claims to be.
@@ -141,10 +140,6 @@ class Network {
   // Sets the members to stay connected to. Dials those that are new or have moved, and closes the
   // links of removed members after briefly trying to send their queued messages.
   void set_configuration(const Configuration& configuration);
-  // Records the addresses in `members` as fallbacks, which are dialed if a member's configured
-  // address fails. Never replaces an address that was learned earlier, and does not change the set
-  // of members.
-  void learn_addresses(const Configuration& members);
   // Sends `message` to `message.to` without blocking, subject to the injected faults. Delivery is
   // not guaranteed. A message that is dropped before it reaches the socket is reported to on_drop,
   // possibly before this call returns.

@@ -87,8 +87,8 @@ Callbacks NetworkThread::make_network_callbacks() {
   result.on_fault = relay(callbacks_.on_fault);
   result.on_handshake = relay(callbacks_.on_handshake);
   result.on_superseded = relay(callbacks_.on_superseded);
-  result.on_unknown_dialer = [this](const std::string& address) {
-    offer_to_owner(address.size(), [this, address] { callbacks_.on_unknown_dialer(address); });
+  result.on_unknown_dialer = [this](const std::string& address, const ClusterId& cluster) {
+    offer_to_owner(address.size(), [=, this] { callbacks_.on_unknown_dialer(address, cluster); });
   };
   result.on_auth_failure = [this](const std::string& remote, const std::string& reason) {
     offer_to_owner(0, [this, remote, reason] { callbacks_.on_auth_failure(remote, reason); });

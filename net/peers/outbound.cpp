@@ -89,13 +89,6 @@ void OutboundLink::count_losses(LinkLosses& losses) {
   }
 }
 
-void OutboundLink::send_address_update(std::string update) {
-  if (state_ == State::up && !draining_) {
-    queue_.set_address_update(std::move(update));
-    flush();
-  }
-}
-
 void OutboundLink::send(raft::Message message) {
   if (state_ == State::closed || draining_) {
     return handlers_.on_drop(message, "closed");
@@ -109,8 +102,9 @@ void OutboundLink::send(raft::Message message) {
   flush();
 }
 
-void OutboundLink::dial_now() {
-  if (state_ == State::backoff && !draining_) {
+void OutboundLink::dial_now(Incarnation running) {
+  const bool is_stale = peer_incarnation() != Incarnation{} && peer_incarnation() != running;
+  if ((state_ == State::backoff || is_stale) && !draining_) {
     dial();
   }
 }
@@ -263,9 +257,6 @@ void OutboundLink::on_frame(std::string_view payload) {
     return handlers_.on_probe(peer_, *probe);
   }
   if (is_hello_response(payload)) {
-    if (const auto update = decode_hello_response(payload)) {
-      handlers_.on_address_update(update->addresses);
-    }
     return;
   }
   auto message = raft::decode_message(payload, peer_, identity_.node);
@@ -293,8 +284,8 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   if (!response->accepted()) {
     const std::uint64_t attempt = attempt_;
     handlers_.on_hello_response(*response);
-    if (attempt == attempt_) {  // Otherwise the response's addresses started a new attempt.
-      fail(response->reason, response->status != HelloStatus::wrong_node);
+    if (attempt == attempt_) {  // Otherwise the handler has closed the link.
+      fail(response->reason, response->status != HelloStatus::unavailable);
     }
     return;
   }
@@ -302,6 +293,8 @@ void OutboundLink::on_hello_response(std::string_view payload) {
     timer_.cancel();
   }
   peer_storage_id_ = response->storage_id;
+  peer_incarnation_ =
+      response->incarnations.empty() ? Incarnation{} : response->incarnations.front();
   state_ = State::up;
   use_plaintext_ = false;
   up_since_ = Clock::now();

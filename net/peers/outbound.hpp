@@ -32,8 +32,6 @@ struct OutboundHandlers {
   // Receives the response to the Hello. A rejection may come from another server that has the
   // peer's address.
   std::function<void(const HelloResponse&)> on_hello_response;
-  // Receives the member addresses that the peer sent after the handshake.
-  std::function<void(const discovery::AddressBook&)> on_address_update;
   // Receives a probe, or the reply to one, from `peer`.
   std::function<void(const NodeId& peer, const Probe&)> on_probe;
   // Called when the peer has accepted the handshake.
@@ -74,15 +72,14 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   // Queues `message` for the peer. Passes it to on_drop instead if the link is closed or draining,
   // the message is too large, or the queue is full.
   void send(raft::Message message);
-  // Sends `update`, a complete frame with a HelloResponse that carries member addresses, ahead of
-  // the queued messages. Replaces an unsent update. Does nothing if the link is not up or is
-  // draining.
-  void send_address_update(std::string update);
   // Sends `probe` ahead of the queued messages. Does nothing if the link is not established.
   void send_probe(const Probe& probe);
-  // If the link is waiting to redial after a failure, dials immediately. Does nothing otherwise, or
-  // if drain() has been called. Call it when the peer is known to be alive.
-  void dial_now();
+  // Reports that the peer's process `running` is alive. Dials immediately if the link is waiting to
+  // redial, or is connected to another process, unless drain() has been called.
+  void dial_now(Incarnation running);
+
+  // Returns the incarnation of the connected process, or 0 if the link is not up.
+  Incarnation peer_incarnation() const { return is_up() ? peer_incarnation_ : Incarnation{}; }
 
   // Adds to `losses` what TCP has reported since the previous call. Call it with each probe.
   void count_losses(LinkLosses& losses);
@@ -148,6 +145,7 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   std::string connected_address_;    // The address of the last successful handshake.
   StorageId expected_storage_id_;    // From the configuration.
   StorageId peer_storage_id_;        // From the peer's HelloResponse.
+  Incarnation peer_incarnation_;     // From that response too; 0 if it has none.
 
   State state_ = State::backoff;
   bool draining_ = false;

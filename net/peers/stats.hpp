@@ -45,6 +45,7 @@ struct LinkHealth {
   bool shut_down = false;  // The peer's latest probe announced a clean shutdown.
   bool rejected = false;   // `error` is a rejected handshake.
   std::string error{};     // Why dialing the peer last failed; empty once it has succeeded.
+  std::optional<Instant> last_duplicate{};  // When two processes last ran as this member.
   LinkLosses losses{};
   Instant last_probe{};       // When the latest probe was sent.
   int unanswered_probes = 0;  // On the current connection.

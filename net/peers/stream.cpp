@@ -247,7 +247,6 @@ void SendQueue::push_probe(const Probe& probe) {
 }
 
 void SendQueue::encode(std::string& out, std::size_t bytes_max) {
-  out += std::exchange(address_update_, {});
   out += std::exchange(probes_, {});
   while (!messages_.empty() && out.size() < bytes_max) {
     const std::size_t start = begin_frame(out);

@@ -106,8 +106,8 @@ void configure_socket(boost::asio::ip::tcp::socket& socket, Duration dead_peer_t
 // a fixed overhead.
 std::size_t approximate_message_bytes(const raft::Message& message);
 
-// A FIFO queue of the Raft messages waiting to be sent to one peer, limited in number and bytes. It
-// also holds at most one address update, a frame that announces member addresses. Not thread-safe.
+// A FIFO queue of the Raft messages waiting to be sent to one peer, limited in number and bytes.
+// Not thread-safe.
 class SendQueue {
  public:
   // Creates a queue for at most `messages_max` messages and `bytes_max` bytes, as estimated by
@@ -115,8 +115,8 @@ class SendQueue {
   SendQueue(std::size_t messages_max, std::size_t bytes_max)
       : messages_max_(messages_max), bytes_max_(bytes_max) {}
 
-  // Returns true if there is nothing to send: no Raft message, address update or probe.
-  bool empty() const { return messages_.empty() && address_update_.empty() && probes_.empty(); }
+  // Returns true if there is nothing to send: no Raft message or probe.
+  bool empty() const { return messages_.empty() && probes_.empty(); }
 
   // Returns the number of queued messages.
   std::size_t messages() const { return messages_.size(); }
@@ -128,19 +128,14 @@ class SendQueue {
   // would exceed a limit. A queue without messages accepts a message of any size.
   bool push(raft::Message& message);
 
-  // Stores `frame`, an encoded frame that announces member addresses to the peer, to be sent before
-  // all queued messages. Replaces an earlier such frame that has not been sent yet.
-  void set_address_update(std::string frame) { address_update_ = std::move(frame); }
-
   // Queues `probe` ahead of all messages. Drops it if a few probes are already waiting.
   void push_probe(const Probe& probe);
 
-  // Moves queued data to `out` as wire frames: first the address update and the probes, if
+  // Moves queued data to `out` as wire frames: first the probes, if
   // any, then messages until `out` has at least `bytes_max` bytes or the queue is empty.
   void encode(std::string& out, std::size_t bytes_max);
 
-  // Removes and returns all queued messages, oldest first. A frame stored by set_address_update()
-  // stays queued.
+  // Removes and returns all queued messages, oldest first.
   std::deque<raft::Message> drain();
 
  private:
@@ -148,7 +143,6 @@ class SendQueue {
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   std::deque<raft::Message> messages_;
-  std::string address_update_;
   std::string probes_;  // Encoded frames.
 };
 

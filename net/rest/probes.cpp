@@ -210,7 +210,10 @@ std::string probe_failure(const kv::Response& body) {
 
 // The store is in memory, so a local read succeeds whenever the event loop runs. /livez therefore
 // needs no request, and fails only if the loop hangs, a condition that a restart fixes.
-void Prober::handle(const Call& call, Duration loop_stall, const http::Responder& respond) {
+void Prober::handle(const Call& call,
+                    Duration loop_stall,
+                    bool sees_duplicate,
+                    const http::Responder& respond) {
   ProbeState probe = select_checks(call);
   if (loop_stall >= loop_stall_max) {
     probe.failures.fill(fmt::format(
@@ -219,6 +222,10 @@ void Prober::handle(const Call& call, Duration loop_stall, const http::Responder
     return respond(render_probe(probe));
   }
   if (call.route.key.starts_with("/livez")) {
+    return respond(render_probe(probe));
+  }
+  if (sees_duplicate && probe.is_health && probe.is_selected[linearizable_read]) {
+    probe.health_reason = "DUPLICATE MEMBER";
     return respond(render_probe(probe));
   }
   auto on_status = [this, probe, respond](const replica::ClientResponse& result) mutable {

@@ -28,8 +28,12 @@ class Prober {
   explicit Prober(service::SubmitFunction submit) : submit_(std::move(submit)) {}
 
   // Answers `call`, whose kind must be RouteKind::probe, immediately or later. `loop_stall` is the
-  // time since the last tick of the replica's event loop.
-  void handle(const Call& call, Duration loop_stall, const http::Responder& respond);
+  // time since the last tick of the replica's event loop, and `sees_duplicate` is true while two
+  // processes run as one of the other members.
+  void handle(const Call& call,
+              Duration loop_stall,
+              bool sees_duplicate,
+              const http::Responder& respond);
 
  private:
   // Receives the reason why a read failed, or an empty string if it succeeded.

@@ -1,5 +1,7 @@
 #include "store/etcd/fence.hpp"
 
+#include "core/etcd_fence.hpp"
+
 #include <fmt/core.h>
 
 #include <cerrno>
@@ -13,10 +15,35 @@ namespace graftd::store::etcd {
 
 namespace files = std::filesystem;
 
-constexpr const char* link_target = "used-by-graftd";
+namespace {
+
+constexpr const char* old_link_target = "used-by-graftd";
 constexpr const char* note_file = "README";
 
+// bbolt initializes an empty file, and looks for its two meta pages in any other.
+std::string fence_text() {
+  constexpr std::size_t bytes = 16 << 10;
+  constexpr std::string_view explanation =
+      "\nKeep this file. It stops etcd from serving outdated data, or none, from this directory.\n"
+      "It has no data, so a copy of it is no backup. Use `etcdctl snapshot save` instead.\n"
+      "To move back to etcd, see `graftd export --help`.\n";
+  return fmt::format("{}{:{}}\n", fence_header, explanation, bytes - fence_header.size() - 1);
+}
+
+}  // namespace
+
+bool is_fence(const std::string& path) {
+  std::string header(fence_header.size(), '\0');
+  std::error_code ignored;
+  return files::is_regular_file(path, ignored) &&
+         std::ifstream(path).read(header.data(), std::ssize(header)) && header == fence_header;
+}
+
 bool has_fence(const std::string& member_directory) {
+  return is_fence(files::path(member_directory) / database_file) || has_old_fence(member_directory);
+}
+
+bool has_old_fence(const std::string& member_directory) {
   std::error_code ignored;
   return files::is_directory(files::path(member_directory) / database_file, ignored);
 }
@@ -50,31 +77,40 @@ void fence(DataDirectory& directory) {
     }
   };
   try {
-    if (!has_fence(snap.parent_path())) {
-      files::create_directories(snap / link_target);
-      std::ofstream(snap / link_target / note_file)
-          << "Keep this. It stops etcd from starting on graftd's data.\n";
-      if (files::exists(database)) {
-        files::remove(directory.real_path_of(fenced_database_file));
-        files::create_hard_link(database, directory.real_path_of(fenced_database_file));
-        sync(snap);
-      }
+    const files::path wal = snap.parent_path() / "wal";
+    files::create_directories(snap);
+    files::create_directories(wal);
+    if (files::is_empty(wal)) {  // Some tools drop empty directories.
+      std::ofstream(wal / note_file)
+          << "Keep this directory. Scripts that start etcd test for it.\n";
+    }
+    if (has_unfenced_database(snap.parent_path())) {
+      files::remove(directory.real_path_of(fenced_database_file));
+      files::create_hard_link(database, directory.real_path_of(fenced_database_file));
+      sync(snap);
+    } else if (has_old_fence(snap.parent_path()) && !files::is_symlink(database)) {
+      files::remove(database / note_file);  // A copy has followed the link.
+      files::remove(database);
+    }
+    if (!is_fence(database)) {
       files::remove(snap / "db.new");
-      files::create_directory_symlink(link_target, snap / "db.new");
-      files::rename(snap / "db.new", database);
+      directory.replace(database_file, fence_text());
+      std::error_code ignored;  // A file that the operator has put there stays.
+      files::remove(snap / old_link_target / note_file, ignored);
+      files::remove(snap / old_link_target, ignored);
     }
     sync(snap);
     sync(snap.parent_path());
   } catch (const files::filesystem_error& error) {
     throw StoreError(fmt::format(
-        "cannot replace {} with the link that keeps etcd from starting on graftd's data: {}; "
+        "cannot replace {} with the file that keeps etcd from starting on graftd's data: {}; "
         "check the owner of that directory and the free space",
         directory.path_of(database_file),
         error.code().message()));
   }
 }
 
-// Without -T, mv would move the database into the fence.
+// Without -T, mv would move the database into an old fence.
 std::string unfence_command(const std::string& member_directory) {
   return fmt::format(
       "mv -T {0}/{1} {0}/{2}", member_directory, fenced_database_file, database_file);

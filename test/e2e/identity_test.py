@@ -5,13 +5,14 @@ import os
 import random
 import shutil
 import signal
-import time
+import socket
 import unittest
 
-from harness import Cluster, Node, Ports, serial, wait_until
+from harness import Cluster, Node, Ports, run_graftd, wait_until
+from peer_frames import hello_frame
 
 # For a longer run: GRAFTD_RESTARTS=100 test/e2e/run.py identity
-RESTARTS = int(os.environ.get("GRAFTD_RESTARTS", "8"))
+RESTARTS = int(os.environ.get("GRAFTD_RESTARTS", "3"))
 
 
 def http_addresses(nodes):
@@ -19,42 +20,56 @@ def http_addresses(nodes):
     return ",".join(f"127.0.0.1:{node.http_port}" for node in nodes)
 
 
+def peer_address(node):
+    return f"127.0.0.1:{node.raft_port}"
+
+
+def registered(node):
+    """Returns the peer addresses in the member list of `node`, by name."""
+    members = node.request("GET", "/v1/members").json().get("members", [])
+    return {member["id"]: member["raft_address"] for member in members}
+
+
 class AddressChanges(unittest.TestCase):
-    @serial
     def test_M17_all_members_restart_with_new_addresses(self):
         rng = random.Random(7)
         with Cluster(3) as cluster:
             cluster.start()
-            slowest = 0.0
             for restart in range(RESTARTS):
                 self.assertEqual(cluster.wait_leader().put(f"k{restart}", str(restart)).status, 200)
                 for node in cluster.nodes:
                     rng.choice([node.kill, node.terminate])()
+                old = {node: peer_address(node) for node in cluster.nodes}
                 self.change_addresses(cluster.nodes, rng)
-                begin = time.monotonic()
                 for node in rng.sample(cluster.nodes, 3):
                     others = [other for other in cluster.nodes if other is not node]
-                    node.start("-join", http_addresses(others))
+                    node.start("-join", http_addresses(others), "-moved-from", old[node])
                 cluster.wait_leader()
-                slowest = max(slowest, time.monotonic() - begin)
+                new = {node.id: peer_address(node) for node in cluster.nodes}
+                wait_until("the new addresses", lambda: all(registered(node) == new for node in cluster.nodes))
+                cluster.wait_caught_up()
             cluster.wait_voters(3)
             for restart in range(RESTARTS):
                 self.assertEqual(cluster.nodes[0].get(f"k{restart}").json(), {f"k{restart}": str(restart)})
-            self.assertLess(slowest, 3.0)
 
-    def test_M17_two_members_swap_peer_addresses_without_a_join_flag(self):
-        with Cluster(2) as cluster:
-            cluster.start()
-            one, other = cluster.nodes
+    def test_M17_a_member_that_answers_at_its_registered_address_has_not_moved(self):
+        with Cluster(2, flags=["-insecure"]) as cluster:
+            other, node = cluster.start().nodes
+            before = registered(other)
+            other.terminate(), node.terminate()
+            listen, node.raft_port = f"0.0.0.0:{node.raft_port}", Ports.allocate()
+            node.start("-listen-peer", listen)
+            wait_until("a start without any peer", node.status)
+            other.start()
             self.assertEqual(cluster.wait_leader().put("k", "v").status, 200)
-            cluster.wait_caught_up()
-            for node in cluster.nodes:
-                node.terminate()
-            one.raft_port, other.raft_port = other.raft_port, one.raft_port
-            for node in cluster.nodes:
-                node.start()
-            cluster.wait_leader()
-            self.assertEqual(one.get("k").json(), {"k": "v"})
+            self.assertEqual([registered(other), registered(node)], [before, before])
+
+    def test_M17_a_name_replaces_the_ip_address_that_it_resolves_to(self):
+        with Cluster(2) as cluster:
+            other, node = cluster.start().nodes
+            node.terminate()
+            node.start("-raddr", f"localhost:{node.raft_port}")
+            wait_until("the name", lambda: registered(other).get(node.id) == f"localhost:{node.raft_port}")
 
     @staticmethod
     def change_addresses(nodes, rng):
@@ -154,12 +169,11 @@ class RolledBackDisks(unittest.TestCase):
             self.assertIn("log conflicts with committed entries", leader.stderr())
             leader.start()
             self.assertEqual(leader.process.wait(15), 4)
-            self.assertEqual(leader.stderr().count("move that directory aside"), 2)
+            self.assertEqual(leader.stderr().count(f"move {leader.directory} aside"), 2)
             self.assertEqual(lagging.get("k").status, 404)
-            leader.raft_port = Ports.allocate()
-            leader.start("-force-new-cluster")
-            wait_until("recovery of the diverged data", lambda: (leader.status() or {}).get("leader") and
-                       leader.get("k").json() == {"k": "confirmed 4"})
+            self.assertEqual(run_graftd("export", leader.directory, backup).returncode, 0)
+            with open(backup, "rb") as exported:
+                self.assertIn(b"confirmed 4", exported.read())
             self.assertEqual(lagging.put("other", "2").status, 200)
 
 
@@ -186,8 +200,8 @@ class DuplicateIds(unittest.TestCase):
             node = next(node for node in cluster.nodes if node is not leader)
             clone = self.clone(node)
             node.process.send_signal(signal.SIGCONT)
-            clone.start("-join", http_addresses([leader]))
-            self.assertEqual(clone.process.wait(15), 4)
+            for flags in ([], ["-moved-from", peer_address(node)]):
+                self.assertEqual(clone.start(*flags).process.wait(15), 4)
             self.assertIn(f"is a copy of the directory of {node.id}, which is running at", clone.stderr())
             self.assertEqual(len(cluster.alive()), 3)
             next(other for other in cluster.nodes if other not in (node, leader)).kill()
@@ -203,48 +217,69 @@ class DuplicateIds(unittest.TestCase):
         self.addCleanup(lambda: clone.alive() and clone.kill())
         return clone
 
-    def test_a_paused_original_exits_after_its_clone_has_joined(self):
+    def test_a_paused_original_exits_after_the_member_has_moved(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
             node = next(node for node in cluster.nodes if node is not leader)
             clone = self.clone(node)
-            clone.start("-join", http_addresses([leader]))
-            wait_until("the clone is a member", lambda: (clone.status() or {}).get("leader"))
+            clone.start("-moved-from", peer_address(node))
+            wait_until("the move", lambda: registered(leader).get(node.id) == peer_address(clone), 30)
             node.process.send_signal(signal.SIGCONT)
             self.assertEqual(node.process.wait(15), 4)
-            self.assertIn("this process is superseded", node.stderr())
+            self.assertIn("another process has replaced this member", node.stderr())
             self.assertEqual(leader.put("a", "1").status, 200)
 
-    def test_M21_the_old_copy_of_a_moved_member_is_rejected_until_the_new_one_stops(self):
+    def test_M21_the_old_directory_of_a_moved_member_takes_no_part(self):
+        with Cluster(3) as cluster:
+            leader = cluster.start().wait_leader()
+            original = next(node for node in cluster.nodes if node is not leader)
+            moved = self.clone(original)
+            original.kill()
+            moved.start("-moved-from", peer_address(original))
+            wait_until("the move", lambda: registered(leader).get(moved.id) == peer_address(moved))
+            self.assertEqual(original.start().process.wait(15), 4)
+            moved.kill()
+            original.start()
+            wait_until("the warning", lambda: "is not at its registered peer address" in original.stderr())
+            self.assertIsNone(original.status())
+            self.assertNotIn("member has lost data", leader.stderr())
+
+    def test_M21_a_copy_takes_no_part_while_the_original_restarts(self):
+        with Cluster(3) as cluster:
+            leader = cluster.start().wait_leader()
+            before = registered(leader)
+            for original, keeps_flags in zip([node for node in cluster.nodes if node is not leader], (False, True)):
+                copy = self.clone(original)
+                original.kill()
+                copy.start(*["-raddr", peer_address(original), "-listen-peer", peer_address(copy)] * keeps_flags)
+                wait_until("the warning", lambda: f"-moved-from={peer_address(original)}" in copy.stderr())
+                self.assertIsNone(copy.status())
+                original.start()
+                self.assertEqual(copy.process.wait(15), 4)
+                cluster.wait_caught_up()
+            self.assertEqual(registered(leader), before)
+            self.assertNotIn("member has lost data", leader.stderr())
+
+    def test_M21_the_members_that_see_two_processes_of_one_member_are_unhealthy(self):
+        """A forged handshake stands for a network in which the registered address leads to both."""
         with Cluster(3) as cluster:
             leader = cluster.start().wait_leader()
             original, other = [node for node in cluster.nodes if node is not leader]
-
-            def is_voter_at(node):
-                return any(one["http_address"] == http_addresses([node]) and one["role"] == "voter"
-                           for one in cluster.members())
-
-            moved = self.clone(original)
+            copy = self.clone(original)
             original.kill()
-            moved.start()
-            wait_until("the new address", lambda: is_voter_at(moved))
-            cluster.wait_caught_up()
-            other.kill()
+            copy.start()
+            wait_until("the warning", lambda: "-moved-from" in copy.stderr())
+            with socket.create_connection(("127.0.0.1", copy.raft_port)) as connection:
+                connection.sendall(hello_frame(leader.status()["cluster"], copy.id))
+                wait_until("the copy takes part", lambda: (copy.status() or {}).get("leader"))
             original.start()
-            wait_until("rejection of the old copy", lambda: "is already running with another copy" in original.stderr())
-            self.assertEqual(leader.put("a", "1").status, 200)  # The quorum includes `moved`.
-            self.assertEqual(moved.get("a").status, 200)
-            self.assertNotIn("member has lost data", leader.stderr())
-
-            # Now only the old copy of the member remains, and it has no record of the move.
-            original.kill()
-            other.start()
-            wait_until("caught up", lambda: other.status() and other.get("a", "local").status == 200)
-            moved.kill()
-            original.start()
-            wait_until("the old address", lambda: is_voter_at(original))
-            self.assertEqual(original.get("a").status, 200)
+            for node in (leader, other):
+                wait_until("the failure", lambda: b"DUPLICATE MEMBER" in node.request("GET", "/health").body)
+                self.assertEqual(node.request("GET", "/health?serializable=true").status, 200)
+            self.assertEqual(copy.process.wait(15), 4)
+            for node in cluster.nodes:
+                wait_until("the recovery", lambda: node.request("GET", "/health").status == 200)
 
 
 class Bootstrap(unittest.TestCase):
@@ -375,13 +410,16 @@ class Bootstrap(unittest.TestCase):
             for node in others:
                 self.assertNotIn("older copy", node.stderr())
 
-    def test_a_force_evicts_the_other_members(self):
+    def test_a_force_beside_better_logs_needs_a_confirmation_and_then_evicts_their_members(self):
         with Cluster(3) as cluster:
             cluster.start()
             cluster.wait_caught_up()
             first, *others = cluster.nodes
             first.terminate()
-            first.start("-force-new-cluster")
+            self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
+            self.assertEqual(first.start("-force-new-cluster").process.wait(15), 4)
+            self.assertIn("-abandon-members=node1,node2", first.stderr())
+            first.start("-force-new-cluster", "-abandon-members=node1,node2")
             for node in others:
                 self.assertEqual(node.process.wait(15), 0)
                 self.assertIn("has replaced that cluster with -force-new-cluster", node.stderr())

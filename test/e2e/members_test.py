@@ -149,8 +149,8 @@ class Members(unittest.TestCase):
             for moving in ([first], [leader], [first, second]):
                 for node in moving:
                     node.kill()
-                    node.raft_port = Ports.allocate()
-                    node.start()
+                    old_port, node.raft_port = node.raft_port, Ports.allocate()
+                    node.start("-moved-from", f"127.0.0.1:{old_port}")
                 for node in moving:
                     address = f"127.0.0.1:{node.raft_port}"
                     wait_until(f"{node.id} at {address}", lambda: (

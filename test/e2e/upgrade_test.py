@@ -1,4 +1,4 @@
-"""Tests a rolling upgrade from the previous release to this version, and a downgrade, under load.
+"""Tests a rolling upgrade from the previous release to this version under load, and that a downgrade is refused.
 
 GRAFTD_BEFORE names the binary of the previous release, which scripts/with-previous-release.sh builds.
 Without it, the test is a rolling restart of this version, which keeps the test itself working.
@@ -11,6 +11,7 @@ import time
 import unittest
 
 from harness import Cluster, Connection, graftd, request, serial, wait_until
+from migration.swap_cluster import fingerprint
 
 PREVIOUS_RELEASE = os.environ.get("GRAFTD_BEFORE") or graftd()
 WRITES_PER_S = 200
@@ -74,6 +75,17 @@ class UpgradeTest(unittest.TestCase):
             cluster.wait_leader()
             wait_until(f"catch-up of {node}", lambda node=node: self.is_caught_up(cluster, node))
 
+    def refuse_downgrade(self, cluster, node):
+        for stop in (node.terminate, node.kill):
+            stop()
+            before = fingerprint(node.directory)
+            node.program = PREVIOUS_RELEASE
+            self.assertEqual(node.start().process.wait(15), 1)
+            self.assertEqual(fingerprint(node.directory), before)
+            node.program = graftd()
+            node.start()
+            wait_until(f"catch-up of {node}", lambda: self.is_caught_up(cluster, node))
+
     @staticmethod
     def is_caught_up(cluster, node):
         statuses = [each.status() for each in cluster.nodes]
@@ -91,7 +103,7 @@ class UpgradeTest(unittest.TestCase):
         connection.close()
         return lost
 
-    def test_a_rolling_upgrade_downgrade_and_upgrade_loses_no_write(self):
+    def test_a_rolling_upgrade_and_a_refused_downgrade_lose_no_write(self):
         with Cluster() as cluster:
             for node in cluster.nodes:
                 node.program = PREVIOUS_RELEASE
@@ -99,7 +111,8 @@ class UpgradeTest(unittest.TestCase):
             with Writers(cluster) as writers:
                 time.sleep(1)
                 self.rolling_restart(cluster, graftd())
-                self.rolling_restart(cluster, PREVIOUS_RELEASE)
+                if PREVIOUS_RELEASE != graftd():
+                    self.refuse_downgrade(cluster, cluster.nodes[0])
                 self.rolling_restart(cluster, graftd())
             print(f"  {len(writers.acknowledged)} writes; the longest gap {writers.longest_gap():.2f} s")
             cluster.wait_caught_up()

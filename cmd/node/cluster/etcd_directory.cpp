@@ -6,6 +6,7 @@
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/disk_threads.hpp"
 #include "cmd/node/options/sizing.hpp"
+#include "core/etcd_fence.hpp"
 #include "core/json_writer.hpp"
 #include "net/backup/snapshot_file.hpp"
 #include "store/etcd/fence.hpp"
@@ -109,7 +110,8 @@ void check_contents(const Options& options,
 std::string convert(const Options& options,
                     const SnapshotFile& file,
                     const RaftState& raft,
-                    kv::StateMachine& store) {
+                    Contents& contents) {
+  kv::StateMachine& store = contents.store;
   const backup::Summary& data = file.summary();
   const Revision revision = data.revisions.current;
   if (raft.is_restored) {
@@ -133,7 +135,8 @@ std::string convert(const Options& options,
   } else {
     try {
       store = file.load(std::nullopt);
-      obstacle = replay_etcd_requests(raft.tail, data, options.replica.election_timeout, store);
+      obstacle = replay_etcd_requests(
+          raft.tail, data, options.replica.election_timeout, store, contents.log);
     } catch (const backup::CorruptFileError& error) {
       obstacle =
           fmt::format("{}, which `etcdctl compaction {}` removes", error.what(), revision.value);
@@ -181,7 +184,7 @@ Contents read_contents(const Options& options, const std::string& database, bool
                     .alarms = data.alarms};
   check_contents(options, data, raft, contents);
   if (loads_data && contents.refusals.empty()) {
-    contents.obstacle = convert(options, file, raft, contents.store);
+    contents.obstacle = convert(options, file, raft, contents);
     contents.log.is_convertible = contents.obstacle.empty();
   }
   return contents;
@@ -189,16 +192,25 @@ Contents read_contents(const Options& options, const std::string& database, bool
 
 }  // namespace
 
-void reject_member_directory(const Options& options) {
+void reject_part_of_directory(const std::string& data_directory) {
+  const bool is_fence = store::etcd::is_fence(data_directory);
   std::error_code ignored;
-  if (files::exists(files::path(options.data_directory) / store::etcd::database_file, ignored)) {
-    refuse(options, "it is the subdirectory `member` of a data directory; use its parent");
+  if (is_fence ||
+      files::exists(files::path(data_directory) / store::etcd::database_file, ignored)) {
+    throw StartupError(
+        1,
+        fmt::format("cannot use {}, which was not modified: {}",
+                    data_directory,
+                    is_fence
+                        ? fence_explanation
+                        : "it is the subdirectory `member` of a data directory; use its parent"));
   }
 }
 
 std::string find_etcd_database(const Options& options, const formation::Record& record) {
   const std::string member = options.member_directory();
   const std::string database = member + "/" + store::etcd::database_file;
+  const std::string fenced = member + "/" + store::etcd::fenced_database_file;
   const bool is_converting = record.stage == formation::Record::Stage::converting;
   const bool has_store = !is_converting && has_store_files(member);
   const bool is_unfenced = store::etcd::has_unfenced_database(member);
@@ -217,8 +229,18 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
                database,
                member));
   }
-  if (!is_unfenced && !is_converting && (has_store || store::etcd::has_fence(member))) {
-    return "";
+  if (std::error_code ignored; is_unfenced && files::exists(fenced, ignored) &&
+                               !files::equivalent(database, fenced, ignored)) {
+    refuse(options,
+           fmt::format("it has two databases of etcd, {0} and the earlier {1}; move the second out "
+                       "of it if etcd has run on the first, and otherwise run `{2}`",
+                       database,
+                       fenced,
+                       store::etcd::unfence_command(member)));
+  }
+  if (!is_unfenced && !is_converting &&
+      (has_store || record.has_seen_cluster || store::etcd::has_fence(member))) {
+    return record.relies_on_etcd() ? fenced : "";
   }
   const bool has_wal = store::etcd::has_wal(wal_directory(options));
   if (!has_wal && !is_converting && (!is_unfenced || is_unused(database))) {
@@ -243,7 +265,7 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
                        wal_directory(options),
                        database));
   }
-  return is_unfenced ? database : member + "/" + store::etcd::fenced_database_file;
+  return is_unfenced ? database : fenced;
 }
 
 // SQLite's pages and its WAL add a little to the encoded size.

@@ -13,13 +13,13 @@
 
 namespace graftd::node {
 
-// Throws StartupError if the data directory is itself the `member` of one. The node would start
-// empty in it.
-void reject_member_directory(const Options& options);
+// Throws StartupError if `data_directory` is the fence, or the `member` of a data directory, in
+// which a node would start empty.
+void reject_part_of_directory(const std::string& data_directory);
 
-// Returns the path of etcd's database if etcd's files have the node's data, and otherwise an empty
-// string. `record` is the stored one. Throws StartupError if the node must not start on what the
-// directory contains, for example the data of both programs.
+// Returns the path of etcd's database if etcd's files have the node's data, or would have it with
+// an empty store, and otherwise an empty string. `record` is the stored one. Throws StartupError if
+// the node must not start on what the directory contains, for example the data of both programs.
 std::string find_etcd_database(const Options& options, const formation::Record& record);
 
 // Returns why data of the given size does not fit in this node's memory or on its disk, and what to

@@ -175,12 +175,75 @@ class Replay {
   Request::Header header_;  // That of the current request.
 };
 
+// Loading detaches a key from a missing lease, but not its earlier versions, so leases do not
+// count.
+std::uint64_t digest_of_version(std::string_view key, const kv::VersionedValue* version) {
+  if (version == nullptr) {
+    return 0;
+  }
+  kv::VersionedValue unleased = *version;
+  unleased.metadata.lease = {};
+  return kv::StateMachine::digest_of_key(key, unleased).value;
+}
+
+// Appends the digests of the revisions of `store` that `history` lacks. A digest is a sum over the
+// keys, so each follows from the previous one.
+void add_digests(const kv::StateMachine& store, formation::EtcdHistory& history) {
+  const kv::History& undo_log = store.history();
+  const std::uint64_t first = history.first_revision.value;
+  std::vector<Digest>& digests = history.digests;
+  for (std::size_t i = undo_log.index_of({first + digests.size()}); i < undo_log.size(); ++i) {
+    const kv::KeyChange& change = undo_log.changes()[i];
+    digests.resize(change.revision.value - first + 1, Digest(digests.back()));
+    digests.back().value +=
+        digest_of_version(change.key, undo_log.value_after(i, store.find(change.key))) -
+        digest_of_version(change.key, change.old_value ? &*change.old_value : nullptr);
+  }
+}
+
+// Returns the history of `store`, which has the entries up to `applied`.
+formation::EtcdHistory make_history(const kv::StateMachine& store, Index applied) {
+  formation::EtcdHistory history{
+      .revisions = {{applied, store.revisions().current}},
+      .last_index = applied,
+      .first_revision = std::max(store.revisions().compacted, Revision{1}),
+      .digests = {Digest{}}};
+  add_digests(store, history);
+  // Only the current keys are at hand, and they determine where the sums begin.
+  std::uint64_t first_digest = 0 - history.digests.back().value;
+  for (auto cursor = store.keys().first(); cursor.item() != nullptr; cursor.advance()) {
+    first_digest += digest_of_version(cursor.item()->key, &cursor.item()->versioned);
+  }
+  for (Digest& digest : history.digests) {
+    digest.value += first_digest;
+  }
+  return history;
+}
+
+// In etcd 3.4, each member salts the passwords itself. The shortest TTL depends on a member's
+// flags.
+Digest digest_of_leases_and_users(const kv::StateMachine& store, auth::AuthState users) {
+  for (auto& [name, user] : users.users) {
+    user.password_hash.clear();
+  }
+  Digest digest = digest_of(auth::encode_auth_state(users));
+  for (const auto& [id, lease] : store.leases().all()) {
+    digest.value += digest_of("lease", {id.value}).value;
+  }
+  return digest;
+}
+
 }  // namespace
 
 std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,
                                  const backup::Summary& database,
                                  Duration election_timeout,
-                                 kv::StateMachine& store) {
+                                 kv::StateMachine& store,
+                                 formation::EtcdLog& log) {
+  const auto history =
+      std::make_shared<formation::EtcdHistory>(make_history(store, database.consistent_index));
+  log.history = history;
+  log.checkpoint = {database.consistent_index, store.revisions().current, history->digests.back()};
   Replay replay(database, election_timeout, store);
   for (const etcd_log::Entry& entry : tail) {
     try {
@@ -190,7 +253,11 @@ std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,
                          entry.index(),
                          error.what());
     }
+    add_digests(store, *history);
+    history->revisions[{entry.index()}] = store.revisions().current;
   }
+  history->last_index = std::max(history->last_index, log.commit_index);
+  log.leases_and_users = digest_of_leases_and_users(store, database.users.state);
   return "";
 }
 

@@ -1,6 +1,5 @@
 #include "cmd/node/cluster/formation_messages.hpp"
 
-#include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/cluster/startup_error.hpp"
 #include "core/ensure.hpp"
 #include "store/etcd/fence.hpp"
@@ -24,12 +23,16 @@ struct Facts {
   bool is_name_taken;
   bool has_join_flag;
   bool may_only_join;
-  bool may_create;
+  bool has_lost_store;
   bool was_restored;
   bool wants_force;
   bool has_peer_etcd_data;
   bool has_same_source;
-  bool is_fenced;
+  bool has_etcd_data;
+  bool has_members;
+  bool has_majority;
+  bool has_peer_leader;
+  bool holds_source;
   bool is_convertible;
 };
 
@@ -46,22 +49,54 @@ constexpr std::string_view refusal = "cannot start";
 constexpr std::string_view removal = "this node was removed from the cluster";
 constexpr std::string_view already_forced =
     "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this directory "
-    "is out of date; move it aside and {join}, or stop that cluster to go back to this copy";
+    "is out of date; {replace}, or stop that cluster to go back to this copy";
+constexpr std::string_view lost_store =
+    "{directory} belonged to a cluster but does not have its data, so this node will not create an "
+    "empty cluster; start the other members and {replace}; if none has the data, move the "
+    "directory aside, and restore a backup or start without data";
+constexpr std::string_view etcd_wait = "waiting for the other members of the etcd cluster";
+constexpr std::string_view etcd_difference = "the members of the etcd cluster have different data";
+constexpr std::string_view misplaced = "this node is not at its registered peer address";
 constexpr std::string_view leaving =
     "{peer} at {address} belongs to cluster {other}, which takes the place of {cluster}";
 
 // The first matching row applies.
 constexpr Text texts[] = {
+    {Rule::clone,
+     &Facts::always,
+     refusal,
+     "this data directory is a copy of the directory of {name}, which is running at {address}; to "
+     "move that member here, stop it for good, and start this node with {moved_from}={address}; to "
+     "add a member, use an empty directory and another name",
+     exit_rejected},
+    {Rule::unreached,
+     &Facts::has_etcd_data,
+     misplaced,
+     "etcd has registered {name} at {address}, where this node cannot be reached{failures}; it may "
+     "run on a copy, so it takes no part; if the member has moved, run `etcdctl member update` "
+     "under etcd first; {undo}"},
+    {Rule::unreached,
+     &Facts::always,
+     misplaced,
+     "the cluster has registered {name} at {address}, where this node cannot be reached{failures}; "
+     "it may run on a copy, so it takes no part; only if the member has moved and the original is "
+     "gone for good, restart it with its new address in {raddr}, the current addresses of all "
+     "members in {list}, and {moved_from}={address}"},
+    {Rule::move,
+     &Facts::always,
+     "moving this member",
+     "{name} leaves {address}; {moved_from} has no further effect once the member list shows that"},
     {Rule::await_majority,
      &Facts::has_evidence,
      "peer has another member list",
      "{address} has another {list} or token; give all members the same"},
+    {Rule::await_majority, &Facts::has_lost_store, "waiting for the cluster", lost_store},
     {Rule::await_majority, &Facts::may_only_join, "waiting for the cluster", "{errors}"},
     {Rule::await_majority,
      &Facts::was_restored,
      "waiting for a majority of the initial members",
-     "{errors}; start the other members, which the backup may name instead of {list}; to "
-     "restore to fewer members, restore with -initial-cluster, or start exactly one with {force}"},
+     "{errors}; start the other members, which the backup may name instead of {list}; to restore "
+     "to fewer members, restore with -initial-cluster, or start exactly one with {force}"},
     {Rule::await_majority,
      &Facts::always,
      "waiting for a majority of the initial members",
@@ -129,12 +164,7 @@ constexpr Text texts[] = {
      "found no cluster to join: {errors}; start a node there first, pass a member's client address "
      "with -join host:port, or start without -join to create a cluster",
      exit_not_found},
-    {Rule::not_found,
-     &Facts::may_create,
-     refusal,
-     "this node belonged to a cluster with other members, and will not create an empty cluster; "
-     "start the others and {join}, or delete {record_file} to start without data",
-     exit_not_found},
+    {Rule::not_found, &Facts::has_lost_store, refusal, lost_store, exit_not_found},
     {Rule::not_found,
      &Facts::always,
      refusal,
@@ -142,16 +172,45 @@ constexpr Text texts[] = {
      "--initial-cluster-state=new to create a cluster",
      exit_not_found},
     {Rule::await_etcd_members,
-     &Facts::is_fenced,
-     "waiting for the conversion of etcd's data",
-     "waiting for {missing}; a member does not answer while it converts, so see its log; only if "
-     "it is lost for good, start exactly one member with {force}; {undo}"},
+     &Facts::has_majority,
+     etcd_wait,
+     "waiting for {members}{failures}; start graftd on the data directory of each voter; to go on "
+     "without voters that are lost, restart this member with {abandon}={members}, which loses no "
+     "acknowledged write; {undo}"},
     {Rule::await_etcd_members,
      &Facts::always,
-     "waiting for the other members of the etcd cluster",
-     "waiting for {missing}{failures}; any voter may have the latest writes, so graftd must run on "
-     "the data directory of each, and have read it; if one is lost for good, remove it with etcd "
-     "first, or start exactly one member with {force}; {undo}"},
+     etcd_wait,
+     "waiting for {members}{failures}; start graftd on the data directory of each voter; only if "
+     "no majority is left, restart {best}, which has the best log so far, with {force}, and lose "
+     "the writes that only the others have; {undo}"},
+    {Rule::await_conversion,
+     &Facts::always,
+     "waiting for the conversion of etcd's data",
+     "{peer} has the latest writes, and converts them once all voters agree; see their logs"},
+    {Rule::odd_members,
+     &Facts::always,
+     etcd_difference,
+     "the committed data of {members} differs from that of the majority; to go on with the "
+     "majority's, restart any member with {abandon}={members}; {undo}"},
+    {Rule::differing_members,
+     &Facts::always,
+     etcd_difference,
+     "the committed data of {members} differs, and no majority shows which is right; find that out "
+     "with etcd, and start a member that is right with the names of the others in {abandon}; "
+     "{undo}"},
+    {Rule::abandoned,
+     &Facts::always,
+     "waiting for the conversion of etcd's data",
+     "{abandon} names this member, so it receives the data of the others once they serve"},
+    {Rule::fence,
+     &Facts::always,
+     "replacing etcd's database with a fence",
+     "{directory}/member/snap/db has no data from now on, so a copy of that file is no backup; "
+     "change jobs that copy it to `etcdctl snapshot save`"},
+    {Rule::convert,
+     &Facts::has_members,
+     "the data of some etcd members was not compared",
+     "too far behind to compare: {members}; such members receive the data of this one"},
     {Rule::mixed_sources,
      &Facts::has_same_source,
      refusal,
@@ -180,15 +239,14 @@ constexpr Text texts[] = {
      &Facts::wants_force,
      refusal,
      "{peer} at {address} already runs cluster {other} on the data of this etcd cluster, so "
-     "{force} "
-     "would make a second one; remove that flag, or stop that cluster",
+     "{force} would make a second one; remove that flag, or stop that cluster",
      exit_rejected},
     {Rule::other_source,
      &Facts::always,
      refusal,
      "{directory} has etcd's data, but {peer} at {address} runs cluster {other}, which was not "
-     "converted from it, or has no place for this member; if that cluster is the right one, move "
-     "this directory aside and {join}; otherwise stop that cluster",
+     "converted from it, or has no place for this member; if that cluster is the right one, "
+     "{replace}; otherwise stop that cluster",
      exit_rejected},
     {Rule::nothing_to_force,
      &Facts::always,
@@ -196,6 +254,18 @@ constexpr Text texts[] = {
      "directory {directory} contains no node data; {force} requires the data directory of a former "
      "member",
      1},
+    {Rule::better_log,
+     &Facts::has_peer_leader,
+     refusal,
+     "{peer} at {address} has a better log, which {force} would discard, and its cluster has a "
+     "leader; remove that flag or, to lose the later writes, add {abandon}={members}",
+     exit_rejected},
+    {Rule::better_log,
+     &Facts::always,
+     refusal,
+     "{peer} at {address} has writes that this member lacks, which {force} would discard; use that "
+     "flag on {peer} instead or, to lose those writes, add {abandon}={members}",
+     exit_rejected},
     {Rule::ignore_force,
      &Facts::always,
      "ignoring the force flag because it was already applied",
@@ -205,18 +275,11 @@ constexpr Text texts[] = {
      "no leader, and the force flag was ignored",
      "{force} was applied at an earlier start and has no effect now; if the other members are "
      "permanently lost, restart this one with {confirm}={cluster}"},
-    {Rule::clone,
-     &Facts::always,
-     refusal,
-     "this data directory is a copy of the directory of {name}, which is running at {address}; to "
-     "add a member, use an empty directory and another name, and {join}; to replace that node, "
-     "stop it first",
-     exit_rejected},
     {Rule::outdated,
      &Facts::always,
      refusal,
      "{directory} is an old copy from when {name} was the only voter, but {peer} at {address} has "
-     "a later membership; move that directory aside and {join}",
+     "a later membership; {replace}",
      exit_rejected},
     {Rule::evicted, &Facts::wants_force, refusal, already_forced, exit_rejected},
     {Rule::evicted, &Facts::always, removal, "{peer} has replaced that cluster with {force}"},
@@ -225,7 +288,7 @@ constexpr Text texts[] = {
      &Facts::always,
      "another cluster has replaced this one by force",
      "{peer} at {address} runs cluster {other}, which was forced from {cluster}; if that was a "
-     "mistake, stop it and start this node again; otherwise move {directory} aside and {join}",
+     "mistake, stop it and start this node again; otherwise {replace}",
      exit_rejected},
     {Rule::removed,
      &Facts::is_name_taken,
@@ -237,8 +300,8 @@ constexpr Text texts[] = {
      &Facts::always,
      "this node has committed entries that its cluster has lost",
      "the cluster lacks writes that are committed in {directory}, because the disks of other "
-     "members were rolled back; move that directory aside and {join}; to read the lost writes, "
-     "start a node on it at another address with {force}",
+     "members were rolled back; {replace}; `graftd export` saves the lost writes from the old "
+     "directory",
      exit_rejected},
     {Rule::leave_forming, &Facts::always, "leaving an empty cluster to join another", leaving},
     {Rule::leave_duplicate, &Facts::always, "leaving an empty cluster to join another", leaving},
@@ -249,6 +312,11 @@ constexpr Text texts[] = {
      "or has other members; its data stays in {directory}; to rejoin the older cluster, start with "
      "another, empty directory; to keep both clusters, start once with {force}",
      exit_rejected},
+    {Rule::stalled,
+     &Facts::holds_source,
+     "waiting for a majority of the initial members",
+     "cluster {cluster} is still forming, and this member has its data; start the other members "
+     "or, if they are lost or in another such cluster, restart this one with {force}"},
     {Rule::stalled,
      &Facts::always,
      "waiting for a majority of the initial members",
@@ -261,23 +329,37 @@ constexpr Text texts[] = {
      "this node there, start it with another, empty directory"},
 };
 
+std::ptrdiff_t count_etcd_voters(const std::optional<formation::EtcdLog>& log) {
+  return log ? std::ranges::count_if(log->members,
+                                     [](const auto& member) { return !member.second.is_learner; })
+             : 0;
+}
+
 Explanation template_for(const formation::Decision& decision,
                          const formation::View& view,
                          const formation::Record& record,
                          const Options& options) {
-  const Facts facts{.has_evidence = !decision.evidence.node.text.empty(),
-                    .is_peer_starting = decision.evidence.is_starting,
-                    .is_name_taken = decision.evidence.configuration.contains(options.id),
-                    .has_join_flag = !options.join.empty(),
-                    .may_only_join = !options.join.empty() || record.has_seen_cluster,
-                    .may_create = options.may_create_cluster,
-                    .was_restored = record.lineage.backup_id != 0,
-                    .wants_force = options.force_new_cluster && !view.is_running,
-                    .has_peer_etcd_data = decision.evidence.etcd.has_value(),
-                    .has_same_source = view.etcd && decision.evidence.etcd &&
-                                       decision.evidence.etcd->source_id == view.etcd->source_id,
-                    .is_fenced = view.etcd && view.etcd->is_fenced,
-                    .is_convertible = view.etcd && view.etcd->is_convertible};
+  const Facts facts{
+      .has_evidence = !decision.evidence.node.text.empty(),
+      .is_peer_starting = decision.evidence.is_starting,
+      .is_name_taken = decision.evidence.configuration.contains(options.id),
+      .has_join_flag = !options.join.empty(),
+      .may_only_join = !options.join.empty() || record.has_seen_cluster,
+      .has_lost_store = options.join.empty() && options.may_create_cluster &&
+                        (record.has_seen_cluster || decision.rule == Rule::not_found),
+      .was_restored = record.lineage.backup_id != 0,
+      .wants_force = options.force_new_cluster && !view.is_running,
+      .has_peer_etcd_data = decision.evidence.etcd.has_value(),
+      .has_same_source = view.etcd && decision.evidence.etcd &&
+                         decision.evidence.etcd->source_id == view.etcd->source_id,
+      .has_etcd_data = view.etcd.has_value(),
+      .has_members = !decision.members.empty(),
+      .has_majority =
+          2 * std::ssize(decision.members) <
+          count_etcd_voters(decision.evidence.etcd ? decision.evidence.etcd : view.etcd),
+      .has_peer_leader = decision.evidence.is_current,
+      .holds_source = record.lineage.backup_id != 0 && view.has_data,
+      .is_convertible = view.etcd && view.etcd->is_convertible};
   const Text* text = std::ranges::find_if(
       texts, [&](const Text& row) { return row.rule == decision.rule && facts.*row.condition; });
   if (text == std::end(texts)) {
@@ -290,7 +372,7 @@ Explanation template_for(const formation::Decision& decision,
   return {options.policy.etcd_log_lines ? "the member has been permanently removed from the cluster"
                                         : std::string(removal),
           "{name} was removed from cluster {cluster} (" + std::string(text->detail) +
-              "), and is exiting; to rejoin, move its data directory aside and {join}",
+              "), and is exiting; to rejoin, {replace}",
           facts.has_join_flag && !view.is_running ? exit_rejected : 0};
 }
 
@@ -309,7 +391,6 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("name", options.id.text),
       fmt::arg("cluster", view.cluster.text),
       fmt::arg("directory", options.data_directory),
-      fmt::arg("record_file", options.member_directory() + "/" + record_file),
       fmt::arg("peer_url", options.peer_urls.empty() ? "" : options.peer_urls.front()),
       fmt::arg("peer", evidence.node.text),
       fmt::arg("address", evidence.endpoint.address),
@@ -319,7 +400,11 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("errors", errors.empty() ? "no address belongs to a running member" : errors),
       fmt::arg("failures", errors.empty() ? "" : " (" + errors + ")"),
       fmt::arg("list", options.name_of(Setting::peers)),
-      fmt::arg("missing", fmt::to_string(fmt::join(decision.missing, ", "))),
+      fmt::arg("members", fmt::to_string(fmt::join(decision.members, ","))),
+      fmt::arg("best", evidence.etcd ? evidence.node.text : options.id.text),
+      fmt::arg("raddr", options.name_of(Setting::raddr)),
+      fmt::arg("moved_from", options.name_of(Setting::moved_from)),
+      fmt::arg("abandon", options.name_of(Setting::abandon_members)),
       fmt::arg(
           "undo",
           view.etcd && view.etcd->is_fenced
@@ -332,9 +417,13 @@ Explanation explain(const formation::Decision& decision,
                "start the other members of its cluster or, if they are permanently lost, restart "
                "that node with " +
                    force),
-      fmt::arg("join",
-               options.policy.joins_freely ? "start this node with -join"
-                                           : "add this member again with `etcdctl member add`"));
+      fmt::arg("replace",
+               fmt::format("move {} aside{}",
+                           options.data_directory,
+                           options.policy.joins_freely
+                               ? " and start this node with -join"
+                               : ", run `etcdctl member remove` if this member is listed, and add "
+                                 "it again with `etcdctl member add`")));
   return explanation;
 }
 

@@ -64,7 +64,13 @@ formation::Settings make_formation_settings(const Options& options, bool is_memb
                                .joins_freely = options.policy.joins_freely,
                                .join_timeout = options.join_timeout,
                                .force = options.force_new_cluster,
-                               .confirmed_cluster = options.confirm_force};
+                               .confirmed_cluster = options.confirm_force,
+                               .abandoned = options.abandoned_members,
+                               .moved_from = options.moved_from,
+                               .follows_address = options.policy.follows_peer_address};
+  for (const net::ListenAddress& listen : options.raft_listen) {
+    settings.listen_addresses.insert(to_string(listen.address));
+  }
   for (const HostPort& address : options.join) {
     settings.join.push_back({.address = to_string(address), .is_client_address = true});
   }

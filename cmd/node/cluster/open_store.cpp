@@ -58,8 +58,9 @@ class Opener {
     if (store::log::LogStore::exists(directory_)) {
       open(store::log::LogStore::open(directory_, options_.id, next_incarnation()));
       claim();
-    } else if (std::string database = formation_.take_etcd_database(); !database.empty()) {
-      read_etcd_directory(std::move(database));
+    }
+    if (!view_.has_data) {
+      read_etcd_directory();
     }
   }
 
@@ -78,7 +79,7 @@ class Opener {
           survey = take_survey();
           break;
         case Action::run:
-          return finish(decision, std::move(survey));
+          return finish(decision);
         case Action::fence:
           claim();
           view_.etcd->is_fenced = true;
@@ -91,8 +92,6 @@ class Opener {
           create_cluster();
           break;
         case Action::prepare:
-          view_.etcd.reset();
-          etcd_.store = {};
           create_store(decision.evidence.cluster, store::log::random_storage_id(), {});
           break;
         case Action::join:
@@ -100,6 +99,7 @@ class Opener {
           break;
         case Action::discard:
           discard_store();
+          read_etcd_directory();
           break;
         case Action::force:
           force_new_cluster();
@@ -125,12 +125,15 @@ class Opener {
   }
 
   void tell_operator(const formation::Decision& decision, const Explanation& explanation) {
+    if (decision.rule == Rule::unreached) {
+      require_reachable_listener();
+    }
     // The unit of the first node must become active, so that a script goes on to the next one.
     if (decision.rule == Rule::await_majority && !options_.peers.empty()) {
       systemd_.notify_waiting();
     }
-    const bool is_quiet =
-        decision.action() == Action::wait && instant_now() - started_at_ < quiet_period;
+    const bool is_quiet = decision.action() == Action::wait && decision.rule != Rule::move &&
+                          instant_now() - started_at_ < quiet_period;
     if (!explanation.message.empty() && !is_quiet && decision.action() != Action::exit) {
       logging::log_persistent_warning(explanation.message, {{"detail", explanation.detail}});
     }
@@ -142,13 +145,17 @@ class Opener {
         .on_link = [](const NodeId&, peers::LinkState, const std::string&) {},
         .on_drop = [](const raft::Message&, const std::string&) {},
         .on_fault = {},
-        .on_unknown_dialer = [this](const std::string& address) { machine_.on_dialed(address); },
+        .on_unknown_dialer =
+            [this](const std::string& address, const ClusterId& cluster) {
+              machine_.on_dialed(view_, address, cluster);
+            },
         .on_auth_failure =
             [](const std::string& /*remote*/, const std::string& reason) {
               logging::log_persistent_warning("peer connection rejected", {{"error", reason}});
             },
         .on_query =
-            [this](const peers::Query&, const peers::QueryResponder& respond) {
+            [this](const peers::Query& query, const peers::QueryResponder& respond) {
+              machine_.on_query(formation::decode_query(query.body).value_or(formation::Query{}));
               formation::Report report = machine_.report(view_);
               report.is_starting =
                   report.is_starting || (etcd_directory_ && etcd_.log.source_id == 0);
@@ -158,9 +165,7 @@ class Opener {
   }
 
   void pause(Duration duration) {
-    if (!machine_.must_listen(view_)) {
-      listener_.reset();
-    } else if (!listener_) {
+    if (!listener_) {
       listener_.emplace(loop_,
                         raft::Identity{.node = options_.id},
                         peers::Limits{},
@@ -174,6 +179,7 @@ class Opener {
   // Returns the result of `task`, and answers queries while it runs.
   template <class Task>
   auto listen_during(Task task) {
+    pause(Duration::zero());  // The task may query this node.
     auto result = std::async(std::launch::async, std::move(task));
     do {
       pause(std::chrono::milliseconds(2));
@@ -183,19 +189,51 @@ class Opener {
 
   SurveyResult take_survey() {
     const formation::Survey survey = machine_.begin_survey(instant_now(), view_);
-    const bool checks_for_etcd =
-        !view_.etcd && (!view_.has_data || machine_.record().stage == Record::Stage::restored);
+    const bool is_newcomer = !view_.has_data || machine_.record().stage == Record::Stage::restored;
+    const bool checks_for_etcd = view_.etcd ? options_.force_new_cluster : is_newcomer;
     return listen_during([&] {
       SurveyResult outcome = run_survey(options_, survey);
-      if (checks_for_etcd) {
-        reject_etcd_servers(options_, outcome.other_servers);
+      for (const formation::Endpoint& endpoint : outcome.other_servers) {
+        if (checks_for_etcd && is_etcd_server(options_, endpoint)) {
+          reject_etcd_server(endpoint.address);
+        }
       }
       return outcome;
     });
   }
 
-  // Empty nodes must not create a cluster while this one reads, so it answers them meanwhile.
-  void read_etcd_directory(std::string database) {
+  // etcd does not tell how far its log goes, so a force must assume that it is the better one.
+  void reject_etcd_server(const std::string& address) const {
+    if (!view_.etcd) {
+      throw StartupError(
+          1,
+          fmt::format(
+              "{} is an etcd server, and graftd cannot be in one cluster with etcd; first start "
+              "graftd on the data directories of all existing members, and add this node afterward",
+              address));
+    }
+    const Configuration members{.members = {}, .unstarted = view_.etcd->members};
+    const std::uint64_t id = members.owner_of_peer_url(address);
+    const std::string name = id != 0 ? members.unstarted.at(id).name : address;
+    if (std::ranges::count(options_.abandoned_members, name) == 0) {
+      throw StartupError(
+          exit_rejected,
+          fmt::format("{0} at {1} still runs etcd, and may have writes that this member lacks; "
+                      "start graftd there too or, to lose those writes, stop it or set {2}={0}",
+                      name,
+                      address,
+                      options_.name_of(Setting::abandon_members)));
+    }
+  }
+
+  // Does nothing unless etcd's files have the node's data. Empty nodes must not create a cluster
+  // while this one reads, so it answers them meanwhile.
+  void read_etcd_directory() {
+    std::string database = formation_.etcd_database();
+    if (database.empty()) {
+      return;
+    }
+    etcd_ = {};
     etcd_directory_.emplace(options_, std::move(database));
     systemd_.notify_converting();
     const auto read = [this] { return etcd_directory_->read_for_conversion(); };
@@ -207,13 +245,17 @@ class Opener {
     }
   }
 
+  // The others would convert too if this node did not answer meanwhile.
   void convert() {
-    listener_.reset();
+    stored_.reset();  // An empty log remains if the first converter was lost.
+    store::state::remove_stores(directory_);
     Member self = make_own_member(options_, {});
     self.member_id = etcd_.log.member_id;
     const Revision revision = etcd_.store.revisions().current;
-    stored_ =
-        create_restored_store(directory_, options_.id, self, std::move(etcd_.store), etcd_.alarms);
+    stored_ = listen_during([&] {
+      return create_restored_store(
+          directory_, options_.id, self, std::move(etcd_.store), etcd_.alarms);
+    });
     update_view();
     logging::log_info("converted etcd's data", {{"revision", revision.value}});
   }
@@ -232,11 +274,15 @@ class Opener {
         {{decision.evidence.endpoint}, machine_.join_query(decision, self), join_query_timeout});
   }
 
-  OpenedStore finish(const formation::Decision& decision, SurveyResult survey) {
+  void require_reachable_listener() const {
     if (const std::string conflict = loopback_conflict_message(view_.configuration, options_);
         !conflict.empty()) {
       throw StartupError(2, conflict);
     }
+  }
+
+  OpenedStore finish(const formation::Decision& decision) {
+    require_reachable_listener();
     if (decision.rule == Rule::joined) {
       const formation::Report& cluster = decision.evidence;
       logging::log_info("joined cluster",
@@ -254,7 +300,6 @@ class Opener {
                                       "etcd's *.snap and *.wal files",
                                       directory_.path_of(store::etcd::fenced_database_file))}});
     }
-    stored_->reports = std::move(survey.reports);
     return *std::move(stored_);
   }
 
@@ -331,7 +376,7 @@ class Opener {
   void update_view() {
     std::optional<formation::EtcdLog> etcd = std::move(view_.etcd);
     view_ = formation::view_of(stored_->stores.log.identity(), stored_->recovered);
-    view_.etcd = std::move(etcd);
+    view_.etcd = machine_.record().relies_on_etcd() ? std::move(etcd) : std::nullopt;
   }
 
   const Options& options_;
@@ -359,7 +404,15 @@ Record read_record(const store::DataDirectory& directory) {
   if (!record) {
     throw store::StoreError(directory.path_of(record_file) + " is damaged" + store::damage_advice);
   }
-  return *record;
+  // A copy of only etcd's part of the directory has the fence and no record. A record of format 1
+  // does not tell whether the node has served.
+  const bool has_had_store =
+      record->stage == Record::Stage::restored ||
+      (!bytes && store::etcd::has_fence(directory.path())) ||
+      (record->stage == Record::Stage::ordinary && store::etcd::has_old_fence(directory.path()));
+  return has_had_store && !store::log::LogStore::exists(directory)
+             ? Record{.has_seen_cluster = true}
+             : *record;
 }
 
 void write_record(store::DataDirectory& directory, const Record& record) {
@@ -374,6 +427,9 @@ bool has_store_files(const std::string& member_directory) {
 }
 
 std::string claim_directory(store::DataDirectory& directory) {
+  if (!store::log::LogStore::exists(directory)) {
+    write_record(directory, read_record(directory));
+  }
   store::etcd::fence(directory);
   return directory.restrict_permissions();
 }
@@ -382,9 +438,8 @@ StoredFormation::StoredFormation(const Options& options, store::DataDirectory& d
     : options_(options),
       directory_(directory),
       saved_(read_record_for_start(directory)),
-      etcd_database_(find_etcd_database(options, saved_)),
       machine_(make_formation_settings(options,
-                                       !etcd_database_.empty() || saved_.etcd_member_id != 0 ||
+                                       !etcd_database().empty() || saved_.etcd_member_id != 0 ||
                                            saved_.has_chosen_members ||
                                            (saved_.stage == Record::Stage::ordinary &&
                                             store::log::LogStore::exists(directory))),
@@ -393,6 +448,8 @@ StoredFormation::StoredFormation(const Options& options, store::DataDirectory& d
     store::state::remove_stores(directory);
   }
 }
+
+std::string StoredFormation::etcd_database() const { return find_etcd_database(options_, saved_); }
 
 std::pair<formation::Decision, Explanation> StoredFormation::decide(const formation::View& view,
                                                                     const SurveyResult& survey) {
@@ -416,6 +473,10 @@ void check_store(const Options& options, store::DataDirectory& directory) {
   };
   if (options.force_new_cluster && !has_log) {
     refuse(Rule::nothing_to_force);
+  }
+  if (!has_log && record.has_seen_cluster && options.join.empty() && options.peers.empty() &&
+      options.initial_cluster.size() < 2) {
+    refuse(Rule::not_found);
   }
   if (record.stage == Record::Stage::diverged && !options.force_new_cluster) {
     refuse(Rule::diverged);

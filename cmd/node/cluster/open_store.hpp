@@ -21,7 +21,8 @@ namespace graftd::node {
 // The name of the file in DATA-DIR/member that holds the formation::Record.
 constexpr const char* record_file = "formation";
 
-// Returns the default record if there is no file. Throws store::StoreError if it is damaged.
+// Returns the default record for a new directory. If the directory has lost its store, the record
+// keeps the node from starting over without data. Throws store::StoreError if the file is damaged.
 formation::Record read_record(const store::DataDirectory& directory);
 // Durably stores `record`. Throws store::StoreError.
 void write_record(store::DataDirectory& directory, const formation::Record& record);
@@ -30,7 +31,8 @@ void write_record(store::DataDirectory& directory, const formation::Record& reco
 bool has_store_files(const std::string& member_directory);
 
 // Makes `directory` graftd's before a store is written or opened: fences it (store/etcd/fence.hpp)
-// and restricts its permissions. Returns a warning or an empty string. Throws store::StoreError.
+// and restricts its permissions. A record is always written before the fence. Returns a warning or
+// an empty string. Throws store::StoreError.
 std::string claim_directory(store::DataDirectory& directory);
 
 // A Formation whose record is kept in a data directory. One thread at a time may use it.
@@ -49,14 +51,13 @@ class StoredFormation {
 
   store::DataDirectory& directory() { return directory_; }
 
-  // Returns the result of find_etcd_database() at the first call, and an empty string later.
-  std::string take_etcd_database() { return std::exchange(etcd_database_, {}); }
+  // Returns the result of find_etcd_database() for the directory as it is now.
+  std::string etcd_database() const;
 
  private:
   const Options& options_;
   store::DataDirectory& directory_;
   formation::Record saved_;
-  std::string etcd_database_;
   formation::Formation machine_;
 };
 
@@ -66,8 +67,7 @@ struct OpenedStore {
   replica::RecoveredState recovered;
   // The members of the cluster that the node has just joined; empty otherwise.
   Configuration known_members{};
-  std::vector<formation::Report> reports{};  // Those of the last survey.
-  const char* mode = "restart";              // Or "bootstrap" or "join", for the log.
+  const char* mode = "restart";  // Or "bootstrap" or "join", for the log.
 };
 
 // Opens the node's store after creating, converting, joining or forcing a cluster as `formation`

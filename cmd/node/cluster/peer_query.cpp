@@ -2,7 +2,6 @@
 
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/node/cluster/startup_error.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "net/http/client.hpp"
 #include "net/peers/handshake.hpp"
@@ -40,7 +39,7 @@ struct EndpointResult : peers::QueryResult {
 
 EndpointResult query_endpoint(const Options& options,
                               const formation::Endpoint& endpoint,
-                              const peers::Query& query,
+                              formation::Query query,
                               Duration timeout) {
   const std::optional<HostPort> address = parse_address(endpoint.address);
   if (!address) {
@@ -63,8 +62,11 @@ EndpointResult query_endpoint(const Options& options,
         options.id,
         *address);
   }
-  peers::QueryResult result =
-      peers::send_query(*peer_address, options.peer_certificates, query, timeout);
+  query.address = to_string(*peer_address);
+  peers::QueryResult result = peers::send_query(*peer_address,
+                                                options.peer_certificates,
+                                                {options.id, formation::encode_query(query)},
+                                                timeout);
   result.error = where + ": " + (result.body ? "the response is malformed" : result.error);
   return {result, endpoint.is_client_address};
 }
@@ -77,11 +79,10 @@ bool is_valid(const formation::Report& report) {
 }  // namespace
 
 SurveyResult run_survey(const Options& options, const formation::Survey& survey) {
-  const peers::Query query{options.id, formation::encode_query(survey.query)};
   std::vector<std::future<EndpointResult>> results;
   for (const formation::Endpoint& endpoint : survey.endpoints) {
     results.push_back(std::async(std::launch::async, [&, endpoint] {
-      return query_endpoint(options, endpoint, query, survey.timeout);
+      return query_endpoint(options, endpoint, survey.query, survey.timeout);
     }));
   }
   SurveyResult outcome;
@@ -104,25 +105,15 @@ SurveyResult run_survey(const Options& options, const formation::Survey& survey)
 }
 
 // etcd serves /version on both of its ports. graftd's response also has a peer address.
-void reject_etcd_servers(const Options& options,
-                         const std::vector<formation::Endpoint>& endpoints) {
+bool is_etcd_server(const Options& options, const formation::Endpoint& endpoint) {
   constexpr Duration timeout = std::chrono::milliseconds(500);
-  for (const formation::Endpoint& endpoint : endpoints) {
-    const HostPort address = parse_address(endpoint.address).value();
-    http::Client client = endpoint.is_client_address
-                              ? cli::make_node_client(address, timeout)
-                              : http::Client(address, timeout, {}, {options.peer_certificates});
-    const auto version = client.call({.method = "GET", .target = "/version"}, timeout);
-    if (version && !version_field(*version, "etcdserver").empty() &&
-        version_field(*version, "raft_address").empty()) {
-      throw StartupError(
-          1,
-          fmt::format(
-              "{} is an etcd server, and graftd cannot be in one cluster with etcd; first start "
-              "graftd on the data directories of all existing members, and add this node afterward",
-              endpoint.address));
-    }
-  }
+  const HostPort address = parse_address(endpoint.address).value();
+  http::Client client = endpoint.is_client_address
+                            ? cli::make_node_client(address, timeout)
+                            : http::Client(address, timeout, {}, {options.peer_certificates});
+  const auto version = client.call({.method = "GET", .target = "/version"}, timeout);
+  return version && !version_field(*version, "etcdserver").empty() &&
+         version_field(*version, "raft_address").empty();
 }
 
 }  // namespace graftd::node

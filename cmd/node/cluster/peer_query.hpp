@@ -21,8 +21,7 @@ struct SurveyResult {
 // client address. Thread-safe.
 SurveyResult run_survey(const Options& options, const formation::Survey& survey);
 
-// Throws StartupError if one of `endpoints` is an etcd server.
-// Blocks, with timeouts of 500 ms.
-void reject_etcd_servers(const Options& options, const std::vector<formation::Endpoint>& endpoints);
+// Returns true if an etcd server responds at `endpoint`. Blocks, with timeouts of 500 ms.
+bool is_etcd_server(const Options& options, const formation::Endpoint& endpoint);
 
 }  // namespace graftd::node

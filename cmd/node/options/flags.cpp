@@ -538,6 +538,28 @@ std::vector<Row> switch_rows(Flags& flags, Options& options) {
        boolean(options.learner),
        "with -join: join as a learner and remain one until promoted manually",
        node_only},
+  };
+}
+
+std::vector<Row> recovery_rows(Flags& /*flags*/, Options& options) {
+  return {
+      {"moved-from",
+       parsed(options.moved_from,
+              "HOST:PORT",
+              [](const std::string& name, const std::string& text) {
+                return to_string(cli::parse_address_flag(name, text, 0));
+              }),
+       "state that this member has moved from this registered peer address to the one that it "
+       "advertises, and is no copy",
+       by_variable,
+       Setting::moved_from},
+      {"abandon-members",
+       {"ID,...",
+        [&](const Value& value) { options.abandoned_members = cli::split_list(value.text); }},
+       "let -force-new-cluster, or the conversion of etcd's data, go on without the data of these "
+       "members",
+       by_variable,
+       Setting::abandon_members},
       {"force-new-cluster",
        boolean(options.force_new_cluster),
        "after a permanent loss of quorum, start a new single-node cluster from DATA-DIR; writes "
@@ -627,6 +649,7 @@ std::vector<Row> make_table(Flags& flags, Options& options) {
                                operation_rows,
                                logging_rows,
                                switch_rows,
+                               recovery_rows,
                                limit_rows}) {
     std::ranges::move(make_rows(flags, options), std::back_inserter(table));
   }

@@ -70,6 +70,8 @@ enum class Setting : std::uint8_t {
   peer_auto_tls,
   force_new_cluster,
   confirm_force,
+  abandon_members,
+  moved_from,
   bump_revision,
   request_bytes_max,
   nested_ops_max,
@@ -160,6 +162,9 @@ struct Options {
   bool learner = false;            // Join as a learner that is not promoted automatically.
   bool force_new_cluster = false;  // Start a new single-member cluster from the stored data.
   ClusterId confirm_force;         // Force in any case, if the stored data belongs to this cluster.
+  // See formation::Settings.
+  std::vector<std::string> abandoned_members;
+  std::string moved_from;
   // The number of revisions that force_new_cluster skips. 0 derives it from the clock.
   std::uint64_t bump_revision = 0;
   std::string vizor_url;         // Where to send events for the web UI; empty for none.

@@ -14,7 +14,7 @@ struct Policy {
   bool converts_etcd_data = false;
   // A node can join without a reserved place, and can replace a member that has lost its data.
   bool joins_freely = true;
-  // A restart with another peer address changes the member's address, as MemberUpdate does.
+  // See formation::Settings::follows_address. etcd's flag gives only the initial peer URLs.
   bool follows_peer_address = true;
   // If the data directory has another name than Options::id, the node uses it instead of failing.
   bool prefers_stored_id = false;

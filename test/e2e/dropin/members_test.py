@@ -230,6 +230,7 @@ class Changing(MembersTestCase):
             survivor, stopped, *majority = cluster.start().members
             survivor.output("put", "k", "v")
             survivor.kill(), stopped.kill()
+            survivor.environment["GRAFTD_ABANDON_MEMBERS"] = "m2,m3,m4"
             survivor.start("--force-new-cluster").wait_ready()
             for member in (*majority, stopped.start()):
                 self.assert_exits(member, 0, "m0 has replaced that cluster with --force-new-cluster")

@@ -72,9 +72,61 @@ class ThreeMembers(unittest.TestCase):
         self.assertEqual(self.first.keys(), keys)
         self.assertGreater(self.first.put(b"alone"), revision + 10**6)
         self.assertEqual([name for name, *_ in self.first.member_list().values()], ["m0"])
-        self.assertIn("move this directory aside", self.second.error())
-        self.assertIn("move this directory aside", self.third.refusal())
+        self.assertIn("has no place for this member", self.second.error())
+        self.assertIn("has no place for this member", self.third.refusal())
         self.assertIn("would make a second one", self.third.refusal("--force-new-cluster"))
+
+    def abandon(self, member, name):
+        """Waits for the advice to go on without `name`, and follows it."""
+        member.wait_log(f"GRAFTD_ABANDON_MEMBERS={name}")
+        member.kill()
+        member.environment["GRAFTD_ABANDON_MEMBERS"] = name
+        member.start_as(GRAFTD)
+
+    def test_the_best_log_of_a_majority_wins_without_a_lost_voter_which_can_return(self):
+        self.first.terminate()
+        self.second.call("kv/compaction", revision=self.second.put(b"later"), physical=True)
+        self.assertIn("still runs etcd", self.first.refusal("--force-new-cluster"))
+        self.third.kill()
+        self.second.kill()
+        self.second.start_as(GRAFTD).wait_log("found etcd's data")
+        self.assertIn("use that flag on m1", self.first.refusal("--force-new-cluster"))
+        self.abandon(self.first.start_as(GRAFTD), "m2")
+        self.assertEqual(self.first.call("kv/range", key=b"later")["count"], "1")
+        self.second.wait_log("too far behind to compare: m0")
+        self.first.put(b"on graftd")
+        self.cluster.run(GRAFTD, self.third)
+        self.cluster.assert_one_cluster(self.first.keys())
+
+    def check_odd_member(self, diverge):
+        """Gives the first member another past, in which `diverge` has happened, at the same log position."""
+        common = self.first.save("common.db")
+        diverge()
+        odd = self.first.save("odd.db")
+        self.cluster.stop()
+        for member in self.cluster.members:
+            member.restore(odd if member is self.first else common)
+        self.cluster.run(ETCD).put(b"on all")
+        contents = self.second.contents()
+        for member in self.cluster.members:
+            member.flush()
+        self.cluster.stop()
+        before = fingerprint(*(member.directory for member in self.cluster.members))
+        self.cluster.launch(GRAFTD)
+        for member in self.cluster.members:
+            member.wait_log("the committed data of m0 differs")
+        self.assertEqual(fingerprint(*(member.directory for member in self.cluster.members)), before)
+        self.abandon(self.second, "m0")
+        self.assertEqual([member.contents() for member in self.cluster.members], [contents] * 3)
+
+    def test_a_member_with_other_keys_is_named_and_receives_those_of_the_majority(self):
+        self.check_odd_member(lambda: self.first.put(b"odd"))
+
+    def test_a_member_with_other_leases_is_named_and_receives_those_of_the_majority(self):
+        self.check_odd_member(lambda: self.first.call("lease/revoke", ID=102))
+
+    def test_a_member_with_other_users_is_named(self):
+        self.check_odd_member(lambda: self.first.add_user("odd", "password"))
 
     def test_a_tail_that_cannot_be_converted_changes_no_member_and_the_remedy_works(self):
         with self.cluster.only_in_wal():
@@ -105,14 +157,15 @@ class OneMember(unittest.TestCase):
         self.cluster = self.enterContext(SwapCluster(1))
         self.member = self.cluster.members[0]
 
-    def test_a_conversion_logs_no_warning_and_names_the_files_that_can_be_deleted(self):
+    def test_a_conversion_warns_only_about_file_backups_and_names_the_files_that_can_be_deleted(self):
         self.cluster.run(ETCD).fill()
         contents = self.member.contents()
         self.cluster.stop(signal.SIGTERM)
         self.cluster.run(GRAFTD)
         self.member.wait_log("converted etcd's data")
         lines = map(json.loads, self.member.last_log().split("converted etcd's data")[0].splitlines()[:-1])
-        self.assertEqual([line for line in lines if line["level"] != "info"], [])
+        warning, = (line for line in lines if line["level"] != "info")
+        self.assertIn("a copy of that file is no backup", warning["detail"])
         self.assertIn(f"delete {self.member.database}.etcd and etcd's *.snap and *.wal files",
                       self.member.wait_log("etcd's files remain"))
         self.cluster.stop()
@@ -120,12 +173,45 @@ class OneMember(unittest.TestCase):
             for path in pathlib.Path(self.member.directory).rglob(pattern):
                 path.unlink()
         subprocess.run(["find", self.member.directory, "-type", "d", "-empty", "-delete"], check=True)
-        backup = shutil.copy(__file__, self.member.database)
-        self.assertIn(f"{backup} was put in the place of etcd's database", self.member.refusal())
-        os.remove(backup)
+        self.assertTrue(self.member.database.is_file() and os.path.isdir(self.member.data_file("wal")))
         self.assertNotEqual(self.member.start_as(ETCD).wait_exit(), 0)
         self.assertEqual(self.cluster.run(GRAFTD).contents(), contents)
         self.assertNotIn("etcd's files remain", self.member.last_log())
+
+    def test_every_command_that_is_given_the_fence_says_what_it_is(self):
+        self.cluster.run(GRAFTD)
+        copy = shutil.copy(self.member.database, self.cluster.directory)
+        for command in (("restore", "-id", "m0", copy, copy + ".dir"), ("export", copy, copy + ".db"),
+                        ("etcdutl", "snapshot", "restore", copy, "--skip-hash-check", "--data-dir", copy + ".dir"),
+                        ("etcdutl", "snapshot", "status", copy), ("client", "snapshot", "status", copy),
+                        ("node", "-id", "m0", copy), ("etcd", "check", "--data-dir", copy)):
+            result = run_graftd(*command)
+            self.assertNotEqual(result.returncode, 0, command)
+            self.assertIn(b"it is graftd's fence", result.stdout + result.stderr, command)
+
+    def test_a_database_that_is_copied_over_the_fence_is_not_ignored(self):
+        self.cluster.run(ETCD).put(b"key")
+        self.cluster.stop()
+        original = self.member.database.read_bytes()
+        backup = self.cluster.run(GRAFTD).save()
+        self.cluster.stop()
+        shutil.copy(backup, self.member.database)
+        self.assertIn("the data of both etcd and graftd", self.member.refusal())
+        self.assertEqual(self.member.database.with_suffix(".etcd").read_bytes(), original)
+
+    def test_a_directory_that_has_lost_its_store_creates_no_cluster(self):
+        for programs in ([GRAFTD], [ETCD, GRAFTD]):
+            shutil.rmtree(self.member.directory, ignore_errors=True)
+            for program in programs:
+                self.cluster.run(program).put(b"key")
+                self.cluster.stop()
+            for kept in (("snap", "wal", "formation"), ("snap", "wal")):
+                for name in set(os.listdir(self.member.data_file(""))).difference(kept):
+                    os.remove(self.member.data_file(name))
+                self.assertIn("will not create an empty cluster", self.member.check()[1])
+                self.member.start_as(GRAFTD).wait_log("will not create an empty cluster")
+                self.assertFalse(self.member.is_ready())
+                self.cluster.stop()
 
     def test_a_lease_from_etcd_expires_on_graftd(self):
         self.cluster.run(ETCD).call("lease/grant", ID=1, TTL=3)

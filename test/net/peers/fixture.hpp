@@ -32,7 +32,8 @@ inline raft::Identity peer_identity(int number, std::uint64_t incarnation = 1) {
   return {.cluster = {"A"},
           .node = node_id(number),
           .storage_id = {static_cast<std::uint64_t>(10 + number)},
-          .incarnation = {incarnation}};
+          .incarnation = {incarnation},
+          .incarnations = {{incarnation}}};
 }
 
 // Runs `loop` until `done` returns true. Returns false if `timeout` expires first.

@@ -32,35 +32,6 @@ std::string hello_result(const raft::Identity& from, const NodeId& to) {
 
 }  // namespace
 
-TEST_CASE("M21: a process with a stale copy of a data directory never displaces the current one") {
-  using Incarnations = std::vector<Incarnation>;
-  const auto duplicate_status =
-      [](const Incarnations& linked, const Incarnations& newcomer, Incarnation remembered) {
-        const auto hello_with = [](const Incarnations& incarnations) {
-          raft::Identity identity = node1;
-          identity.incarnation = incarnations.front();
-          identity.incarnations = incarnations;
-          return make_hello(identity, {"node0"});
-        };
-        const auto error =
-            check_duplicate_process(hello_with(linked), hello_with(newcomer), remembered);
-        return error ? error->status : HelloStatus::accepted;
-      };
-  const Incarnations moved = {{2}, {1}};
-  const Incarnations stale_copy = {{3}, {1}};
-  const Incarnations restarted = {{4}, {2}, {1}};
-  CHECK(duplicate_status(moved, moved, {2}) == HelloStatus::accepted);
-  CHECK(duplicate_status(moved, restarted, {2}) == HelloStatus::accepted);
-  CHECK(duplicate_status(restarted, moved, {4}) == HelloStatus::superseded);
-  CHECK(duplicate_status(moved, stale_copy, {2}) == HelloStatus::rejected);
-  CHECK(duplicate_status(moved, stale_copy, {1}) == HelloStatus::rejected);
-  // The stale copy connected first, or while the real member was restarting.
-  CHECK(duplicate_status(stale_copy, moved, {2}) == HelloStatus::accepted);
-  CHECK(duplicate_status(stale_copy, restarted, {2}) == HelloStatus::accepted);
-  // The former stale copy has since been readmitted as a learner, so it is the known member.
-  CHECK(duplicate_status(stale_copy, restarted, {3}) == HelloStatus::rejected);
-}
-
 TEST_CASE("a hello round-trips through its encoding") {
   Hello hello = make_hello(node1, {"node0"});
   hello.incarnations = {{7}, {3}};
@@ -68,7 +39,7 @@ TEST_CASE("a hello round-trips through its encoding") {
   hello.your_storage_id = {9};
   CHECK(to_peer_handshake(hello, {9}).our_last_incarnation == Incarnation{5});
   CHECK_FALSE(to_peer_handshake(hello, {10}).our_last_incarnation.has_value());
-  hello.addresses.update({"node1"}, {{11}, {7}, "10.0.0.1:12000", "10.0.0.1:11000"});
+  hello.address = "10.0.0.1:12000";
   std::string bytes;
   encode_hello(hello, bytes);
   const auto decoded = decode_hello(bytes);

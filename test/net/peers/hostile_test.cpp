@@ -235,30 +235,4 @@ TEST_CASE("after close, no link events are reported and messages are dropped") {
   CHECK(a.count_drops("closed") == 1);
 }
 
-TEST_CASE("a non-member cannot change the address of a connected peer") {
-  boost::asio::io_context loop;
-  TestPeer a(loop, peer_identity(0), fast_limits());
-  TestPeer b(loop, peer_identity(1), fast_limits());
-  TestPeer other_address(loop, peer_identity(1), fast_limits());
-  connect_all({&a, &b});
-  REQUIRE(run_until(loop,
-                    [&] { return a.saw_link_event("node1 up") && b.saw_link_event("node0 up"); }));
-  Hello hello = make_hello(peer_identity(7), node_id(0));
-  hello.addresses.update(
-      node_id(1), {{}, {9}, "127.0.0.1:" + std::to_string(other_address.network.port()), ""});
-  RawPeer non_member(loop, a.network.port());
-  non_member.send_hello(hello);
-  REQUIRE(run_until(loop, [&] { return a.saw_link_event("node7 up"); }));
-  a.send(node_id(1), 1);
-  REQUIRE(run_until(loop, [&] { return b.received.size() == 1; }));
-  CHECK(other_address.link_events.empty());
-  // A new address is accepted from the peer itself.
-  hello = make_hello(peer_identity(1, 2), node_id(0));
-  hello.addresses.update(
-      node_id(1), {{11}, {2}, "127.0.0.1:" + std::to_string(other_address.network.port()), ""});
-  RawPeer moved(loop, a.network.port());
-  moved.send_hello(hello);
-  CHECK(run_until(loop, [&] { return other_address.saw_link_event("node0 up"); }));
-}
-
 }  // namespace graftd::peers

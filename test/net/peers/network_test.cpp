@@ -100,7 +100,7 @@ TEST_CASE("a peer's exit is reported immediately, and the peer is redialed when 
 
 TEST_CASE("a new connection replaces the old one and reports down only if the peer has restarted") {
   boost::asio::io_context loop;
-  TestPeer b(loop, peer_identity(1));
+  TestPeer b(loop, peer_identity(1), {.silent_after = 0s});
   RawPeer first(loop, b.network.port());
   first.send_hello(make_hello(peer_identity(0), node_id(1)));
   REQUIRE(run_until(loop, [&] { return b.saw_link_event("node0 up"); }));
@@ -114,12 +114,6 @@ TEST_CASE("a new connection replaces the old one and reports down only if the pe
   REQUIRE(run_until(loop, [&] { return second.closed(); }));
   CHECK(b.link_events ==
         std::vector<std::string>{"node0 up", "node0 down: the peer restarted", "node0 up"});
-
-  RawPeer late(loop, b.network.port());
-  late.send_hello(make_hello(peer_identity(0, 1), node_id(1)));
-  REQUIRE(run_until(loop, [&] { return late.closed(); }));
-  CHECK(b.saw_link_event("node0 refused: node0 has since been restarted with this data directory"));
-  CHECK_FALSE(restarted.closed());
 
   raft::Identity wiped = peer_identity(0, 1);
   wiped.storage_id = {99};
@@ -249,50 +243,26 @@ TEST_CASE("M17: a member that has moved is dialed at its new address") {
   CHECK(run_until(loop, [&] { return moved->received.size() == 1; }));
 }
 
-// This simulates a restart of all machines with new addresses, two of which are swapped. There is
-// no leader, and the other servers know the new address of only one server.
-TEST_CASE("M17: members that have all moved find each other through one known address") {
+TEST_CASE("M21: of two processes of one member, the one at the registered address stays") {
   boost::asio::io_context loop;
-  // Find free ports first, because each server's identity includes its address.
-  std::vector<std::uint16_t> ports;
-  for (int i = 0; i < 3; ++i) {
-    ports.push_back(TestPeer(loop, peer_identity(i)).network.port());
-  }
-  std::vector<std::unique_ptr<TestPeer>> servers;
-  Configuration before;
-  for (int i = 0; i < 3; ++i) {
-    raft::Identity identity = peer_identity(i, 2);
-    identity.raft_address = "127.0.0.1:" + std::to_string(ports[static_cast<std::size_t>(i)]);
-    servers.push_back(std::make_unique<TestPeer>(
-        loop, identity, fast_limits(), ports[static_cast<std::size_t>(i)]));
-    // In the old configuration, node1 and node2 have each other's address, and no server listens on
-    // the address of node0.
-    const std::size_t old = i == 0 ? 9 : static_cast<std::size_t>(3 - i);
-    add_member(before, node_id(i), old == 9 ? std::uint16_t{1} : ports[old], identity.storage_id);
-  }
-  for (const auto& server : servers) {
-    server->network.set_configuration(before);
-  }
-  Configuration hint;
-  add_member(hint, node_id(0), ports[0], {});
-  servers[1]->network.learn_addresses(hint);
-  servers[2]->network.learn_addresses(hint);
-  const auto all_linked = [&] {
-    return std::ranges::all_of(
-        servers, [](const auto& server) { return server->count_link_events(" up") >= 2; });
-  };
-  REQUIRE(run_until(loop, all_linked));
-  for (int from = 0; from < 3; ++from) {
-    for (int to = 0; to < 3; ++to) {
-      if (from != to) {
-        servers[static_cast<std::size_t>(from)]->send(node_id(to), 1);
-      }
+  Limits limits = fast_limits();
+  limits.superseded_after = 100ms;
+  TestPeer peer(loop, peer_identity(0), limits);
+  TestPeer original(loop, peer_identity(1, 1), limits);
+  TestPeer copy(loop, peer_identity(1, 2), limits);
+  const Configuration members = make_configuration({&peer, &original});
+  SUBCASE("the original connects first") { original.network.set_configuration(members); }
+  SUBCASE("the copy connects first") { copy.network.set_configuration(members); }
+  REQUIRE(run_until(loop, [&] { return peer.saw_link_event("node1 up"); }));
+  REQUIRE(run_until(loop, [&] {
+    for (TestPeer* server : {&peer, &original, &copy}) {
+      server->network.set_configuration(members);
+      server->network.probe_members();
     }
-  }
-  CHECK(run_until(loop, [&] {
-    return std::ranges::all_of(servers,
-                               [](const auto& server) { return server->received.size() == 2; });
+    return copy.is_superseded;
   }));
+  CHECK(!original.is_superseded);
+  CHECK(peer.network.link_health().at(node_id(1)).last_duplicate.has_value());
 }
 
 TEST_CASE("M17: a member that has moved is reached over the connection that it opened") {
@@ -398,7 +368,10 @@ TEST_CASE("a process is superseded even if another server responds at the peer's
   Configuration configuration = make_configuration({&peer});
   configuration.members[node_id(0)].peer_urls = {"http://127.0.0.1:" + std::to_string(second_port)};
   original.network.set_configuration(configuration);
-  CHECK(run_until(loop, [&] { return original.is_superseded; }));
+  CHECK(run_until(loop, [&] {
+    clone.network.probe_members();
+    return original.is_superseded;
+  }));
   CHECK(!clone.is_superseded);
 }
 

@@ -70,7 +70,15 @@ Members change_member(World& world, const EtcdFiles& leader, Machine& machine) {
 
 }  // namespace
 
+// Each entry adds a revision, and only the last few are not compacted.
 formation::EtcdLog EtcdFiles::summary() const {
+  const Revision revision{committed + (has_odd_revision ? 1 : 0)};
+  formation::EtcdHistory history{.revisions = {{Index{committed}, revision}},
+                                 .last_index = {committed},
+                                 .first_revision = {std::max<std::uint64_t>(committed, 4) - 3}};
+  for (std::uint64_t past = history.first_revision.value; past <= revision.value; ++past) {
+    history.digests.push_back({2 * std::min(past, committed) + (has_odd_keys ? 1 : 0)});
+  }
   return {.source_id = source_id,
           .member_id = member_id,
           .last_term = log.back().term,
@@ -79,7 +87,9 @@ formation::EtcdLog EtcdFiles::summary() const {
           .members = log.back().members,
           .is_restored = is_restored,
           .is_convertible = is_convertible,
-          .is_fenced = is_fenced};
+          .is_fenced = is_fenced,
+          .checkpoint = {{committed}, revision, history.digests.back()},
+          .history = std::make_shared<formation::EtcdHistory>(history)};
 }
 
 EtcdFiles make_etcd_files(std::uint64_t source_id,

@@ -28,6 +28,9 @@ struct EtcdFiles {
   bool is_restored = false;
   bool is_convertible = true;
   bool is_fenced = false;
+  // A bug of etcd has changed this member's keys, or has only advanced its revision.
+  bool has_odd_keys = false;
+  bool has_odd_revision = false;
 
   // Returns what cmd/node reads from the files.
   formation::EtcdLog summary() const;

@@ -50,7 +50,8 @@ void History::check_conversion(const Machine& machine, const formation::Decision
   EtcdSource& source = etcd_sources[files.source_id];
   source.is_forced = source.is_forced || machine.settings.force;
   const auto cluster = clusters.find(decision.evidence.cluster);
-  if (decision.rule == Rule::fence && !files.is_restored && !source.is_forced) {
+  if (decision.rule == Rule::fence && !files.is_restored && !source.is_forced &&
+      !source.has_abandoned) {
     const auto is_unswapped = [&](const Machine* other) {
       return other->etcd && !source.swapped.contains(other->etcd->member_id);
     };
@@ -72,14 +73,13 @@ void History::check_conversion(const Machine& machine, const formation::Decision
     require(source.is_forced || starts_with(files.log, source.committed),
             "a conversion has every write that etcd has acknowledged",
             host);
-    for (const auto& other : world_.machines) {
-      if (other->etcd && !files.is_restored && !source.is_forced) {
-        const auto member = files.log.back().members.find(other->etcd->member_id);
-        require(member == files.log.back().members.end() || member->second.is_learner ||
-                    member->second.name.empty() || other->etcd->is_fenced,
-                "no voter can run etcd once a conversion begins",
-                host);
-      }
+    require(!files.has_odd_keys && !files.has_odd_revision,
+            "the data of an odd member is not converted",
+            host);
+    for (const auto& [id, earlier] : clusters) {
+      require(earlier.backup_id != files.source_id || earlier.keys.empty() || source.is_forced,
+              "nobody converts again once a client was served",
+              host);
     }
     source.has_served_as_graftd = true;
   } else if (decision.rule == Rule::prepare) {
@@ -93,6 +93,7 @@ void History::check_conversion(const Machine& machine, const formation::Decision
       return member.first == files.member_id && !member.second.name.empty();
     };
     require(source.is_forced || cluster->second.backup_id != files.source_id ||
+                files.log.back().term > cluster->second.etcd_log.back().term ||
                 std::ranges::none_of(cluster->second.etcd_log.back().members, has_started) ||
                 has_wiped_,
             "a member of etcd keeps its place",
@@ -101,6 +102,14 @@ void History::check_conversion(const Machine& machine, const formation::Decision
 }
 
 void History::on_decision(const Machine& machine, const formation::Decision& decision) {
+  if (copies.contains(&machine)) {
+    return require(decision.action() == Action::wait || decision.action() == Action::exit,
+                   "a copy of a member takes no part",
+                   [&] { return machine.host; });
+  }
+  if (decision.rule == Rule::force) {
+    check_force(machine);
+  }
   if (machine.has_etcd_data) {
     check_conversion(machine, decision);
   }
@@ -214,18 +223,17 @@ void History::on_write_acknowledged(const ClusterId& id, const std::string& key,
   }
 }
 
-bool History::may_run(const Machine& machine) const {
-  if (machine.host == machine.settings.name.text) {
-    return true;
+void History::check_force(const Machine& machine) const {
+  const auto end_of_log = [&](const Machine& holder) {
+    const formation::View view = world_.view_of(holder);
+    return view.etcd ? std::pair(view.etcd->last_term, view.etcd->last_index)
+                     : std::pair(view.last_term, view.last_index);
+  };
+  for (const Machine* other : survivors) {
+    require(end_of_log(*other) <= end_of_log(machine),
+            "a force does not discard a better log",
+            [&] { return other->host; });
   }
-  for (const auto& other : world_.machines) {
-    require(!other->is_running() ||
-                other->node->disk().storage_id() != machine.node->disk().storage_id() ||
-                !world_.have_been_in_contact(machine, *other, Duration(0)),
-            "a clone does not run beside its original",
-            [&] { return machine.host; });
-  }
-  return false;
 }
 
 // An emptied node may help a leftover forming cluster to its majority.

@@ -33,7 +33,8 @@ class History {
     std::vector<EtcdEntry> committed{};
     std::set<std::uint64_t> swapped{};  // The members on whose files graftd has started.
     bool has_served_as_graftd = false;
-    bool is_forced = false;  // The operator has forced a cluster or taken fences down.
+    bool has_abandoned = false;  // The operator has excluded a voter.
+    bool is_forced = false;      // The operator has forced a cluster or taken fences down.
   };
 
   explicit History(const World& world) : world_(world) {}
@@ -47,9 +48,6 @@ class History {
   // Call this before formation deletes the store of `machine`.
   void on_discard(const Machine& machine);
   void on_write_acknowledged(const ClusterId& cluster, const std::string& key, Index index);
-  // Returns false if `machine` is a clone that could not have noticed its original. net/peers,
-  // which is not simulated, stops one of the two then.
-  bool may_run(const Machine& machine) const;
 
   // Reports that the operator has emptied a directory.
   void on_wipe();
@@ -60,10 +58,13 @@ class History {
   std::set<const Machine*> may_force;                // Each force uses up the machine's entry.
   std::set<const Machine*> must_stay;  // These are in a healthy cluster, and must not exit.
   std::set<const Machine*> strangers;  // These must not be admitted to a cluster.
+  std::set<const Machine*> copies;     // These must take no part.
+  std::set<const Machine*> survivors;  // These are reachable, and a force must keep their logs.
   bool lists_disagree = false;
 
  private:
   void check_conversion(const Machine& machine, const formation::Decision& decision);
+  void check_force(const Machine& machine) const;
   bool could_reach_data(const Machine& machine) const;
 
   const World& world_;

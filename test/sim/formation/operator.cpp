@@ -26,6 +26,7 @@ Operator::Operator(World& world, Style chosen_style, std::size_t size)
   }
   for (const std::string& host : hosts) {
     members.push_back(&world.add_machine(host, make_settings(host, hosts)));
+    members.back()->has_hairpin = world.rng.chance(900'000);
   }
 }
 
@@ -133,10 +134,12 @@ void Operator::wipe(Machine& machine) {
   world_.history.on_wipe();
 }
 
-void Operator::force(Machine& machine) {
+void Operator::force(Machine& machine, bool is_confirmed) {
   world_.trace("the operator forces " + machine.host);
   world_.stop(machine);
   machine.settings.force = true;
+  machine.settings.abandoned = is_confirmed ? hosts : std::vector<std::string>();
+  std::erase(machine.settings.abandoned, machine.host);
   if (machine.record.has_forced) {
     machine.settings.confirmed_cluster = machine.cluster;
   }

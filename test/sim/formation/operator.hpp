@@ -32,8 +32,9 @@ class Operator {
   void settle();
 
   void wipe(Machine& machine);
-  // Restarts `machine` with the force flag, which then stays in its configuration.
-  void force(Machine& machine);
+  // Restarts `machine` with the force flag, which then stays in its configuration. With
+  // `is_confirmed`, the logs of all other members may be discarded.
+  void force(Machine& machine, bool is_confirmed = true);
   // Asks the leader to remove `machine`, without waiting.
   void remove_member(const Machine& machine);
   // Returns the leader of the cluster that the operator wants to keep, or null.

@@ -41,6 +41,12 @@ class Episodes {
                                      &Episodes::restore_cold_copies,
                                      &Episodes::diverge,
                                      &Episodes::start_clone,
+                                     &Episodes::start_copies,
+                                     &Episodes::start_copies,
+                                     &Episodes::force_lagging_survivor,
+                                     &Episodes::leave_damaged_etcd,
+                                     &Episodes::leave_damaged_etcd,
+                                     &Episodes::leave_damaged_etcd,
                                      &Episodes::leave_etcd,
                                      &Episodes::leave_etcd,
                                      &Episodes::leave_etcd,
@@ -53,6 +59,9 @@ class Episodes {
       (this->*episodes[episode])();
     }
     operator_.settle();
+    if (rng_.chance(150'000)) {
+      move_members();  // The other episodes expect each member on the host of its name.
+    }
   }
 
  private:
@@ -360,12 +369,243 @@ class Episodes {
     clone.settings.force = false;
     if (operator_.style == Style::initial_cluster || rng_.chance(500'000)) {
       world_.install(clone, world_.copy_directory(original));
+      world_.history.copies.insert(&clone);
     } else {
       clone.settings.join = {{original.settings.peer_address}};
       world_.history.strangers.insert(&clone);
     }
     world_.start(clone);
     await_exit(clone, "a second process of a member exits");
+  }
+
+  // Starts copies of one directory or of all on other hosts, with flags for those or unchanged
+  // ones.
+  std::vector<Machine*> make_copies() {
+    std::vector<Machine*> copies = shuffled();
+    copies.resize(rng_.chance(500'000) ? 1 : copies.size());
+    const bool has_new_flags = rng_.chance(500'000);
+    const std::string prefix = fmt::format("copy{}-", world_.machines.size());
+    for (Machine*& copy : copies) {
+      const Machine& original = *copy;
+      copy = &world_.add_machine(prefix + original.host, original.settings);
+      world_.install(*copy, world_.copy_directory(original));
+      if (has_new_flags) {
+        for (const std::string& host : operator_.hosts) {
+          copy->settings.join.push_back({prefix + host + ":2380"});
+        }
+      } else {
+        copy->settings = original.settings;
+      }
+      copy->settings.force = false;
+      world_.history.copies.insert(copy);
+      world_.start(*copy);
+    }
+    return copies;
+  }
+
+  // A supervisor keeps restarting the copies of a restore drill, during a rolling restart.
+  void start_copies() {
+    const std::vector<Machine*> copies = make_copies();
+    world_.history.must_stay = {members_.begin(), members_.end()};
+    for (Machine* machine : shuffled()) {
+      world_.stop(*machine);
+      for (Machine* copy : copies) {
+        world_.set_partition(*copy, rng_.chance(200'000) ? 1 : 0);
+        world_.start(*copy);
+      }
+      operator_.run_for(rng_.duration({}, seconds(3)));
+      operator_.settle();
+    }
+    world_.history.must_stay.clear();
+    std::ranges::for_each(copies, [&](Machine* copy) { world_.install(*copy, {}); });
+  }
+
+  void await_registration() {
+    operator_.settle();
+    operator_.run_until("the cluster registers the new addresses", [&] {
+      return std::ranges::all_of(members_, [](const Machine* machine) {
+        return machine->members().find(machine->settings.name)->raft_address ==
+               machine->host + ":2380";
+      });
+    });
+  }
+
+  // The member is down during the update, and keeps its flags.
+  void update_member(Machine& machine) {
+    world_.stop(machine);
+    machine.host = "new-" + machine.host;
+    const kv::MemberChangeRequest update{kv::MemberChangeRequest::Action::update,
+                                         machine.members().member_id(machine.settings.name),
+                                         {"http://" + machine.host + ":2380"}};
+    const auto is_applied = std::make_shared<bool>(false);
+    operator_.run_until("a member can be updated", [&] {
+      if (Machine* leader = operator_.leader()) {
+        world_.submit(*leader, update, [is_applied](const kv::Response& response) {
+          *is_applied = std::holds_alternative<kv::AppliedResponse>(response);
+        });
+      }
+      return *is_applied;
+    });
+    await_registration();
+  }
+
+  // Some members or all move to new hosts, or to each other's.
+  void move_members() {
+    world_.trace("members move");
+    world_.has_moves = true;
+    world_.history.must_stay = {members_.begin(), members_.end()};
+    std::vector<Machine*> moving = shuffled();
+    if (rng_.chance(200'000)) {
+      return update_member(*moving.front());
+    }
+    moving.resize(rng_.between(1, moving.size()));
+    Machine& early = world_.add_machine("early", moving.front()->settings);
+    early.settings.moved_from = moving.front()->settings.peer_address;
+    world_.install(early, world_.copy_directory(*moving.front()));
+    world_.history.copies.insert(&early);
+    world_.start(early);
+    await_exit(early, "a move is refused while the original answers");
+    const bool swaps = rng_.chance(300'000);
+    for (Machine* machine : moving) {
+      world_.stop(*machine);
+      machine->host = swaps ? std::exchange(moving.front()->host, std::string(machine->host))
+                            : "new-" + machine->host;
+    }
+    for (Machine* machine : moving) {
+      formation::Settings& settings = machine->settings;
+      settings.moved_from = std::exchange(settings.peer_address, machine->host + ":2380");
+      for (const Machine* other : members_) {
+        settings.join.push_back({other->host + ":2379", true});
+      }
+    }
+    operator_.run_with_faults(members_);
+    await_registration();
+  }
+
+  // Forces `lagging` without a confirmation, and then the member that the refusal names.
+  void force_beside(Machine& lagging, Machine& better) {
+    world_.history.survivors = {&better};
+    operator_.force(lagging, false);
+    operator_.run_until("a force ends", [&] { return lagging.has_exited || lagging.is_running(); });
+    world_.history.survivors.clear();
+    if (lagging.has_exited) {
+      lagging.settings.force = false;
+      lagging.settings.confirmed_cluster = {};
+      operator_.force(better, false);
+      operator_.run_until("the best log can be forced", [&] { return better.is_running(); });
+    }
+  }
+
+  void force_lagging_survivor() {
+    const std::vector<Machine*> machines = shuffled();
+    world_.stop(*machines[0]);
+    operator_.run_for(seconds(3));
+    for (Machine* machine : std::span(machines).subspan(2)) {
+      world_.stop(*machine);
+    }
+    force_beside(*machines[0], *machines[1]);
+  }
+
+  // The members stay the same, so each is a voter. Returns them, the longest logs first.
+  std::vector<Machine*> install_unequal_etcd_logs() {
+    const std::uint64_t source_id = ++last_backup_id_;
+    const std::vector<Machine*> machines = shuffled();
+    for (std::size_t i = 0; i < machines.size(); ++i) {
+      install_etcd_files(*machines[i], source_id, false);
+      EtcdFiles& files = *machines[i]->etcd;
+      files.committed = i <= machines.size() / 2 ? 9 : rng_.between(1, 9);
+      files.log.resize(files.committed, EtcdEntry(files.log.front()));
+    }
+    world_.history.on_etcd_commit(*machines[0]->etcd);
+    return machines;
+  }
+
+  // Runs all members but `lost`, and does what their messages say until they serve.
+  void convert_without(const Machine& lost) {
+    std::vector<Machine*> others = members_;
+    std::erase(others, &lost);
+    operator_.run_with_faults(others);
+    const auto is_serving = [&](const Machine* machine) {
+      return machine->is_running() && world_.view_of(*machine).is_current &&
+             !machine->members().is_forming;
+    };
+    operator_.run_until("a majority of etcd's members comes to serve", [&] {
+      Machine& machine = *rng_.pick(others);
+      const bool is_stuck =
+          world_.scheduler.now() - std::max(machine.last_rule_since, machine.changed_at) >
+              seconds(20) &&
+          std::ranges::none_of(others, is_serving);
+      if (is_stuck && machine.is_running() && world_.view_of(machine).has_data) {
+        operator_.force(machine);
+      } else if (is_stuck && machine.last_rule == Rule::await_etcd_members) {
+        abandon(machine, lost);
+      }
+      return std::ranges::any_of(others, is_serving);
+    });
+    operator_.run_for(seconds(2));
+  }
+
+  void abandon(Machine& machine, const Machine& lost) {
+    world_.trace("the operator abandons " + lost.host);
+    world_.history.etcd_sources[lost.etcd->source_id].has_abandoned = true;
+    world_.stop(machine);
+    machine.settings.abandoned = {lost.host};
+    world_.start(machine);
+  }
+
+  void convert_with_odd_member(Machine& odd, Machine& other) {
+    (rng_.chance(500'000) ? odd.etcd->has_odd_keys : odd.etcd->has_odd_revision) = true;
+    operator_.run_with_faults(members_);
+    operator_.run_until("a difference is reported", [&] {
+      return other.last_rule == Rule::odd_members || other.last_rule == Rule::differing_members;
+    });
+    for (const Machine* machine : members_) {
+      require(
+          !machine->etcd->is_fenced, "a difference changes nothing", [&] { return machine->host; });
+    }
+    abandon(other, odd);
+    operator_.run_with_faults(members_);
+  }
+
+  void lose_converter() {
+    std::ranges::for_each(members_, [&](Machine* machine) { world_.start(*machine); });
+    const Duration deadline = world_.scheduler.now() + seconds(20);
+    const auto await = [&](Rule rule) {
+      auto found = members_.end();
+      while ((found = std::ranges::find(members_, rule, &Machine::last_rule)) == members_.end()) {
+        require(world_.scheduler.now() < deadline, "a conversion advances", [&] {
+          return std::string(info_of(rule).name);
+        });
+        world_.scheduler.run_until(world_.scheduler.now() + Duration(50));
+      }
+      return *found;
+    };
+    Machine& converter = *await(Rule::convert);
+    await(rng_.pick(std::array{Rule::convert, Rule::prepare, Rule::joined}));
+    operator_.run_for(rng_.skewed_duration({}, seconds(1)));
+    rng_.chance(500'000) ? world_.stop(converter) : world_.set_partition(converter, 3);
+    convert_without(converter);
+  }
+
+  // The lost machines return when the operator repairs the cluster.
+  void leave_damaged_etcd() {
+    if (operator_.style != Style::initial_cluster) {
+      return start_copies();
+    }
+    const std::vector<Machine*> machines = install_unequal_etcd_logs();
+    const std::uint64_t damage = rng_.below(7);
+    if (damage == 0) {
+      const std::vector<Machine*> copies = make_copies();
+      convert_without(*rng_.pick(machines));
+      std::ranges::for_each(copies, [&](Machine* copy) { world_.install(*copy, {}); });
+    } else if (damage == 1) {
+      world_.start(*machines.front());
+      force_beside(*machines.back(), *machines.front());
+    } else if (damage <= 3) {
+      convert_with_odd_member(*machines[0], *machines[1]);
+    } else {
+      lose_converter();
+    }
   }
 
   void install_etcd_files(Machine& machine, std::uint64_t source_id, bool is_restored) {

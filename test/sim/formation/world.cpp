@@ -27,6 +27,10 @@ constexpr Duration request_timeout = seconds(3);
 
 constexpr HashKey hash_key{1, 2};
 
+bool needs_etcd_files(const Machine& machine) {
+  return machine.record.relies_on_etcd() && machine.node->disk().last_index() == Index{};
+}
+
 }  // namespace
 
 World::World(std::uint64_t seed, std::function<void(const std::string&)> on_trace_line)
@@ -54,8 +58,7 @@ void World::start(Machine& machine) {
   if (machine.record.has_obsolete_store()) {
     delete_store(machine);
   }
-  machine.has_etcd_data = machine.etcd && (!machine.etcd->is_fenced ||
-                                           machine.record.stage == Record::Stage::converting);
+  machine.has_etcd_data = machine.etcd && (!machine.etcd->is_fenced || needs_etcd_files(machine));
   history.on_start(machine);
   machine.formation.emplace(machine.settings, machine.record);
   machine.started_at = scheduler.now();
@@ -188,8 +191,38 @@ Machine& World::machine_of(const Node& node) {
 Machine* World::find_reachable(const Machine& from, const std::string& address) {
   for (const auto& machine : machines) {
     if (address.starts_with(machine->host + ":") && machine->partition == from.partition &&
-        (machine->is_running() || machine->is_listening)) {
+        (machine->is_running() || machine->is_listening) &&
+        (machine.get() != &from || from.has_hairpin)) {
       return machine.get();
+    }
+  }
+  return nullptr;
+}
+
+Machine* World::dial(const Machine& from, const NodeId& name) {
+  const Configuration members = known_members(from);
+  for (const std::string& address :
+       members.contains(name) ? members.find(name)->peer_addresses() : std::vector<std::string>()) {
+    if (Machine* peer = find_reachable(from, address);
+        peer != nullptr && peer->settings.name == name) {
+      return peer;
+    }
+  }
+  return nullptr;
+}
+
+// As in net/peers, a member that cannot be dialed gets its messages on the link that it has dialed.
+Machine* World::find_receiver(const Machine& from, const NodeId& name) {
+  if (!has_moves) {
+    return find_reachable(from, name.text + ":");
+  }
+  if (Machine* dialed = dial(from, name); dialed != nullptr && dialed->is_running()) {
+    return dialed;
+  }
+  for (const auto& peer : machines) {
+    if (peer->settings.name == name && peer->is_running() &&
+        dial(*peer, from.settings.name) == &from) {
+      return peer.get();
     }
   }
   return nullptr;
@@ -197,7 +230,7 @@ Machine* World::find_reachable(const Machine& from, const std::string& address) 
 
 Configuration World::known_members(const Machine& machine) const {
   Configuration members = machine.node->replica().peers_to_connect();
-  return members.members.empty() ? machine.joined_members : members;
+  return machine.formation->locate(members.members.empty() ? machine.joined_members : members);
 }
 
 Member World::own_member(const Machine& machine, StorageId storage_id) const {
@@ -211,7 +244,7 @@ ClusterId World::make_cluster_id() { return {fmt::format("c{:06}", ++last_id_)};
 
 void World::begin_round(Machine& machine) {
   const formation::View view = view_of(machine);
-  machine.is_listening = machine.formation->must_listen(view);
+  machine.is_listening = !view.is_running;
   survey(machine, machine.formation->begin_survey(machine.node->now().mono, view));
 }
 
@@ -229,8 +262,10 @@ void World::survey(Machine& machine, const formation::Survey& survey) {
       decide(machine, progress->reports);
     }
   };
-  const formation::Query query = formation::decode_query(encode_query(survey.query)).value();
   for (const formation::Endpoint& endpoint : survey.endpoints) {
+    formation::Query query = survey.query;
+    query.address = endpoint.address;
+    query = formation::decode_query(encode_query(query)).value();
     const auto receive = [=](std::optional<formation::Report> report) {
       if (report) {
         report->endpoint = endpoint;
@@ -264,6 +299,7 @@ void World::answer(Machine& machine,
   const formation::View view = view_of(machine);
   formation::Report report = machine.formation->report(view);
   if (!machine.is_running()) {
+    machine.formation->on_query(query);
     return respond(report);
   }
   if (!query.join || query.cluster != machine.cluster) {
@@ -300,7 +336,7 @@ void World::decide(Machine& machine, const Reports& reports) {
                       decision.evidence.endpoint.address,
                       decision.evidence.cluster.text,
                       decision.evidence.join_rejection,
-                      fmt::join(decision.missing, ",")));
+                      fmt::join(decision.members, ",")));
   }
   history.on_decision(machine, decision);
   if (decision.action() != Action::wait) {
@@ -331,6 +367,7 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
     }
     case Action::restart:
       machine.node->crash(clean_shutdown_reason);
+      machine.has_etcd_data = needs_etcd_files(machine);
       advance_generation(machine);
       return begin_round(machine);
     case Action::exit:
@@ -356,11 +393,12 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
                         own_member(machine, machine.node->disk().storage_id()), hash_key));
       break;
     case Action::prepare:
-      machine.has_etcd_data = false;
       create_store(machine, decision.evidence.cluster);
+      machine.has_etcd_data = needs_etcd_files(machine);
       break;
     case Action::discard:
       delete_store(machine);
+      machine.has_etcd_data = needs_etcd_files(machine);
       break;
     case Action::force: {
       const ClusterId old_cluster = std::exchange(machine.cluster, make_cluster_id());
@@ -375,6 +413,7 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
 }
 
 void World::convert(Machine& machine) {
+  delete_store(machine);
   create_store(machine, make_cluster_id());
   Member self = own_member(machine, machine.node->disk().storage_id());
   self.member_id = machine.etcd->member_id;
@@ -405,9 +444,6 @@ void World::delete_store(Machine& machine) {
 }
 
 void World::run_replica(Machine& machine) {
-  if (!history.may_run(machine)) {
-    return stop(machine);
-  }
   advance_generation(machine);
   replica::Options options;
   options.seed = rng.next();
@@ -418,7 +454,19 @@ void World::run_replica(Machine& machine) {
   begin_round(machine);
 }
 
+void World::announce_address(Machine& machine) {
+  const Member* registered = machine.node->configuration().find(machine.settings.name);
+  if (registered != nullptr && machine.formation->is_moving(*registered)) {
+    const Member self = own_member(machine, registered->storage_id);
+    submit(machine,
+           kv::JoinRequest{
+               machine.settings.name, self.raft_address, self.http_address, self.storage_id},
+           [](const kv::Response&) {});
+  }
+}
+
 void World::dial_members(Machine& machine) {
+  announce_address(machine);
   for (const auto& [name, member] : known_members(machine).members) {
     Machine* peer = find_reachable(machine, member.raft_address);
     if (peer == nullptr || peer == &machine || peer->settings.name != name) {
@@ -427,12 +475,14 @@ void World::dial_members(Machine& machine) {
     if (peer->is_running() && peer->cluster == machine.cluster) {
       shake_hands(machine, *peer);
       if (!peer->members().contains(machine.settings.name)) {
-        peer->formation->on_dialed(machine.settings.peer_address);
+        peer->formation->on_dialed(
+            {.cluster = peer->cluster}, machine.settings.peer_address, machine.cluster);
       }
       continue;
     }
-    peer->formation->on_dialed(machine.settings.peer_address);
-    if (handshakes_.emplace(machine.generation, peer->generation).second) {
+    peer->formation->on_dialed(
+        {.cluster = peer->cluster}, machine.settings.peer_address, machine.cluster);
+    if (peer->is_running() && handshakes_.emplace(machine.generation, peer->generation).second) {
       machine.formation->on_link_rejected();
     }
   }
@@ -450,7 +500,6 @@ void World::shake_hands(Machine& a, Machine& b) {
   }
 }
 
-// Members do not move here, so each has the host of its name.
 void World::on_send(Node& node, const raft::Message& message) {
   Machine& from = machine_of(node);
   const Member* member = node.configuration().find(message.to);
@@ -458,7 +507,7 @@ void World::on_send(Node& node, const raft::Message& message) {
   std::string bytes;
   raft::encode_message(message, bytes);
   later(from, network_delay(), [this, &from, name = message.to, expected, bytes] {
-    Machine* to = find_reachable(from, name.text + ":");
+    Machine* to = find_receiver(from, name);
     if (to == nullptr || !to->is_running() || to->cluster != from.cluster) {
       return;
     }

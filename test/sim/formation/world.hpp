@@ -41,13 +41,14 @@ struct Machine {
   Duration changed_at{};         // When the generation or the machine's connectivity last changed.
   Duration partitioned_at{};     // When its connectivity last changed.
   Duration started_at{};         // When the process started.
-  bool is_listening = false;     // A newcomer answers queries.
+  bool is_listening = false;     // The process answers queries although no replica runs.
   bool has_etcd_data = false;    // The process takes its data from `etcd`.
   Configuration joined_members{};
   formation::Rule last_rule = formation::Rule::listen;  // The latest decision.
   Duration last_rule_since{};
   bool has_exited = false;  // The process ended by `last_rule`.
   int partition = 0;        // Machines reach each other if this is equal.
+  bool has_hairpin = true;  // The machine can connect to its own address.
 
   bool is_up() const { return formation.has_value(); }
 
@@ -97,6 +98,7 @@ class World : private NodeObserver {
   std::vector<std::unique_ptr<Machine>> machines;
   History history{*this};
   RuleCounts rule_counts{};
+  bool has_moves = false;  // Otherwise each member is on the host of its name.
 
  private:
   using Reports = std::vector<formation::Report>;
@@ -107,6 +109,8 @@ class World : private NodeObserver {
   void advance_generation(Machine& machine);
   Machine& machine_of(const Node& node);
   Machine* find_reachable(const Machine& from, const std::string& address);
+  Machine* dial(const Machine& from, const NodeId& name);
+  Machine* find_receiver(const Machine& from, const NodeId& name);
   Configuration known_members(const Machine& machine) const;
   Member own_member(const Machine& machine, StorageId storage_id) const;
   ClusterId make_cluster_id();
@@ -123,6 +127,7 @@ class World : private NodeObserver {
   void begin_cluster(Machine& machine, const Configuration& members);
   void delete_store(Machine& machine);
   void run_replica(Machine& machine);
+  void announce_address(Machine& machine);
   void dial_members(Machine& machine);
   void shake_hands(Machine& a, Machine& b);
 

@@ -1,0 +1,135 @@
+// The rules that bind a member to its registered peer address.
+#include "core/formation/formation.hpp"
+
+#include <algorithm>
+
+namespace graftd::formation {
+
+namespace {
+
+bool has_ip_literal(const std::string& address) {
+  return address.starts_with('[') || address.find_first_not_of("0123456789.:") == std::string::npos;
+}
+
+}  // namespace
+
+void Formation::update_registration(const View& view,
+                                    const Configuration& configuration,
+                                    Index index) {
+  if (lists_store(configuration, view) && index >= registration_.index && !is_restored() &&
+      !view.etcd) {
+    registration_ = {index,
+                     configuration.find(settings_.name)->peer_addresses(),
+                     configuration.members.size() + configuration.unstarted.size() == 1};
+  }
+}
+
+void Formation::register_etcd_member(const EtcdLog& own,
+                                     const std::map<std::uint64_t, UnstartedMember>& members) {
+  if (const auto self = members.find(own.member_id); self != members.end()) {
+    registration_ = {.is_alone = own.members.size() == 1 && own.members.contains(own.member_id)};
+    std::ranges::transform(
+        self->second.peer_urls, std::back_inserter(registration_.addresses), address_of_url);
+  }
+}
+
+// Only a node that is in its place runs, so no report of a running node leads to a copy.
+void Formation::learn_addresses(const View& view, const Reports& reports) {
+  for (const Report& other : reports) {
+    if (other.cluster != view.cluster) {
+      continue;
+    }
+    update_registration(view, other.configuration, other.configuration_index);
+    for (const auto& [name, member] : other.configuration.members) {
+      const std::string& address = name == other.node ? other.peer_address : member.raft_address;
+      const bool is_news =
+          address != member.raft_address || other.configuration_index > view.configuration_index;
+      const Member* known = known_members_.find(name);
+      if (is_news && known != nullptr && known->raft_address != address) {
+        moves_[name] = {known->raft_address, address};
+      }
+    }
+  }
+}
+
+Configuration Formation::locate(Configuration members) const {
+  for (auto& [name, member] : members.members) {
+    if (const auto move = moves_.find(name);
+        move != moves_.end() && move->second.from == member.raft_address) {
+      member.raft_address = move->second.to;
+      member.peer_urls.push_back(move->second.from);
+    }
+  }
+  return members;
+}
+
+// A query to these endpoints arrives at this process, or else at the original of which it is a
+// copy.
+std::vector<Endpoint> Formation::own_endpoints() {
+  surveyed_addresses_ = registration_.addresses;
+  std::vector<Endpoint> endpoints;
+  for (const std::string& address : registration_.addresses) {
+    if (!reached_at_.contains(address)) {
+      endpoints.push_back({address});
+    }
+  }
+  if (prefers_name()) {
+    endpoints.push_back({settings_.peer_address});
+  }
+  return endpoints;
+}
+
+void Formation::on_query(const Query& query) {
+  if (is_registered(query.address) || query.address == settings_.peer_address) {
+    reached_at_.insert(query.address);
+  }
+}
+
+// Returns nullopt if the node may take part.
+std::optional<Decision> Formation::check_address(const View& view, const Reports& reports) {
+  for (const Report& other : reports) {
+    if (view.storage_id != StorageId{} && other.storage_id == view.storage_id &&
+        other.cluster == view.cluster) {
+      return Decision{Rule::clone, other};
+    }
+  }
+  if (registration_.addresses.empty() || old_address_) {
+    return std::nullopt;
+  }
+  const std::string& registered = registration_.addresses.front();
+  const Report evidence{.node = {}, .endpoint = {registered}};
+  const bool is_reached =
+      is_in_place_ ||
+      std::ranges::any_of(reached_at_, [&](const auto& address) { return is_registered(address); });
+  const bool may_move = !view.etcd && !is_registered(settings_.peer_address);
+  if (may_move && is_registered(settings_.moved_from) &&
+      surveyed_addresses_ == registration_.addresses) {
+    return Decision{Rule::move, evidence};
+  }
+  if (!is_reached && !registration_.is_alone) {
+    return Decision{Rule::unreached, evidence};
+  }
+  const bool has_name = prefers_name() && reached_at_.contains(settings_.peer_address);
+  if (may_move && settings_.follows_address && (registration_.is_alone || has_name)) {
+    old_address_ = registered;
+  }
+  return std::nullopt;
+}
+
+const std::string& Formation::peer_address() const {
+  return registration_.addresses.empty() || registration_.addresses.front() == old_address_
+             ? settings_.peer_address
+             : registration_.addresses.front();
+}
+
+bool Formation::is_registered(const std::string& address) const {
+  return std::ranges::count(registration_.addresses, address) > 0;
+}
+
+// A name outlasts the IP address that it resolves to.
+bool Formation::prefers_name() const {
+  return settings_.follows_address && has_ip_literal(peer_address()) &&
+         !has_ip_literal(settings_.peer_address);
+}
+
+}  // namespace graftd::formation
