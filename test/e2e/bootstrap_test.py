@@ -9,7 +9,7 @@ import unittest
 
 from harness import Cluster, run_graftd, wait_until
 from identity_test import http_addresses
-from peer_frames import WIRE_VERSION, frame
+from peer_frames import hello_frame
 
 
 def encode_varint(value):
@@ -22,22 +22,6 @@ def encode_varint(value):
 
 def encode_string(value):
     return encode_varint(len(value)) + value.encode()
-
-
-def hello_frame(cluster, recipient, address_book=(), sender="joker", storage_id="0"):
-    """Returns the handshake frame that opens a peer connection.
-
-    `address_book` contains tuples of (node ID, incarnation, peer address, HTTP address). `storage_id` is
-    hexadecimal.
-    """
-    payload = b"graftd peer " + WIRE_VERSION + encode_string(cluster) + encode_string(sender)
-    payload += int(storage_id, 16).to_bytes(8, "little")
-    payload += encode_varint(time.time_ns() // 1000) + encode_string(recipient)
-    payload += encode_varint(0) + encode_varint(0) + encode_varint(len(address_book))
-    for name, incarnation, raft, http in address_book:
-        payload += encode_string(name) + encode_varint(0) + encode_varint(incarnation)
-        payload += encode_string(raft) + encode_string(http)
-    return frame(payload)
 
 
 def send_handshake(node, frame):

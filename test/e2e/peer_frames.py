@@ -16,3 +16,19 @@ def checksum(data):
 def frame(payload):
     header = len(payload).to_bytes(4, "little") + checksum(payload)
     return header + checksum(header) + payload
+
+
+def hello_frame(cluster, recipient, address_book=(), sender="joker", storage_id="0"):
+    """Returns the handshake frame that opens a peer connection.
+
+    `address_book` contains tuples of (node ID, incarnation, peer address, HTTP address). `storage_id` is
+    hexadecimal.
+    """
+    payload = b"graftd peer " + WIRE_VERSION + encode_string(cluster) + encode_string(sender)
+    payload += int(storage_id, 16).to_bytes(8, "little")
+    payload += encode_varint(time.time_ns() // 1000) + encode_string(recipient)
+    payload += encode_varint(0) + encode_varint(0) + encode_varint(len(address_book))
+    for name, incarnation, raft, http in address_book:
+        payload += encode_string(name) + encode_varint(0) + encode_varint(incarnation)
+        payload += encode_string(raft) + encode_string(http)
+    return frame(payload)

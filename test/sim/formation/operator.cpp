@@ -287,10 +287,10 @@ void Operator::follow_warning(Machine& machine) {
         wipe(*other);
       }
     }
-  } else if (machine.is_running() && machine.cluster == wanted_cluster() &&
+  } else if ((machine.is_running() || rule == Rule::unreached) && machine.cluster == wanted_cluster() &&
              world_.view_of(machine).has_data && !machine.members().is_forming &&
              has_lost_quorum(machine.cluster) &&
-             (!machine.settings.force || rule == Rule::force_needs_confirmation)) {
+             (!machine.settings.force || rule == Rule::force_needs_confirmation || rule == Rule::unreached)) {
     force(machine);
   } else if (machine.is_running() && is_separate_for_good(machine)) {
     const ClusterId separate = machine.cluster;
