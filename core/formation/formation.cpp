@@ -64,7 +64,9 @@ Survey Formation::begin_survey(Instant now, const View& view) {
     return {.endpoints = endpoints, .timeout = survey_timeout};
   }
   on_configuration(view);
-  const bool has_doubt = !view.has_leader || is_forming(view) || view.disputed_entry ||
+  // A late member of etcd may be unable to reach its own address, and no replica dials it yet.
+  const bool awaits_etcd_member = record_.etcd_member_id != 0 && !view.configuration.unstarted.empty();
+  const bool has_doubt = awaits_etcd_member || !view.has_leader || is_forming(view) || view.disputed_entry ||
                          suspected_rule_ || surveys_due_ > 0;
   surveys_due_ = std::max(surveys_due_ - 1, 0);
   if (!has_doubt) {

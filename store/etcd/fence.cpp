@@ -80,7 +80,7 @@ void fence(DataDirectory& directory) {
     const files::path wal = snap.parent_path() / "wal";
     files::create_directories(snap);
     files::create_directories(wal);
-    if (files::is_empty(wal)) {  // Some tools drop empty directories.
+    if (!files::exists(wal / note_file)) {  // Some tools drop empty directories.
       std::ofstream(wal / note_file)
           << "Keep this directory. Scripts that start etcd test for it.\n";
     }

@@ -12,18 +12,6 @@ from identity_test import http_addresses
 from peer_frames import hello_frame
 
 
-def encode_varint(value):
-    encoded = b""
-    while value >= 0x80:
-        encoded += bytes([value & 0x7F | 0x80])
-        value >>= 7
-    return encoded + bytes([value])
-
-
-def encode_string(value):
-    return encode_varint(len(value)) + value.encode()
-
-
 def send_handshake(node, frame):
     """Sends `frame` to the node's peer port and returns true if the node responds."""
     with socket.create_connection(("127.0.0.1", node.raft_port), 5) as connection:

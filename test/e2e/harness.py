@@ -162,6 +162,7 @@ class Node:
         self.id = f"node{number}"
         self.http_port = Ports.allocate()
         self.raft_port = Ports.allocate()
+        self.raft_host = "127.0.0.1"
         self.directory = os.path.join(cluster.directory, self.id)
         self.environment = {}  # Additional variables. Tests run in parallel, so they must not change os.environ.
         self.process = None
@@ -173,7 +174,7 @@ class Node:
 
     def command(self, *extra):
         return [self.program, "node", "-id", self.id, "-haddr", f"127.0.0.1:{self.http_port}",
-                "-raddr", f"127.0.0.1:{self.raft_port}", "-chaos",
+                "-raddr", f"{self.raft_host}:{self.raft_port}", "-chaos",
                 *self.cluster.credentials(self.id), *extra, self.directory]
 
     def start(self, *extra, stdout=None, stderr=None, restore_signals=True):

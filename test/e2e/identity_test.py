@@ -68,7 +68,8 @@ class AddressChanges(unittest.TestCase):
         with Cluster(2) as cluster:
             other, node = cluster.start().nodes
             node.terminate()
-            node.start("-raddr", f"localhost:{node.raft_port}")
+            node.raft_host = "localhost"
+            node.start()
             wait_until("the name", lambda: registered(other).get(node.id) == f"localhost:{node.raft_port}")
 
     @staticmethod
@@ -252,7 +253,9 @@ class DuplicateIds(unittest.TestCase):
             for original, keeps_flags in zip([node for node in cluster.nodes if node is not leader], (False, True)):
                 copy = self.clone(original)
                 original.kill()
-                copy.start(*["-raddr", peer_address(original), "-listen-peer", peer_address(copy)] * keeps_flags)
+                listen = peer_address(copy)
+                copy.raft_port = original.raft_port if keeps_flags else copy.raft_port
+                copy.start("-listen-peer", listen)
                 wait_until("the warning", lambda: f"-moved-from={peer_address(original)}" in copy.stderr())
                 self.assertIsNone(copy.status())
                 original.start()

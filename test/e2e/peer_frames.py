@@ -1,6 +1,7 @@
 """Encodes the frames of the peer protocol (net/peers/frame.hpp)."""
 
 import ctypes
+import time
 
 WIRE_VERSION = bytes([1])  # raft::wire_version
 
@@ -16,6 +17,18 @@ def checksum(data):
 def frame(payload):
     header = len(payload).to_bytes(4, "little") + checksum(payload)
     return header + checksum(header) + payload
+
+
+def encode_varint(value):
+    encoded = b""
+    while value >= 0x80:
+        encoded += bytes([value & 0x7F | 0x80])
+        value >>= 7
+    return encoded + bytes([value])
+
+
+def encode_string(value):
+    return encode_varint(len(value)) + value.encode()
 
 
 def hello_frame(cluster, recipient, address_book=(), sender="joker", storage_id="0"):

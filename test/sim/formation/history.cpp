@@ -109,6 +109,7 @@ void History::on_decision(const Machine& machine, const formation::Decision& dec
   }
   if (decision.rule == Rule::force) {
     check_force(machine);
+    etcd_sources[machine.record.lineage.backup_id].is_forced = true;
   }
   if (machine.has_etcd_data) {
     check_conversion(machine, decision);

@@ -292,7 +292,7 @@ void Operator::follow_warning(Machine& machine) {
              has_lost_quorum(machine.cluster) &&
              (!machine.settings.force || rule == Rule::force_needs_confirmation || rule == Rule::unreached)) {
     force(machine);
-  } else if (machine.is_running() && is_separate_for_good(machine)) {
+  } else if (rule == Rule::unreached ? !machine.has_hairpin && !machine.has_etcd_data && machine.cluster != wanted_cluster() : machine.is_running() && is_separate_for_good(machine)) {
     const ClusterId separate = machine.cluster;
     for (Machine* other : members) {
       if (other->cluster == separate) {

@@ -263,9 +263,6 @@ void World::survey(Machine& machine, const formation::Survey& survey) {
     }
   };
   for (const formation::Endpoint& endpoint : survey.endpoints) {
-    formation::Query query = survey.query;
-    query.address = endpoint.address;
-    query = formation::decode_query(encode_query(query)).value();
     const auto receive = [=](std::optional<formation::Report> report) {
       if (report) {
         report->endpoint = endpoint;
@@ -281,7 +278,10 @@ void World::survey(Machine& machine, const formation::Survey& survey) {
         // A partition may drop the connection attempt instead of refusing it.
         return machine.partition == 0 || rng.chance(500'000) ? receive(std::nullopt) : void();
       }
-      answer(*peer, query, [=, this, &machine](const formation::Report& report) {
+      formation::Query query = survey.query;
+      const bool leads_here = endpoint.is_client_address && peer->settings.peer_address == peer->host + ":2380";
+      query.address = leads_here ? peer->settings.peer_address : endpoint.address;
+      answer(*peer, formation::decode_query(encode_query(query)).value(), [=, this, &machine](const formation::Report& report) {
         if (machine.generation == generation) {
           later(machine, network_delay(), [receive, body = encode_report(report)] {
             receive(formation::decode_report(body).value());
