@@ -108,11 +108,8 @@ class NonMembers(unittest.TestCase):
                 hello = hello_frame(cluster_id, leader.id, sender=victim.id, storage_id=member["storage_id"])
                 with socket.create_connection(("127.0.0.1", leader.raft_port), 5) as connection:
                     connection.sendall(hello)
-                    self.assertTrue(connection.recv(4096))
-                    wait_until("rejection of the member", lambda: "this process is superseded" in victim.stderr())
-                wait_until("reconnection of the member", lambda: any(
-                    one["id"] == victim.id and one["reachable"] for one in cluster.members()))
-                self.assertEqual(victim.put("still", victim.id).status, 200)
+                    self.assertIn(b"is still connected", connection.recv(4096))
+                    self.assertEqual(victim.put("still", victim.id).status, 200)
             self.assertEqual(len(cluster.alive()), 3)
 
 

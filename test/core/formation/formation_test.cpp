@@ -27,7 +27,8 @@ Settings settings_of(const std::string& name, const std::string& names) {
           .peer_address = name + ":2380",
           .members = listed(names),
           .listed_as = name,
-          .join_timeout = 8s};
+          .join_timeout = 8s,
+          .listen_addresses = {name + ":2380"}};
 }
 
 Record restored_with(const std::string& names) {
@@ -74,9 +75,25 @@ TEST_CASE("the log of a voter that has been removed leads to the member with the
   removed.candidate = "a";
   Formation formation(settings_of("a", "ab"), {});
   formation.begin_survey(Instant(1s), own);
-  CHECK(formation.decide(Instant(1s), own, {removed}).missing == std::vector<std::string>{"c"});
+  CHECK(formation.decide(Instant(1s), own, {removed}).members == std::vector<std::string>{"c"});
   CHECK(formation.begin_survey(Instant(2s), own).endpoints ==
         std::vector<Endpoint>{{"b:2380"}, {"c:2380"}});
+}
+
+TEST_CASE("the checkpoint of an etcd member is compared with earlier and later states") {
+  const EtcdHistory history{.revisions = {{{20}, {6}}, {{22}, {7}}, {{24}, {8}}},
+                            .last_index = {23},
+                            .first_revision = {5},
+                            .digests = {{50}, {60}, {70}, {80}}};
+  CHECK(history.matches({{10}, {5}, {50}}) == true);
+  CHECK(history.matches({{21}, {6}, {60}}) == true);
+  CHECK(history.matches({{23}, {7}, {70}}) == true);
+  CHECK(history.matches({{10}, {5}, {51}}) == false);   // Other keys.
+  CHECK(history.matches({{22}, {6}, {60}}) == false);   // An earlier revision at the same index.
+  CHECK(history.matches({{20}, {2}, {20}}) == false);   // The same, although it is compacted.
+  CHECK(history.matches({{19}, {99}, {70}}) == false);  // A later revision at an earlier index.
+  CHECK(history.matches({{10}, {4}, {40}}) == std::nullopt);  // Compacted.
+  CHECK(history.matches({{24}, {8}, {81}}) == std::nullopt);  // Not known to be committed.
 }
 
 TEST_CASE("a report does not reveal the hash key") {

@@ -76,6 +76,20 @@ void History::check_conversion(const Machine& machine, const formation::Decision
     require(!files.has_odd_keys && !files.has_odd_revision,
             "the data of an odd member is not converted",
             host);
+    int fenced_lead = 0;
+    for (const auto& [id, member] : files.log.back().members) {
+      const auto is_unfenced = [id = id, &files, this](const auto& other) {
+        return other->etcd && other->etcd->source_id == files.source_id &&
+               other->etcd->member_id == id && !other->etcd->is_fenced &&
+               !copies.contains(other.get());
+      };
+      fenced_lead += member.is_learner                                   ? 0
+                     : std::ranges::any_of(world_.machines, is_unfenced) ? -1
+                                                                         : 1;
+    }
+    require(fenced_lead >= 0 || source.is_forced,
+            "no majority can run etcd once a conversion begins",
+            host);
     for (const auto& [id, earlier] : clusters) {
       require(earlier.backup_id != files.source_id || earlier.keys.empty() || source.is_forced,
               "nobody converts again once a client was served",

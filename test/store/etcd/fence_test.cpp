@@ -28,7 +28,7 @@ struct EtcdMember {
 
   // Checks that etcd either starts on its data, or does not start and the data is kept aside.
   void check_data_is_kept() const {
-    const bool is_fenced = std::filesystem::is_directory(database);
+    const bool is_fenced = is_fence(database);
     CHECK(has_unfenced_database(directory.path()) == !is_fenced);
     CHECK(test::read_file_bytes(is_fenced ? fenced : database) == "etcd's data");
   }
