@@ -91,7 +91,7 @@ class Members(unittest.TestCase):
             self.assertEqual(leader.status()["term"], term)
             target.start("-join", f"127.0.0.1:{leader.http_port}")
             self.assertEqual(target.process.wait(40), 4)
-            self.assertIn("move its data directory aside", target.stderr())
+            self.assertIn(f"move {target.directory} aside", target.stderr())
             subprocess.run(["rm", "-rf", target.directory], check=True)
             target.start("-join", f"127.0.0.1:{leader.http_port}")
             cluster.wait_voters(3)

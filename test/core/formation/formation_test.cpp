@@ -166,8 +166,10 @@ TEST_CASE("a member does not exit because of one report that omits it") {
 
 TEST_CASE("a rejoined first node that restarts while it replays the log is not an old copy") {
   const auto with_storage = [](std::uint64_t id) {
-    return Configuration{.members = {{{"a"}, {.role = MemberRole::voter, .storage_id = {id}}},
-                                     {{"b"}, {.role = MemberRole::learner}}}};
+    return Configuration{
+        .members = {
+            {{"a"}, {.role = MemberRole::voter, .raft_address = "a:2380", .storage_id = {id}}},
+            {{"b"}, {.role = MemberRole::learner}}}};
   };
   const View replaying{.cluster = {"c"},
                        .storage_id = {2},
