@@ -108,6 +108,7 @@ class Progress {
   bool link_broken = false;             // The connection broke after last_contact.
   bool silence_logged = false;          // The current silence has been logged as an error.
   std::uint64_t acked_round = 0;        // The highest heartbeat round that a reply has echoed.
+  bool confirmed_last_read = false;     // The follower was in the quorum of the last read round.
   Index sent_commit;                    // The commit index in the latest AppendEntries request.
   Duration slowest_write{};             // The longest recent disk wait reported by WriteInProgress.
   Instant slowest_write_at{};           // When slowest_write was reported.

@@ -428,6 +428,7 @@ class Raft {
     std::uint64_t round = 0;            // The current heartbeat round; see AppendRequest::round.
     PeerReads queued_peer_reads;        // The requests that wait for the next round.
     std::optional<ReadRound> active_read_round;
+    bool next_read_asks_all = false;  // See send_heartbeats_to_quorum().
     std::optional<LeadershipTransfer> transfer;
     // After a unanimous election: the incarnation in which each voter voted. Rollbacks of earlier
     // incarnations fence no voter in this term.

@@ -74,23 +74,22 @@ void Raft::start_read_round(StepContext& ctx) {
 }
 
 // A majority is enough, and waking the other followers would add about a fifth to the cost of a
-// read in a cluster of three. If a chosen voter does not reply, the next periodic heartbeat carries
-// the round to all peers.
+// read in a cluster of three. The first round after each periodic heartbeat therefore goes to all
+// voters, and the later ones go to those that replied first. If one of them stops replying, the
+// next periodic heartbeat carries the round to all peers.
 void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
-  std::vector<std::pair<const NodeId, Progress>*> others;
-  for (auto& peer : leader_state().peers) {
-    if (configuration().is_voter(peer.first)) {
-      others.push_back(&peer);
-    }
-  }
-  const std::size_t self_votes = configuration().is_voter(self_) ? 1 : 0;
-  const std::size_t needed = quorum_size(others.size() + self_votes) - self_votes;
-  std::stable_sort(others.begin(), others.end(), [](const auto* a, const auto* b) {
-    return a->second.last_contact > b->second.last_contact;
+  std::size_t voters = 0;
+  std::size_t nearest = 0;
+  for_each_voter([&](const Progress* peer) {
+    ++voters;
+    nearest += peer == nullptr || (peer->confirmed_last_read && !peer->link_broken) ? 1 : 0;
   });
-  others.resize(std::min(needed, others.size()));
-  for (auto* peer : others) {
-    send_heartbeat(ctx, peer->first, peer->second);
+  const bool asks_all =
+      std::exchange(leader_state().next_read_asks_all, false) || nearest < quorum_size(voters);
+  for (auto& [peer, progress] : leader_state().peers) {
+    if (configuration().is_voter(peer) && (asks_all || progress.confirmed_last_read)) {
+      send_heartbeat(ctx, peer, progress);
+    }
   }
 }
 
@@ -111,6 +110,9 @@ void Raft::confirm_reads(StepContext& ctx) {
   }
   const ReadRound confirmed = std::move(*leader.active_read_round);
   leader.active_read_round.reset();
+  for (auto& [peer, progress] : leader.peers) {
+    progress.confirmed_last_read = progress.quorum_round() >= confirmed.number;
+  }
   add_confirmed_reads(confirmed.last_read, confirmed.index);
   for (const auto& [peer, request] : confirmed.peer_reads) {
     send(ctx, peer, ReadIndexReply{request.first, request.second, confirmed.index}, false);

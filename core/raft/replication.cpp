@@ -205,6 +205,7 @@ void Raft::announce_commit(StepContext& ctx) {
 void Raft::send_heartbeats(StepContext& ctx) {
   Leader& leader = leader_state();
   leader.heartbeat_due = ctx.now.mono + options_.heartbeat_interval;
+  leader.next_read_asks_all = true;
   for (auto& [peer, progress] : leader.peers) {
     send_heartbeat(ctx, peer, progress);
   }
