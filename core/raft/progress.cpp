@@ -25,6 +25,7 @@ void Progress::on_sent(Index last, std::uint64_t bytes) {
   ensure(state_ != State::snapshot,
          "no entries are sent to a follower that is waiting for a snapshot");
   if (state_ == State::probe) {
+    probe_bytes_ = probe_sent_ ? probe_bytes_ : bytes;
     probe_sent_ = true;
     return;
   }
@@ -93,6 +94,11 @@ void Progress::become_probe() {
   probe_sent_ = false;
   inflight_.clear();
   inflight_bytes_ = 0;
+}
+
+void Progress::allow_probe() {
+  constexpr std::uint64_t repeated_bytes_max = 1024;
+  probe_sent_ = probe_sent_ && probe_bytes_ > repeated_bytes_max;
 }
 
 void Progress::become_snapshot() {

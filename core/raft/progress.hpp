@@ -94,9 +94,10 @@ class Progress {
   // Enters the snapshot state, in which no entries are sent until on_accepted() is called.
   void become_snapshot();
 
-  // Allows another probe although the previous one is unanswered. The leader calls it with each
-  // heartbeat, so that a lost probe is repeated.
-  void allow_probe() { probe_sent_ = false; }
+  // Allows another probe although the previous one is unanswered, unless that one is large and may
+  // still be in transit. The leader calls it with each heartbeat. If a large probe was lost, the
+  // heartbeat itself takes its place.
+  void allow_probe();
 
   // Returns the longest disk wait that the follower has recently reported with WriteInProgress, or
   // 0 if that report is 10 s old or more.
@@ -129,6 +130,7 @@ class Progress {
   std::uint64_t probe_round_ = 0;  // See set_probe_round().
   bool fenced_ = false;
   bool probe_sent_ = false;
+  std::uint64_t probe_bytes_ = 0;  // The size of the entries of the unanswered probe.
   std::deque<Inflight> inflight_;
   std::uint64_t inflight_bytes_ = 0;
 };

@@ -306,6 +306,10 @@ void Raft::on_peer_link_change(StepContext& ctx, const PeerLinkChange& link) {
   if (is_leader()) {
     Leader& leader = leader_state();
     if (const auto peer = leader.peers.find(link.peer); peer != leader.peers.end()) {
+      if (peer->second.inflight() > 0) {
+        // These requests may still arrive, and the first reply must not resend the others.
+        peer->second.set_probe_round(++leader.round);
+      }
       peer->second.become_probe();
       peer->second.link_broken = !link.up;
       if (link.up) {
