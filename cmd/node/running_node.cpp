@@ -259,6 +259,8 @@ peers::Callbacks RunningNode::peer_callbacks() {
             health_.on_message(message.message);
             replica_loop_.step(std::move(message));
           },
+      .on_arriving =
+          [this](const NodeId& peer) { replica_loop_.step(raft::MessageArriving{peer}); },
       .on_link = [this](const NodeId& peer,
                         peers::LinkState link,
                         const std::string& reason) { on_link(peer, link, reason); },

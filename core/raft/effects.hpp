@@ -44,6 +44,13 @@ struct PeerLinkChange {
   bool up = false;
 };
 
+// The input that reports that a further part of a long message from a peer has arrived. On a slow
+// link, such a message can hold up the heartbeats for many election timeouts.
+struct MessageArriving {
+  static constexpr Duration interval = std::chrono::milliseconds(50);  // Between two reports.
+  NodeId peer;
+};
+
 // The number of its own most recent incarnations (process starts) that a data directory stores and
 // sends to peers in the handshake. Older incarnations cannot be checked for a rollback.
 constexpr std::size_t incarnation_history_max = 64;

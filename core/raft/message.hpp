@@ -102,12 +102,12 @@ struct VoteReply {
 };
 
 // Tells a leader or a candidate that the sender is alive and that its reply is waiting for a slow
-// disk. It acknowledges no entry and grants no vote. Without it, slow followers would fail the
-// leader's quorum check, and a candidate would start new terms faster than the votes can be
+// disk or link. It acknowledges no entry and grants no vote. Without it, slow followers would fail
+// the leader's quorum check, and a candidate would start new terms faster than the votes can be
 // persisted.
 struct WriteInProgress {
-  Duration waited{};  // How long the current write has taken so far.
-  // Echoes the round of the AppendRequest whose reply is delayed; 0 if a vote is being written.
+  Duration waited{};  // How long the current log write has taken so far, or 0.
+  // Echoes the round of the AppendRequest whose reply is delayed; 0 for any other reply.
   std::uint64_t round = 0;
 };
 

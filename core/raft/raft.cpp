@@ -331,6 +331,22 @@ void Raft::on_peer_link_change(StepContext& ctx, const PeerLinkChange& link) {
   }
 }
 
+void Raft::on_message_arriving(StepContext& ctx, const MessageArriving& arriving) {
+  if (is_leader()) {
+    mark_contact(ctx, arriving.peer);
+  } else if (leader_ == arriving.peer) {
+    reset_election_timer(ctx.now.mono);
+    on_leader_contact(ctx, arriving.peer);
+    report_pending_request(ctx, arriving.peer);
+  }
+}
+
+void Raft::report_pending_request(StepContext& ctx, const NodeId& leader) {
+  if (disk_space_ != DiskSpace::none && !is_rolled_back()) {
+    send(ctx, leader, WriteInProgress{}, false);
+  }
+}
+
 Instant Raft::deadline() const {
   if (!is_leader()) {
     return std::min(election_due_, vote_notice_due_.value_or(election_due_));

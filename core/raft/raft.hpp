@@ -123,6 +123,8 @@ class Raft {
   // Handles a peer connection that has opened or broken. A leader returns to probing that peer. A
   // follower that has lost the connection from its leader brings its next pre-vote forward.
   void on_peer_link_change(StepContext& ctx, const PeerLinkChange& link);
+  // Counts a partly received message as contact between the leader and a follower.
+  void on_message_arriving(StepContext& ctx, const MessageArriving& arriving);
   // Handles a completed handshake. Persists the peer's incarnation (process start), and checks
   // whether the peer's data directory or this server's own was rolled back to an older copy. A
   // rolled-back peer is excluded from quorums; see incarnations.cpp.
@@ -365,6 +367,9 @@ class Raft {
   // Sends `reply` to the leader that is transferring a snapshot, once all pending log writes are
   // durable.
   void send_snapshot_reply(StepContext& ctx, const NodeId& leader, InstallSnapshotReply reply);
+
+  // Tells `leader` that a request is still being received or written, and so was not lost.
+  void report_pending_request(StepContext& ctx, const NodeId& leader);
 
   // Records that `message` was dropped as invalid for the reason `error`. Every such message is
   // counted, but only the first one from each sender is logged.

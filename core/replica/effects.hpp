@@ -67,6 +67,7 @@ using Input = std::variant<Tick,
                            SnapshotWritten,
                            DiskSpaceChange,
                            raft::PeerLinkChange,
+                           raft::MessageArriving,
                            raft::PeerHandshake,
                            BatchEnd,
                            ExternalEvent>;

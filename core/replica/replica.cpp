@@ -192,6 +192,7 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
           [&](const SnapshotWritten& written) { on_snapshot_written(ctx, written); },
           [&](const DiskSpaceChange& change) { on_disk_space_change(ctx, change); },
           [&](const raft::PeerLinkChange& change) { on_peer_link_change(ctx, change); },
+          [&](const raft::MessageArriving& arriving) { raft_.on_message_arriving(ctx, arriving); },
           [&](const raft::PeerHandshake& handshake) { raft_.on_peer_handshake(ctx, handshake); },
           [&](BatchEnd) { raft_.end_batch(ctx); },
           [&](ExternalEvent& external) { on_external_event(ctx, std::move(external.body)); },

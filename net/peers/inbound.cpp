@@ -66,6 +66,12 @@ void InboundLink::on_tls_handshake(const tls::HandshakeResult& handshake, bool a
 void InboundLink::start_reading() {
   stream_->start({
       .on_frame = [this](std::string_view payload) { on_frame(payload); },
+      .on_arriving =
+          [this] {
+            if (state_ == State::accepted) {
+              handlers_.on_arriving(hello_.node);
+            }
+          },
       .on_written = [this] { flush(); },
       .on_broken = [this](const std::string& reason) { on_broken(reason); },
   });
@@ -265,6 +271,7 @@ void Acceptor::on_accept(tcp::socket socket) {
       .on_address_update =
           [this](const discovery::AddressBook& update) { handlers_.on_address_update(update); },
       .on_probe = handlers_.on_probe,
+      .on_arriving = handlers_.on_arriving,
       .on_drop = [this](const raft::Message& message,
                         const std::string& reason) { handlers_.on_drop(message, reason); },
       .on_broken = [this](InboundLink& from,

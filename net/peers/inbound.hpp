@@ -39,6 +39,8 @@ struct InboundHandlers {
   std::function<void(const discovery::AddressBook&)> on_address_update;
   // Receives a probe, or the reply to one, from `peer`.
   std::function<void(const NodeId& peer, const Probe&)> on_probe;
+  // Called repeatedly while a long message from `peer` is arriving.
+  std::function<void(const NodeId& peer)> on_arriving;
   // Reports an outgoing message that was dropped as "closed", "too-long" or "queue-full".
   std::function<void(const raft::Message&, std::string reason)> on_drop;
   // Called once when the link has closed itself after an error, a timeout or a rejection.
@@ -133,6 +135,8 @@ struct AcceptorHandlers {
   std::function<void(const discovery::AddressBook&)> on_address_update;
   // Receives a probe, or the reply to one, from `peer`.
   std::function<void(const NodeId& peer, const Probe&)> on_probe;
+  // Called repeatedly while a long message from `peer` is arriving.
+  std::function<void(const NodeId& peer)> on_arriving;
   // Reports a message that could not be sent on an inbound link.
   std::function<void(const raft::Message&, std::string reason)> on_drop;
   // Called when a peer's link is accepted, unless it replaces a link of the same process.

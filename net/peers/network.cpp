@@ -158,6 +158,7 @@ Network::Impl::Impl(boost::asio::io_context& io,
               [this](const discovery::AddressBook& update) { update_addresses(update); },
           .on_probe = [this](const NodeId& from,
                              const Probe& probe) { route_probe(LinkDirection::in, from, probe); },
+          .on_arriving = callbacks.on_arriving,
           .on_drop = callbacks.on_drop,
           .on_up = [this](const NodeId& peer) { on_inbound_up(peer); },
           .on_down =
@@ -246,6 +247,7 @@ std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
               [this](const discovery::AddressBook& update) { update_addresses(update); },
           .on_probe = [this](const NodeId& from,
                              const Probe& probe) { route_probe(LinkDirection::in, from, probe); },
+          .on_arriving = callbacks.on_arriving,
           .on_up =
               [this, peer] {
                 reported_errors.erase(peer);

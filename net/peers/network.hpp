@@ -75,11 +75,13 @@ enum class LinkState : std::uint8_t {
 std::string_view name_of(LinkState state);
 
 // The callbacks from Network to its owner. on_message, on_link and on_drop are required; the others
-// may be empty. All run on the event loop thread. Only on_drop can be called from within
+// may be omitted. All run on the event loop thread. Only on_drop can be called from within
 // Network::send() for the message being sent.
 struct Callbacks {
   // Receives a Raft message from a peer whose handshake was accepted.
   std::function<void(raft::ReceivedMessage)> on_message;
+  // Called repeatedly while a long message from `peer` is arriving.
+  std::function<void(const NodeId& peer)> on_arriving = [](const NodeId&) {};
   // Reports a change in the connectivity to `peer`. `reason` is empty for LinkState::up.
   std::function<void(const NodeId& peer, LinkState state, std::string reason)> on_link;
   // Reports a dropped message. `reason` is "queue-full", "too-long", "closed" (no open link),

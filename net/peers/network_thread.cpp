@@ -87,6 +87,9 @@ Callbacks NetworkThread::make_network_callbacks() {
   result.on_fault = relay(callbacks_.on_fault);
   result.on_handshake = relay(callbacks_.on_handshake);
   result.on_superseded = relay(callbacks_.on_superseded);
+  result.on_arriving = [this](const NodeId& peer) {
+    offer_to_owner(0, [this, peer] { callbacks_.on_arriving(peer); });
+  };
   result.on_unknown_dialer = [this](const std::string& address) {
     offer_to_owner(address.size(), [this, address] { callbacks_.on_unknown_dialer(address); });
   };

@@ -242,6 +242,12 @@ void OutboundLink::send_hello() {
   state_ = State::awaiting_response;
   stream_->start({
       .on_frame = [this](std::string_view payload) { on_frame(payload); },
+      .on_arriving =
+          [this] {
+            if (state_ == State::up) {
+              handlers_.on_arriving(peer_);
+            }
+          },
       .on_written = [this] { flush(); },
       .on_broken = [this](const std::string& reason) { on_broken(reason); },
   });

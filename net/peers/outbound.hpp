@@ -36,6 +36,8 @@ struct OutboundHandlers {
   std::function<void(const discovery::AddressBook&)> on_address_update;
   // Receives a probe, or the reply to one, from `peer`.
   std::function<void(const NodeId& peer, const Probe&)> on_probe;
+  // Called repeatedly while a long message from `peer` is arriving.
+  std::function<void(const NodeId& peer)> on_arriving;
   // Called when the peer has accepted the handshake.
   std::function<void()> on_up;
   // Called when an established connection breaks. The link redials on its own.

@@ -2,6 +2,7 @@
 
 #include "core/ensure.hpp"
 #include "core/overloaded.hpp"
+#include "core/raft/effects.hpp"
 #include "core/raft/message.hpp"
 #include "net/peers/frame.hpp"
 #include "net/peers/handshake.hpp"
@@ -178,8 +179,13 @@ void Stream::read() {
 
 void Stream::on_read(std::size_t bytes) {
   traffic_->received_bytes += bytes;
+  const auto now = std::chrono::steady_clock::now();
+  if (decoder_.at_boundary()) {
+    reported_at_ = now;
+  }
   decoder_.commit_input(bytes);
   while (const auto payload = decoder_.next()) {
+    reported_at_ = now;
     handlers_.on_frame(*payload);
     if (closed_) {
       return;
@@ -187,6 +193,10 @@ void Stream::on_read(std::size_t bytes) {
   }
   if (!decoder_.error().empty()) {
     return on_broken(decoder_.error());
+  }
+  if (now - reported_at_ >= raft::MessageArriving::interval) {
+    reported_at_ = now;
+    handlers_.on_arriving();
   }
   schedule_read();
 }

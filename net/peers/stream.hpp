@@ -10,6 +10,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <deque>
 #include <functional>
@@ -24,6 +25,8 @@ namespace graftd::peers {
 struct StreamHandlers {
   // Receives the payload of each frame, which is valid only during the call.
   std::function<void(std::string_view payload)> on_frame;
+  // Called at most once per raft::MessageArriving::interval while one frame keeps arriving.
+  std::function<void()> on_arriving;
   // Called when a write has completed, so that the next one can start.
   std::function<void()> on_written;
   // Called once after an I/O error, a decoding error or end of file. The stream is already closed.
@@ -93,7 +96,8 @@ class Stream : public std::enable_shared_from_this<Stream> {
   SourceCheck source_check_;
   StreamHandlers handlers_;
   FrameDecoder decoder_;
-  std::string outgoing_;  // The bytes of the write in progress.
+  std::chrono::steady_clock::time_point reported_at_;  // Or when the incomplete frame began.
+  std::string outgoing_;                               // The bytes of the write in progress.
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   bool closed_ = false;
 };
