@@ -146,7 +146,8 @@ void OperatorLog::handle(const event::ConfigurationChange& change, const event::
 }
 
 void OperatorLog::handle(const event::LogLine& line, const event::Event& event) {
-  if (line.module != "quota" && (line.module != "raft" || line.level != "error")) {
+  if (line.module != "quota" && line.module != "snap" &&
+      (line.module != "raft" || line.level != "error")) {
     return;
   }
   logging::Message message{line.message};

@@ -252,7 +252,7 @@ void Raft::on_append_request(StepContext& ctx,
             .module = "raft",
             .message = "dropped entries that do not continue the log",
             .fields = {{"from", message.from.text},
-                       {"hint", "if this persists, restart this node to fetch the leader's log"}}});
+                       {"hint", "if this persists, restart this node, and then the leader"}}});
     return;
   }
   // An undecodable entry would crash every server that stores it, again after each restart.

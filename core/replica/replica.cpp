@@ -142,7 +142,7 @@ class Replica::Impl {
   MembershipController membership_{identity_, options_, raft_, pending_, responder_};
   AutoCompactor compactor_{options_, raft_, state_};
   QuotaMonitor quota_{raft_, state_, compactor_, recorder_};
-  SnapshotSender snapshot_sender_{options_, raft_, state_};
+  SnapshotSender snapshot_sender_{options_, raft_, state_, recorder_};
   SnapshotManager snapshots_;
   LeaderTracker leader_;
   const Index initial_last_index_ = raft_.log().last_index();
@@ -335,10 +335,15 @@ void Replica::Impl::on_message(StepContext& ctx, raft::ReceivedMessage& received
         ctx, message, *install, std::get<ChunkPayload>(std::move(*payload)));
   } else if (const auto* install_reply = std::get_if<raft::InstallSnapshotReply>(&message.body)) {
     snapshot_sender_.on_snapshot_reply(ctx, message, *install_reply);
+  } else if (std::holds_alternative<raft::WriteInProgress>(message.body)) {
+    snapshot_sender_.on_write_in_progress(message.from, ctx.now.mono);
   } else if (std::holds_alternative<raft::AppendRequest>(message.body) &&
              leader_.view().leader == message.from) {
     // The sender still leads, so requests that it rejected with `not_leader` get another attempt.
     dispatch_queued(ctx);
+    if (snapshots_.is_writing_chunks()) {
+      raft_.report_pending_request(ctx, message.from);
+    }
   }
 }
 

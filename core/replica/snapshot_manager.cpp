@@ -39,6 +39,17 @@ kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const Applie
           .alarms = state.store().quota().status().alarms};
 }
 
+event::LogLine snapshot_log_line(std::string level,
+                                 std::string message,
+                                 const NodeId& peer,
+                                 const std::string& error) {
+  event::LogLine line{std::move(level), "snap", std::move(message), {{"peer", peer.text}}};
+  if (!error.empty()) {
+    line.fields.emplace_back("error", error);
+  }
+  return line;
+}
+
 SnapshotManager::SnapshotManager(const NodeId& self,
                                  const Options& options,
                                  raft::Raft& raft,
@@ -57,7 +68,13 @@ void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_af
   // A transfer ends with its leader's term, unless the last chunk has been received (`metadata` is
   // set) and only its disk write remains.
   if (incoming_ && incoming_->term < raft_.term() && !incoming_->metadata) {
-    incoming_.reset();
+    abandon(ctx, "the leader changed");
+  }
+  if (!incoming_ && !in_flight_ && std::exchange(has_partial_snapshot_, false)) {
+    // An empty first chunk frees the abandoned ones.
+    in_flight_ = ChunkWrite{};
+    ctx.out.snapshot_write =
+        kv::SnapshotChunk{.first = true, .records = {}, .kvs = {}, .metadata = {}};
   }
   if (superseded_) {
     adopt_superseded(ctx);
@@ -159,7 +176,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
   }
   // If the log already has the snapshot's last entry, this advances the commit index to it.
   if (raft_.try_skip_snapshot(ctx, request.position)) {
-    incoming_.reset();
+    abandon(ctx, "the log already has the entries");
     raft_.send_snapshot_reply(
         ctx, message.from, {.transfer_id = request.transfer_id, .match = request.position.index});
     return;
@@ -177,6 +194,8 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
           ctx, message.from, {.transfer_id = request.transfer_id, .next_chunk = 0});
       return;
     }
+    abandon(ctx, "another transfer has begun");
+    recorder_.record(ctx, snapshot_log_line("info", "receiving snapshot", message.from));
     incoming_ = IncomingSnapshot{.id = ++last_incoming_id_,
                                  .from = message.from,
                                  .term = message.term,
@@ -186,7 +205,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
   if (request.acknowledged > incoming_->durable_chunks) {
     // This member restarted, and then received a late copy of the first chunk. See failure case S10
     // (docs/internals/reliability.md).
-    incoming_.reset();
+    abandon(ctx, "earlier chunks were lost in a restart");
     raft_.send_snapshot_reply(
         ctx, message.from, {.transfer_id = request.transfer_id, .next_chunk = 0});
   } else if (request.chunk < incoming_->durable_chunks) {
@@ -201,10 +220,20 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
   }
 }
 
+void SnapshotManager::abandon(StepContext& ctx, const std::string& error) {
+  if (incoming_) {
+    recorder_.record(
+        ctx, snapshot_log_line("warn", "receiving snapshot failed", incoming_->from, error));
+    incoming_.reset();
+  }
+}
+
+// The chunks after a gap share one write and one reply, so that the leader does not resend them.
 void SnapshotManager::accept_chunks_in_order(StepContext& ctx) {
   while (incoming_ && !incoming_->metadata && incoming_->early.contains(incoming_->loaded_chunks)) {
     accept_chunk(ctx, std::move(incoming_->early.extract(incoming_->loaded_chunks).mapped()));
   }
+  write_queued_chunks(ctx);
 }
 
 bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
@@ -230,15 +259,11 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
 
 void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
   if (!load_chunk(chunk)) {
-    recorder_.record(
-        ctx,
-        event::LogLine{.level = "error",
-                       .module = "snap",
-                       .message = "received snapshot failed verification; requesting it again",
-                       .fields = {{"from", incoming_->from.text}}});
     raft_.send_snapshot_reply(
         ctx, incoming_->from, {.transfer_id = incoming_->transfer_id, .next_chunk = 0});
-    incoming_.reset();
+    abandon(ctx,
+            "the snapshot failed verification; if this repeats, restart the leader, whose memory "
+            "may be damaged");
     return;
   }
   incoming_->metadata = chunk.metadata;  // nullopt except in the last chunk.
@@ -252,7 +277,6 @@ void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
   append_moved(queued.kvs, chunk.kvs);
   append_moved(queued.changes, chunk.changes);
   queued.metadata = std::move(chunk.metadata);
-  write_queued_chunks(ctx);
 }
 
 void SnapshotManager::write_queued_chunks(StepContext& ctx) {
@@ -260,6 +284,7 @@ void SnapshotManager::write_queued_chunks(StepContext& ctx) {
     return;
   }
   ensure(!superseded_, "no chunk overwrites a snapshot that is yet to be adopted");
+  has_partial_snapshot_ = !incoming_->metadata;
   in_flight_ = ChunkWrite{incoming_->id, incoming_->loaded_chunks};
   ctx.out.snapshot_write = *std::exchange(incoming_->queued, std::nullopt);
 }
@@ -289,6 +314,7 @@ void SnapshotManager::install(StepContext& ctx,
                               const std::function<void()>& on_restored) {
   const kv::SnapshotMetadata& metadata = *snapshot.metadata;
   saved_compacted_ = metadata.revisions.compacted;
+  recorder_.record(ctx, snapshot_log_line("info", "received snapshot", snapshot.from));
   // The log may have caught up during the write. This call can advance the commit index.
   if (raft_.try_skip_snapshot(ctx, metadata.position)) {
     superseded_ = std::move(snapshot);

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -23,6 +24,12 @@ bool can_take_snapshot(const raft::Raft& raft, const AppliedState& state);
 // Returns the metadata for a snapshot of `state` as it is now: its log position, configuration,
 // state hash and revisions.
 kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state);
+
+// Returns a line for the operator's log about a snapshot transfer to or from `peer`.
+event::LogLine snapshot_log_line(std::string level,
+                                 std::string message,
+                                 const NodeId& peer,
+                                 const std::string& error = "");
 
 // Maintains the snapshot on this member's disk (thesis §5). It saves the applied state
 // incrementally, compacts the entries that the snapshot includes, and installs snapshots that a
@@ -76,6 +83,11 @@ class SnapshotManager {
   // Returns true while a snapshot is being received.
   bool is_receiving() const { return incoming_.has_value(); }
 
+  // Returns true while received chunks wait for the disk.
+  bool is_writing_chunks() const {
+    return incoming_ && incoming_->loaded_chunks > incoming_->durable_chunks;
+  }
+
  private:
   // A snapshot that is being received. It is built in memory while its chunks are written to disk.
   struct IncomingSnapshot {
@@ -115,6 +127,8 @@ class SnapshotManager {
   void save(StepContext& ctx);
   void on_delta_written(StepContext& ctx, const DeltaWrite& delta, const SnapshotWritten& written);
 
+  // Drops incoming_, if there is one, and logs why.
+  void abandon(StepContext& ctx, const std::string& error);
   // Adds a chunk to incoming_. Returns false if the chunk or the completed snapshot is corrupt.
   bool load_chunk(const ChunkPayload& chunk);
   void accept_chunks_in_order(StepContext& ctx);
@@ -142,6 +156,7 @@ class SnapshotManager {
   std::optional<IncomingSnapshot> incoming_;
   // A received snapshot that is on disk but is not installed, because the log has all its entries.
   std::optional<IncomingSnapshot> superseded_;
+  bool has_partial_snapshot_ = false;  // The disk holds chunks, but not their last one.
   std::uint64_t last_incoming_id_ = 0;
   std::vector<kv::StateMachine> replaced_stores_;  // Freed a few keys per step.
 };

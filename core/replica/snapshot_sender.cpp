@@ -19,52 +19,85 @@ constexpr Duration follower_silence_timeout = std::chrono::seconds(10);
 constexpr int extensions_max = 8;
 // Limits the window if single keys make the chunks larger than usual.
 constexpr std::size_t in_flight_bytes_max = 8 << 20;
+// The window shrinks if a chunk takes longer than this, because all other messages wait behind it.
+constexpr Duration chunk_delay_max = std::chrono::seconds(2);
+// The longest delay after a failed transfer, in election timeouts.
+constexpr int backoff_timeouts_max = 64;
 
 }  // namespace
 
-bool SnapshotSender::Transfer::can_send() const {
-  const bool has_sent_all = in_flight > 0 && unacknowledged[in_flight - 1].done;
-  std::size_t bytes = 0;
-  for (std::size_t i = 0; i < in_flight; ++i) {
-    bytes += unacknowledged[i].data.size();
-  }
-  return in_flight < window && bytes < in_flight_bytes_max && !has_sent_all;
+// The follower keeps the chunks after a gap, so its next reply shows which of them it lacks.
+bool SnapshotSender::Transfer::must_resend() const {
+  return !unacknowledged.empty() && unacknowledged.front().may_be_lost;
 }
 
-void SnapshotSender::Transfer::go_back() {
-  in_flight = 0;
+bool SnapshotSender::Transfer::can_send() const {
+  const bool has_sent_all = !unacknowledged.empty() && unacknowledged.back().request.done;
+  std::size_t bytes = 0;
+  for (const SentChunk& chunk : unacknowledged) {
+    bytes += chunk.request.data.size();
+  }
+  return must_resend() ||
+         (unacknowledged.size() < window && bytes < in_flight_bytes_max && !has_sent_all);
+}
+
+void SnapshotSender::Transfer::on_progress(Instant now) {
+  waiting_since = now;
+  check_round = 0;
+}
+
+void SnapshotSender::Transfer::on_loss() {
+  for (SentChunk& chunk : unacknowledged) {
+    chunk.may_be_lost = true;
+  }
   window = 1;
 }
 
 void SnapshotSender::advance(StepContext& ctx) {
   const std::vector<NodeId> awaiting = raft_.peers_awaiting_snapshot();
-  if (awaiting.empty() && transfers_.empty()) {
-    return;
-  }
-  for (auto transfer = transfers_.begin(); transfer != transfers_.end();) {
-    const NodeId& peer = transfer->first;
-    const bool lost_history = transfer->second.reader.is_lost(state_.store());  // Restarted below.
-    if (lost_history || std::ranges::find(awaiting, peer) == awaiting.end()) {
-      // The follower may have caught up or been removed, or the leader has changed. See failure
-      // case S12 (docs/internals/reliability.md).
-      state_.store().close_view(peer);
-      transfer = transfers_.erase(transfer);
-    } else {
-      ++transfer;
+  const auto is_awaiting = [&](const NodeId& peer) {
+    return std::ranges::find(awaiting, peer) != awaiting.end();
+  };
+  for (auto next = transfers_.begin(); next != transfers_.end();) {
+    const auto& [peer, transfer] = *next++;
+    if (raft_.progress_of(peer) == nullptr) {
+      // See failure case S12 (docs/internals/reliability.md).
+      finish(ctx, peer, raft_.is_leader() ? "the member was removed" : "the leader stepped down");
+    } else if (!is_awaiting(peer)) {
+      finish(ctx, peer, "");
+    } else if (transfer.reader.is_lost(state_.store())) {
+      finish(ctx, peer, "the history was compacted while the member was not responding");
     }
   }
+  std::erase_if(backoffs_, [&](const auto& backoff) { return !is_awaiting(backoff.first); });
   for (const NodeId& peer : awaiting) {
-    if (!transfers_.contains(peer) && can_take_snapshot(raft_, state_)) {
-      start(peer, ctx.now.mono);
+    if (!transfers_.contains(peer) && ctx.now.mono >= backoffs_[peer].until &&
+        raft_.is_recently_active(peer, ctx.now.mono) && can_take_snapshot(raft_, state_)) {
+      start(ctx, peer);
     }
   }
   for (auto& [peer, transfer] : transfers_) {
-    if (ctx.now.mono - transfer.progress_at >= options_.election_timeout) {
-      transfer.go_back();
-    }
+    detect_loss(ctx, peer, transfer);
     if (transfer.can_send()) {
       send_chunk(ctx, peer, transfer);
     }
+  }
+}
+
+// The timeout runs once before the heartbeat round and once after its reply, because a follower of
+// an older version does not report that it is writing.
+void SnapshotSender::detect_loss(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
+  if (raft_.progress_of(peer)->acked_round < transfer.check_round) {
+    transfer.waiting_since = ctx.now.mono;
+  }
+  if (ctx.now.mono - transfer.waiting_since < options_.election_timeout) {
+    return;
+  }
+  if (transfer.check_round == 0) {
+    transfer.check_round = raft_.start_heartbeat_round(ctx);
+    transfer.waiting_since = ctx.now.mono;
+  } else {
+    transfer.on_loss();
   }
 }
 
@@ -73,12 +106,32 @@ bool SnapshotSender::has_work() const {
                              [](const auto& transfer) { return transfer.second.can_send(); });
 }
 
-void SnapshotSender::start(const NodeId& peer, Instant now) {
+void SnapshotSender::start(StepContext& ctx, const NodeId& peer) {
+  recorder_.record(ctx, snapshot_log_line("info", "sending snapshot", peer));
   Transfer started{.id = ++last_transfer_id_,
                    .reader = {state_.store(), peer},
                    .extensions_left = extensions_max,
-                   .progress_at = now};
+                   .waiting_since = ctx.now.mono};
   set_target(transfers_.emplace(peer, std::move(started)).first->second);
+}
+
+void SnapshotSender::finish(StepContext& ctx, NodeId peer, const std::string& error) {
+  event::LogLine line = error.empty()
+                            ? snapshot_log_line("info", "sent snapshot", peer)
+                            : snapshot_log_line("warn", "sending snapshot failed", peer, error);
+  line.fields.emplace_back("bytes", std::to_string(transfers_.at(peer).sent_bytes));
+  recorder_.record(ctx, std::move(line));
+  state_.store().close_view(peer);
+  transfers_.erase(peer);
+  if (error.empty()) {
+    catching_up_.insert(peer);
+    return;
+  }
+  Backoff& backoff = backoffs_[peer];
+  backoff.until = ctx.now.mono + backoff.next_delay;
+  backoff.next_delay = std::clamp(4 * backoff.next_delay,
+                                  4 * options_.election_timeout,
+                                  backoff_timeouts_max * options_.election_timeout);
 }
 
 void SnapshotSender::set_target(Transfer& transfer) {
@@ -132,17 +185,22 @@ ChunkPayload SnapshotSender::next_chunk(Transfer& transfer) {
 }
 
 void SnapshotSender::send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
-  if (transfer.in_flight == transfer.unacknowledged.size()) {
-    const ChunkPayload chunk = next_chunk(transfer);  // Can move the position.
-    transfer.unacknowledged.push_back({.transfer_id = transfer.id,
-                                       .chunk = transfer.acknowledged + transfer.in_flight,
-                                       .position = transfer.metadata.position});
-    set_chunk(transfer.unacknowledged.back(), chunk);
+  const bool is_new = !transfer.must_resend();
+  if (is_new) {
+    const ChunkPayload payload = next_chunk(transfer);  // Can move the position.
+    raft::InstallSnapshotRequest request{
+        .transfer_id = transfer.id,
+        .chunk = transfer.acknowledged + transfer.unacknowledged.size(),
+        .position = transfer.metadata.position};
+    set_chunk(request, payload);
+    transfer.unacknowledged.push_back({std::move(request), ctx.now.mono});
   }
-  raft::InstallSnapshotRequest& request = transfer.unacknowledged[transfer.in_flight++];
-  request.acknowledged = transfer.acknowledged;
-  transfer.progress_at = ctx.now.mono;
-  raft_.send_snapshot_chunk(ctx, peer, request);
+  SentChunk& chunk = is_new ? transfer.unacknowledged.back() : transfer.unacknowledged.front();
+  chunk.may_be_lost = false;
+  chunk.request.acknowledged = transfer.acknowledged;
+  transfer.sent_bytes += chunk.request.data.size();
+  transfer.on_progress(ctx.now.mono);
+  raft_.send_snapshot_chunk(ctx, peer, chunk.request);
 }
 
 void SnapshotSender::on_snapshot_reply(StepContext& ctx,
@@ -154,32 +212,36 @@ void SnapshotSender::on_snapshot_reply(StepContext& ctx,
     return;
   }
   Transfer& transfer = found->second;
-  const bool has_lost_chunks = reply.next_chunk == 0 && transfer.acknowledged > 0;
   if (reply.match.value > 0) {
-    state_.store().close_view(message.from);
-    transfers_.erase(found);
-    catching_up_.insert(message.from);
-  } else if (has_lost_chunks) {
+    finish(ctx, message.from, "");
+  } else if (reply.next_chunk == 0) {
     // advance() starts over with a fresh view. See failure case S10
     // (docs/internals/reliability.md).
-    state_.store().close_view(message.from);
-    transfers_.erase(found);
+    finish(ctx, message.from, "the member restarted or rejected the snapshot; see its log");
   } else {
     // Only a reply with a match index acknowledges the last chunk.
     while (transfer.acknowledged < reply.next_chunk && !transfer.unacknowledged.empty() &&
-           !transfer.unacknowledged.front().done) {
+           !transfer.unacknowledged.front().request.done) {
+      const bool is_late = ctx.now.mono - transfer.unacknowledged.front().sent_at > chunk_delay_max;
+      transfer.window = std::clamp<std::size_t>(
+          is_late ? transfer.window - 1 : transfer.window + 1, 1, options_.snapshot_window_chunks);
       transfer.unacknowledged.pop_front();
       ++transfer.acknowledged;
-      transfer.in_flight -= transfer.in_flight > 0 ? 1 : 0;
-      transfer.window = std::min(transfer.window + 1, options_.snapshot_window_chunks);
-      transfer.progress_at = ctx.now.mono;
+      transfer.on_progress(ctx.now.mono);
     }
   }
 }
 
-void SnapshotSender::on_connected(const NodeId& peer) {
+void SnapshotSender::on_write_in_progress(const NodeId& peer, Instant now) {
   if (const auto found = transfers_.find(peer); found != transfers_.end()) {
-    found->second.go_back();
+    found->second.on_progress(now);
+  }
+}
+
+void SnapshotSender::on_connected(const NodeId& peer) {
+  backoffs_.erase(peer);
+  if (const auto found = transfers_.find(peer); found != transfers_.end()) {
+    found->second.on_loss();
   }
 }
 

@@ -13,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 namespace graftd::replica {
@@ -22,16 +23,22 @@ namespace graftd::replica {
 //
 // A transfer reads a copy-on-write view of the store, so writes continue while it runs. The
 // follower acknowledges chunks when they are durable. As in TCP's slow start, the window of
-// unacknowledged chunks begins at one and grows with each acknowledgment. After a timeout it is one
-// again, and the transfer goes back to the first unacknowledged chunk.
+// unacknowledged chunks begins at one and grows with each acknowledgment. It shrinks while chunks
+// queue up on a slow link.
+//
+// A timeout cannot tell a lost chunk from a slow one. A chunk is therefore resent only after a
+// reconnection, or if the follower has answered a later heartbeat and is not writing chunks.
 //
 // A large transfer can outlast the log entries that the follower needs after it. The transfer is
 // then extended: it continues with the changes from the MVCC history, and ends at a later entry.
 class SnapshotSender {
  public:
   // Keeps references to all arguments, which must outlive this object.
-  SnapshotSender(const Options& options, raft::Raft& raft, AppliedState& state)
-      : options_(options), raft_(raft), state_(state) {}
+  SnapshotSender(const Options& options,
+                 raft::Raft& raft,
+                 AppliedState& state,
+                 event::Recorder& recorder)
+      : options_(options), raft_(raft), state_(state), recorder_(recorder) {}
 
   // Starts a transfer to each follower that needs one, ends those that are no longer needed, and
   // sends at most one chunk of each. Call it after every input.
@@ -46,7 +53,10 @@ class SnapshotSender {
                          const raft::Message& message,
                          const raft::InstallSnapshotReply& reply);
 
-  // Handles a new connection from `peer` by treating the chunks in flight to it as lost.
+  // Handles the notice that `peer` is still receiving or writing, by waiting longer for its reply.
+  void on_write_in_progress(const NodeId& peer, Instant now);
+
+  // Handles a new connection from `peer`: treats the chunks in flight as lost, and ends a backoff.
   void on_connected(const NodeId& peer);
 
   // Returns the index after which the log must be kept, or nullopt if no follower needs it. Without
@@ -62,6 +72,12 @@ class SnapshotSender {
   Revision oldest_pinned(Instant now) const;
 
  private:
+  struct SentChunk {
+    raft::InstallSnapshotRequest request;
+    Instant sent_at;
+    bool may_be_lost = false;  // If so, it is resent once it is the first unacknowledged chunk.
+  };
+
   // A snapshot that is being sent to one follower.
   struct Transfer {
     std::uint64_t id = 0;
@@ -72,17 +88,29 @@ class SnapshotSender {
     std::size_t records_sent = 0;
     // The number of times that the transfer may still be extended; 0 once it sends its records.
     int extensions_left = 0;
-    std::uint64_t acknowledged = 0;                             // The number of durable chunks.
-    std::deque<raft::InstallSnapshotRequest> unacknowledged{};  // The chunks after those.
-    std::size_t in_flight = 0;  // How many of `unacknowledged` were sent since the last go_back().
-    std::size_t window = 1;     // The limit of `in_flight`.
-    Instant progress_at{};      // When a chunk was last sent or acknowledged.
+    std::uint64_t acknowledged = 0;          // The number of durable chunks.
+    std::deque<SentChunk> unacknowledged{};  // The chunks after those.
+    std::size_t window = 1;                  // The limit of `unacknowledged`.
+    Instant waiting_since{};
+    std::uint64_t check_round = 0;  // The heartbeat round that follows overdue chunks, or 0.
+    std::uint64_t sent_bytes = 0;
 
+    bool must_resend() const;
     bool can_send() const;
-    void go_back();
+    void on_progress(Instant now);
+    void on_loss();
   };
 
-  void start(const NodeId& peer, Instant now);
+  // Delays the transfers to a follower after consecutive failures.
+  struct Backoff {
+    Instant until{};
+    Duration next_delay{};
+  };
+
+  void start(StepContext& ctx, const NodeId& peer);
+  // Ends the transfer to `peer`, which has succeeded if `error` is empty.
+  void finish(StepContext& ctx, NodeId peer, const std::string& error);
+  void detect_loss(StepContext& ctx, const NodeId& peer, Transfer& transfer);
   void set_target(Transfer& transfer);
   bool needs_extension(const Transfer& transfer) const;
   ChunkPayload next_chunk(Transfer& transfer);
@@ -91,7 +119,9 @@ class SnapshotSender {
   const Options& options_;
   raft::Raft& raft_;
   AppliedState& state_;
+  event::Recorder& recorder_;
   std::map<NodeId, Transfer> transfers_;
+  std::map<NodeId, Backoff> backoffs_;
   std::uint64_t last_transfer_id_ = 0;
   std::set<NodeId> catching_up_;  // Have installed a snapshot and are receiving the log after it.
 };

@@ -610,8 +610,9 @@ class RuleEvaluation {
                "{} lags {} behind the leader, {}.", peer.id, duration_text(peer.lag_us), leader.id),
            .consequence = "Local reads and watches on the member are stale, and its linearizable "
                           "reads wait or time out.",
-           .advice = "A new or restarted member catches up by itself. If the lag keeps growing, "
-                     "check the member's disk, CPU and network bandwidth.",
+           .advice = "A new or restarted member needs time to catch up. If the lag keeps growing, "
+                     "look for `receiving snapshot failed` in its log, and check its disk, CPU and "
+                     "network bandwidth.",
            .sample = fmt::format(
                "lag={} lag_us={}", peer.lag ? std::to_string(*peer.lag) : "unknown", peer.lag_us)},
           peer.lag_us,

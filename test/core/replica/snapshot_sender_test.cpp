@@ -33,7 +33,7 @@ struct SnapshotSenderFixture : MemberFixture {
     sender.advance(ctx);
   }
 
-  SnapshotSender sender{options, raft, state};
+  SnapshotSender sender{options, raft, state, recorder};
 };
 
 }  // namespace
