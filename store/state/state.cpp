@@ -140,6 +140,13 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
   }
   WriteResult result;
   try {
+    if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
+        chunk != nullptr && chunk->first) {
+      // The new snapshot may need the space of an abandoned one.
+      has_stale_generations = std::exchange(incoming.receiving, false) || has_stale_generations;
+      while (delete_stale_generations()) {
+      }
+    }
     collect_overdue_garbage(version_bytes);
     Transaction transaction(verified->database);
     result = std::visit([this](const auto& content) { return save(content); }, write);

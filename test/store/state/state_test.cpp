@@ -184,6 +184,20 @@ TEST_CASE("S10: a restarted snapshot transfer leaves nothing of the first attemp
   check_matches(store.release_recovered(), second);
 }
 
+TEST_CASE("interrupted snapshot transfers reuse the same disk space") {
+  const ScratchDirectory scratch;
+  SourceState source;
+  source.put("key", std::string(1'000'000, 'x'));
+  kv::SnapshotChunk chunk = source.snapshot_chunks(2'000'000).front();
+  chunk.metadata.reset();
+  NodeDirectory node(scratch / "data");
+  StateStore store = node.open_state();
+  for (int attempt = 0; attempt < 5; ++attempt) {
+    store.write(chunk);
+  }
+  CHECK(std::filesystem::file_size(scratch / "data/state.db") < 1'900'000);
+}
+
 TEST_CASE("D10: a kill between saves leaves exactly the state of the last save") {
   const ScratchDirectory scratch;
   for (int round = 0; round < 5; ++round) {
