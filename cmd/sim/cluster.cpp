@@ -38,11 +38,15 @@ replica::RecoveredState make_initial_state(const Configuration& configuration) {
 Cluster::Cluster(const Plan& run_plan, StorageFactory storage_factory)
     : plan(run_plan),
       rng(run_plan.seed * 0xd1342543de82ef95U + 7),
-      network(run_plan.voters + run_plan.spares,
-              run_plan.network,
-              scheduler,
-              rng,
-              [this](const Packet& packet) { deliver(packet); }),
+      network(
+          run_plan.voters + run_plan.spares,
+          run_plan.network,
+          scheduler,
+          rng,
+          [this](const Packet& packet) { deliver(packet); },
+          [this](std::size_t from, std::size_t to) {
+            nodes[to]->step(raft::MessageArriving{nodes[from]->id()});
+          }),
       discovery(nodes, network, run_plan.voters + run_plan.spares),
       checker(nodes, run_plan.voters + run_plan.spares, coverage),
       requests(scheduler, coverage),

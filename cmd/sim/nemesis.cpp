@@ -109,6 +109,8 @@ void Nemesis::inject(FaultKind fault) {
       return administrator_.roll_back_member_disk();
     case FaultKind::forged_messages:
       return forge_messages();
+    case FaultKind::slow_links:
+      return slow_links();
     case FaultKind::clean_shutdown:
       return administrator_.stop_member(random_target());
     case FaultKind::address_change:
@@ -245,6 +247,15 @@ void Nemesis::partition_halves(bool with_bridge) {
 void Nemesis::partition_random_links() {
   const std::uint64_t probability = cluster_.rng.between(50'000, 600'000);
   partition([&](std::size_t, std::size_t) { return cluster_.rng.chance(probability); });
+}
+
+void Nemesis::slow_links() {
+  const std::size_t target = random_target();
+  cluster_.trace(fmt::format("# the links of {} are slow", cluster_.nodes[target]->id().text));
+  cluster_.network.shape_links(target,
+                               {.delay = cluster_.rng.skewed_duration({}, milliseconds(250)),
+                                .bytes_per_second = cluster_.rng.skewed(5000, 250'000)});
+  undo_later({}, [this, target] { cluster_.network.shape_links(target, {}); });
 }
 
 void Nemesis::pause() {

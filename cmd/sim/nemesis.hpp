@@ -58,6 +58,7 @@ class Nemesis {
   void partition(const std::function<bool(std::size_t, std::size_t)>& is_cut);
   void pause();
   void slow_disk();
+  void slow_links();
   void full_disk();
   void change_clock(bool changes_rate);
   void flap_link();

@@ -23,18 +23,26 @@ struct Packet {
   std::string bytes;
 };
 
+// The distance and bandwidth of a link, in addition to the NetworkPlan.
+struct LinkShape {
+  Duration delay{};
+  std::uint64_t bytes_per_second = 0;  // 0 means unlimited.
+};
+
 // The simulated network, with one directed link per ordered pair of nodes. The network drops,
 // duplicates, delays and reorders packets according to a NetworkPlan, and each link can be cut
 // separately. Nodes are identified by their index.
 class Network {
  public:
   // Creates the links between `servers` nodes. `deliver` is called from the scheduler for each
-  // packet that arrives. `scheduler` and `rng` must outlive this object.
+  // packet that arrives, and `arriving` while a slow link is transmitting one. `scheduler` and
+  // `rng` must outlive this object.
   Network(std::size_t servers,
           const NetworkPlan& plan,
           Scheduler& scheduler,
           Rng& rng,
-          std::function<void(const Packet&)> deliver);
+          std::function<void(const Packet&)> deliver,
+          std::function<void(std::size_t from, std::size_t to)> arriving);
 
   // Schedules the delivery of `packet` after a random delay, unless it is randomly dropped; it may
   // also be duplicated. A packet is discarded if its link is cut at the time of arrival.
@@ -50,6 +58,14 @@ class Network {
   // Returns true if packets from node `from` to node `to` are currently discarded.
   bool is_cut(std::size_t from, std::size_t to) const {
     return links_[from * servers_ + to].cuts > 0;
+  }
+
+  // Gives `shape` to all links to and from `node`. Packets that are in transit are not affected.
+  void shape_links(std::size_t node, LinkShape shape);
+
+  // Returns the size of all packets that node `from` has sent to node `to`.
+  std::uint64_t sent_bytes(std::size_t from, std::size_t to) const {
+    return links_[from * servers_ + to].sent_bytes;
   }
 
   // Applies the loss, duplication and delay in `conditions` to all links instead of the
@@ -79,12 +95,18 @@ class Network {
   struct Link {
     int cuts = 0;
     Duration last_arrival{};  // Keeps packets in order if NetworkPlan::in_order is set.
+    LinkShape shape;
+    Duration busy_until{};  // When a link with limited bandwidth has delivered its last packet.
+    std::uint64_t sent_bytes = 0;
   };
 
   Link& link_between(std::size_t from, std::size_t to) { return links_[from * servers_ + to]; }
 
   void deliver_later(Packet packet);
   Duration random_delay(Link& link);
+  // Queues `packet`, whose first byte needs `delay`, on its link. Returns the delay of its last
+  // byte.
+  Duration transmit(const Packet& packet, Duration delay);
 
   std::size_t servers_;
   NetworkPlan plan_;
@@ -92,6 +114,7 @@ class Network {
   Scheduler& scheduler_;
   Rng& rng_;
   std::function<void(const Packet&)> deliver_;
+  std::function<void(std::size_t from, std::size_t to)> arriving_;
   std::vector<Link> links_;
   Stats stats_;
 };

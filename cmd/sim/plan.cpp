@@ -183,6 +183,13 @@ void randomize_forged_messages(Plan& plan) {
   }
 }
 
+void randomize_slow_links(Plan& plan) {
+  Rng rng(plan.seed * 0x589965cc75374cc3U + 37);
+  if (rng.chance(300'000)) {
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::slow_links)] = rng.between(2, 20);
+  }
+}
+
 void randomize_address_changes(Plan& plan) {
   Rng rng(plan.seed * 0x8ebc6af09c88c6e3U + 23);
   if (rng.chance(300'000)) {
@@ -224,6 +231,7 @@ Plan random_plan(std::uint64_t seed, Duration duration) {
   randomize_disk_corruption(plan);
   randomize_disk_rollbacks(plan);
   randomize_forged_messages(plan);
+  randomize_slow_links(plan);
   randomize_address_changes(plan);
   randomize_snapshots(plan, rng);
   return plan;

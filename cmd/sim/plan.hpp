@@ -45,6 +45,7 @@ enum class FaultKind : std::uint8_t {
   disk_corruption,
   disk_rollback,  // Restores a member's disk from an older copy.
   forged_messages,
+  slow_links,  // Adds delay to the links of one node, and limits their bandwidth.
   clean_shutdown,
   address_change,
   duplicate_id,  // A second node tries to join with a member's ID.

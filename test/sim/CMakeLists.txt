@@ -26,7 +26,7 @@ set_target_properties(graftd_timeline_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${
 
 file(GLOB sources CONFIGURE_DEPENDS formation/*.cpp)
 graftd_unity(sources graftd_sim_formation)
-add_executable(graftd_sim main.cpp ${sources})
+add_executable(graftd_sim main.cpp unequal_links.cpp ${sources})
 target_link_libraries(graftd_sim PRIVATE graftd_settings graftd_sim_storage graftd_core_formation CLI11::CLI11)
 set_target_properties(graftd_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 # tcmalloc, if installed, makes the simulator 25% faster and does not affect its results.
@@ -65,6 +65,7 @@ graftd_simulate(sim sim_forged_messages graftd_sim --seeds 1..20 --seconds 60 --
 graftd_simulate(sim sim_etcd_membership graftd_sim --seeds 1..30 --seconds 60 --etcd-membership)
 graftd_simulate(sim sim_auth_changes graftd_sim --seeds 1..20 --seconds 60 --auth-changes --storage real)
 graftd_simulate(sim sim_formation graftd_sim --seeds 1..2000 --formation)
+graftd_simulate(sim sim_links graftd_sim --seeds 1..100 --links)
 graftd_simulate(sim sim_twice graftd_sim --seeds 1001..1020 --seconds 60 --twice)
 graftd_simulate(sim sim_storage_twice graftd_sim --seeds 1001..1020 --seconds 20 --storage real --twice)
 

@@ -1,6 +1,7 @@
 #include "cmd/sim/simulation.hpp"
 #include "test/sim/formation/simulation.hpp"
 #include "test/sim/store/real_storage.hpp"
+#include "test/sim/unequal_links.hpp"
 #include "test/sim/workers.hpp"
 
 #include <CLI/CLI.hpp>
@@ -27,6 +28,7 @@
 //   --twice             runs each seed twice and compares the trace hashes, to check determinism
 //   --forged-messages   injects forged messages from non-members instead of the other faults
 //   --etcd-membership   changes the membership often, with the requests of etcd's API
+//   --links             checks bounds on slow and distant links instead (unequal_links.hpp)
 //   --formation         simulates starts, restores and forces instead (formation/simulation.hpp)
 //
 // A complete range of at least 200 seeds also fails if a coverage counter stays at 0, because the
@@ -54,6 +56,7 @@ struct Arguments {
   bool hashes = false;
   bool forged_messages = false;
   bool etcd_membership = false;
+  bool links = false;
   bool auth_changes = false;
   bool formation = false;
   bool stream = false;
@@ -93,6 +96,9 @@ std::string format_mode_flags(const Arguments& arguments) {
   }
   if (arguments.formation) {
     flags += " --formation";
+  }
+  if (arguments.links) {
+    flags += " --links";
   }
   if (arguments.auth_changes) {
     flags += " --auth-changes";
@@ -138,6 +144,15 @@ SeedResult run_formation_seed(const Arguments& arguments, std::uint64_t seed) {
           .rule_counts = result.rule_counts};
 }
 
+SeedResult run_links_seed(const Arguments& arguments, std::uint64_t seed) {
+  const RunResult result = simulate_unequal_links(seed, arguments.trace ? print_line : nullptr);
+  if (!result.violation.empty()) {
+    std::printf("FAILED seed %" PRIu64 ": %s\n", seed, result.violation.c_str());
+  }
+  return {
+      .seed = seed, .failed = !result.violation.empty(), .simulated_us = result.simulated.count()};
+}
+
 // Prints how often each rule was decided. Returns false if one never was.
 bool print_rule_counts(const std::vector<SeedResult>& results) {
   bool is_complete = true;
@@ -157,6 +172,9 @@ bool print_rule_counts(const std::vector<SeedResult>& results) {
 SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
   if (arguments.formation) {
     return run_formation_seed(arguments, seed);
+  }
+  if (arguments.links) {
+    return run_links_seed(arguments, seed);
   }
   const auto generate_plan = arguments.forged_messages   ? random_forgery_plan
                              : arguments.etcd_membership ? random_etcd_membership_plan
@@ -213,7 +231,7 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
 }
 
 std::size_t coverage_counter_count(const Arguments& arguments) {
-  if (arguments.formation) {
+  if (arguments.formation || arguments.links) {
     return 0;
   }
   return arguments.storage == "real" ? counter_count : counter_count_without_storage;
@@ -369,6 +387,7 @@ int run_program(int argc, char** argv) {
   app.add_flag("--etcd-membership",
                arguments.etcd_membership,
                "change the membership often, with the requests of etcd's API");
+  app.add_flag("--links", arguments.links, "check bounds on slow and distant links instead");
   app.add_flag("--auth-changes", arguments.auth_changes, "add clients that change users and roles");
   app.add_flag("--formation", arguments.formation, "simulate starts, restores and forces instead");
   // The stream modes disable forged messages (see run_seed()), which would leave no fault to

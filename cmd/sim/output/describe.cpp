@@ -34,7 +34,7 @@ std::string describe_body(const event::NodeStart& body) {
 std::string describe_body(const event::LogLine& body) {
   std::string text = fmt::format("{}: {}", body.level, body.message);
   for (const auto& [key, value] : body.fields) {
-    if (key != "from" && key != "kind") {  // The scenario shows the message itself.
+    if (key != "from" && key != "kind" && key != "bytes") {  // The scenario shows the messages.
       text += fmt::format(" {}={}", key, value);
     }
   }
