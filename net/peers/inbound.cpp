@@ -163,6 +163,10 @@ void InboundLink::send(raft::Message message) {
   if (approximate_message_bytes(message) > limits_.message_bytes_max) {
     return handlers_.on_drop(message, "too-long");
   }
+  constexpr std::size_t large_message_bytes = 16 << 10;
+  if (approximate_message_bytes(message) >= large_message_bytes) {
+    backlog_until_ = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  }
   if (!queue_.push(message)) {
     return handlers_.on_drop(message, "queue-full");
   }

@@ -13,6 +13,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <list>
@@ -68,6 +69,11 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   // Queues `message` for the peer. Passes it to on_drop instead if the handshake is incomplete, the
   // link is closed, the message is too large, or the queue is full.
   void send(raft::Message message);
+
+  // Returns true for a minute after a large message was sent. Messages on another connection could
+  // overtake it, and Raft would then resend everything that is in transit.
+  bool may_have_backlog() const { return std::chrono::steady_clock::now() < backlog_until_; }
+
   // Sends `update`, a complete frame with a HelloResponse that carries member addresses, ahead of
   // the queued messages. Replaces an unsent update. Does nothing unless the link is accepted.
   void send_address_update(std::string update);
@@ -113,6 +119,7 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   bool is_query_ = false;
   Hello hello_;
   SendQueue queue_;
+  std::chrono::steady_clock::time_point backlog_until_;
   std::string frames_;  // Encoded frames for the next write.
   boost::asio::steady_timer timer_;
   std::shared_ptr<Stream> stream_;

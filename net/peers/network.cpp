@@ -72,6 +72,7 @@ struct Network::Impl : std::enable_shared_from_this<Network::Impl> {
   void on_probe(const NodeId& peer, const Probe& probe);
   void set_dial_error(const NodeId& peer, bool rejected, const std::string& error);
 
+  void on_arriving(const NodeId& peer);
   void on_inbound_up(const NodeId& peer);
   void on_outbound_message(const NodeId& peer);
   void on_outbound_broken(const NodeId& peer, const std::string& reason);
@@ -158,7 +159,7 @@ Network::Impl::Impl(boost::asio::io_context& io,
               [this](const discovery::AddressBook& update) { update_addresses(update); },
           .on_probe = [this](const NodeId& from,
                              const Probe& probe) { route_probe(LinkDirection::in, from, probe); },
-          .on_arriving = callbacks.on_arriving,
+          .on_arriving = [this](const NodeId& from) { on_arriving(from); },
           .on_drop = callbacks.on_drop,
           .on_up = [this](const NodeId& peer) { on_inbound_up(peer); },
           .on_down =
@@ -247,7 +248,7 @@ std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
               [this](const discovery::AddressBook& update) { update_addresses(update); },
           .on_probe = [this](const NodeId& from,
                              const Probe& probe) { route_probe(LinkDirection::in, from, probe); },
-          .on_arriving = callbacks.on_arriving,
+          .on_arriving = [this](const NodeId& from) { on_arriving(from); },
           .on_up =
               [this, peer] {
                 reported_errors.erase(peer);
@@ -268,6 +269,13 @@ std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
 }
 
 // ---- link state reports ----
+
+void Network::Impl::on_arriving(const NodeId& peer) {
+  if (const auto link = link_health.find(peer); link != link_health.end()) {
+    link->second.last_contact = steady_now();
+  }
+  callbacks.on_arriving(peer);
+}
 
 // From here on, a break of the peer's inbound link signals that the peer died. The peer is dialed
 // immediately, because it relies on this server's outbound link to detect this server's death just
@@ -356,7 +364,8 @@ void Network::Impl::deliver(LinkDirection direction, raft::Message message, Stor
   // member's old address until the leader commits the new one, and that member can find the leader
   // only through messages from its peers. See failure case M17 (docs/internals/reliability.md).
   if (outbound_link != outbound.end() &&
-      (inbound_link == nullptr || !outbound_link->second->is_unreachable())) {
+      (inbound_link == nullptr ||
+       (!outbound_link->second->is_unreachable() && !inbound_link->may_have_backlog()))) {
     return outbound_link->second->send(std::move(message));
   }
   if (inbound_link != nullptr) {

@@ -68,6 +68,7 @@ struct TestPeer {
                          on_message(message);
                        }
                      },
+                 .on_arriving = [this](const NodeId& peer) { arriving_from = peer; },
                  .on_link =
                      [this](const NodeId& peer, peers::LinkState state, const std::string& reason) {
                        link_events.push_back(peer.text + " " + std::string(peers::name_of(state)) +
@@ -127,6 +128,7 @@ struct TestPeer {
   std::vector<std::pair<std::uint64_t, std::string>> dropped;  // Message number and drop reason.
   std::vector<event::Body> fault_events;  // The FaultBegin and FaultEnd events.
   bool is_superseded = false;
+  NodeId arriving_from;  // The last peer whose message was reported before it was complete.
   // Optional; runs for each received message.
   std::function<void(const raft::Message&)> on_message;
   peers::Network network;

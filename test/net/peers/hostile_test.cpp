@@ -64,6 +64,20 @@ TEST_CASE("an invalid message after the handshake closes the link and is reporte
   CHECK(a.received.empty());
 }
 
+TEST_CASE("a message that arrives slowly is reported before it is complete") {
+  boost::asio::io_context loop;
+  TestPeer a(loop, peer_identity(0));
+  RawPeer raw(loop, a.network.port());
+  raw.send_hello(make_hello(peer_identity(1), node_id(0)));
+  std::string frame;
+  append_frame(std::string(1 << 20, 'x'), frame);
+  std::size_t sent = 0;
+  CHECK(run_until(loop, [&] {
+    raw.write(frame.substr(sent++, 1));
+    return a.arriving_from == node_id(1);
+  }));
+}
+
 TEST_CASE("a connection that does not complete the handshake in time is closed") {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());

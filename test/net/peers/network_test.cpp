@@ -356,6 +356,19 @@ TEST_CASE(
 // The returning peer needs the new connection to detect immediately when this server exits.
 // Failover must not wait for a timeout just because this server is still backing off from the dials
 // that failed while the peer was down.
+TEST_CASE("S19: messages do not overtake a large one when the peer can be dialed again") {
+  boost::asio::io_context loop;
+  TestPeer a(loop, peer_identity(0));
+  TestPeer b(loop, peer_identity(1));
+  b.network.set_configuration(make_configuration({&a, &b}));
+  REQUIRE(run_until(loop, [&] { return a.saw_link_event("node1 up"); }));
+  a.send(node_id(1), 1, make_append(16 << 20));  // On the connection that b has opened.
+  a.network.set_configuration(make_configuration({&a, &b}));
+  a.send(node_id(1), 2);
+  REQUIRE(run_until(loop, [&] { return b.received.size() == 2; }));
+  CHECK(b.received_numbers() == sequence(1, 2));
+}
+
 TEST_CASE("a peer that reconnects is dialed immediately, regardless of the redial backoff") {
   boost::asio::io_context loop;
   Limits slow_redial = fast_limits();
