@@ -46,13 +46,6 @@ void SnapshotSender::Transfer::on_progress(Instant now) {
   check_round = 0;
 }
 
-void SnapshotSender::Transfer::on_loss() {
-  for (SentChunk& chunk : unacknowledged) {
-    chunk.may_be_lost = true;
-  }
-  window = 1;
-}
-
 void SnapshotSender::advance(StepContext& ctx) {
   const std::vector<NodeId> awaiting = raft_.peers_awaiting_snapshot();
   const auto is_awaiting = [&](const NodeId& peer) {
@@ -97,7 +90,10 @@ void SnapshotSender::detect_loss(StepContext& ctx, const NodeId& peer, Transfer&
     transfer.check_round = raft_.start_heartbeat_round(ctx);
     transfer.waiting_since = ctx.now.mono;
   } else {
-    transfer.on_loss();
+    for (SentChunk& chunk : transfer.unacknowledged) {
+      chunk.may_be_lost = true;
+    }
+    transfer.window = 1;
   }
 }
 
@@ -240,8 +236,9 @@ void SnapshotSender::on_write_in_progress(const NodeId& peer, Instant now) {
 
 void SnapshotSender::on_connected(const NodeId& peer) {
   backoffs_.erase(peer);
-  if (const auto found = transfers_.find(peer); found != transfers_.end()) {
-    found->second.on_loss();
+  if (const auto found = transfers_.find(peer);
+      found != transfers_.end() && !found->second.unacknowledged.empty()) {
+    found->second.unacknowledged.front().may_be_lost = true;
   }
 }
 

@@ -56,7 +56,8 @@ class SnapshotSender {
   // Handles the notice that `peer` is still receiving or writing, by waiting longer for its reply.
   void on_write_in_progress(const NodeId& peer, Instant now);
 
-  // Handles a new connection from `peer`: treats the chunks in flight as lost, and ends a backoff.
+  // Handles a new connection from `peer`, which may have restarted: ends a backoff, and resends one
+  // chunk. The others travel on this server's own connection and may still arrive.
   void on_connected(const NodeId& peer);
 
   // Returns the index after which the log must be kept, or nullopt if no follower needs it. Without
@@ -98,7 +99,6 @@ class SnapshotSender {
     bool must_resend() const;
     bool can_send() const;
     void on_progress(Instant now);
-    void on_loss();
   };
 
   // Delays the transfers to a follower after consecutive failures.

@@ -109,4 +109,18 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
         0);
 }
 
+TEST_CASE_FIXTURE(SnapshotManagerFixture, "the chunks of an abandoned transfer are freed once") {
+  receive_chunk(0);
+  finish_write();
+  out.snapshot_write.reset();
+  receive({3}, raft::AppendRequest{});
+  snapshots.advance(ctx, std::nullopt);
+  const auto write = std::get<kv::SnapshotChunk>(std::exchange(out.snapshot_write, {}).value());
+  CHECK(write.first);
+  CHECK(write.kvs.empty());
+  finish_write();
+  snapshots.advance(ctx, std::nullopt);
+  CHECK_FALSE(out.snapshot_write);
+}
+
 }  // namespace graftd::replica

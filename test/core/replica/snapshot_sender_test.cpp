@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 // Tests how the leader sends a snapshot to a follower.
 
 namespace graftd::replica {
@@ -33,6 +35,23 @@ struct SnapshotSenderFixture : MemberFixture {
     sender.advance(ctx);
   }
 
+  // Lets `timeouts` election timeouts pass, in which the follower answers every heartbeat round.
+  void answer_heartbeats(int timeouts) {
+    for (int i = 0; i < timeouts; ++i) {
+      wait(options.election_timeout);
+      Effects heartbeats;
+      StepContext heartbeat_ctx{ctx.now, heartbeats};
+      receive(raft.term(), raft::AppendReply{.round = raft.start_heartbeat_round(heartbeat_ctx)});
+      sender.advance(ctx);
+    }
+  }
+
+  std::ptrdiff_t chunks_sent() const {
+    return std::ranges::count_if(out.messages, [](const raft::Message& message) {
+      return std::holds_alternative<raft::InstallSnapshotRequest>(message.body);
+    });
+  }
+
   SnapshotSender sender{options, raft, state, recorder};
 };
 
@@ -51,13 +70,36 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture,
-                  "an unacknowledged chunk is resent after an election timeout") {
-  sender.advance(ctx);
-  CHECK(out.messages.size() == 1);
-  wait(options.election_timeout);
-  sender.advance(ctx);
-  CHECK(out.messages.size() == 2);
+                  "a chunk is resent only if a later heartbeat has overtaken it") {
+  for (int i = 0; i < 10; ++i) {
+    wait(options.election_timeout);
+    sender.advance(ctx);
+  }
+  CHECK(chunks_sent() == 1);
+  for (int i = 0; i < 10; ++i) {
+    sender.on_write_in_progress({"n1"}, ctx.now.mono);
+    answer_heartbeats(1);
+  }
+  CHECK(chunks_sent() == 1);
+  answer_heartbeats(1);
+  CHECK(chunks_sent() == 2);
   CHECK(last_chunk().chunk == 0);
+}
+
+TEST_CASE_FIXTURE(SnapshotSenderFixture, "failed transfers are repeated after growing delays") {
+  std::uint64_t transfer_id = 1;
+  reply({.transfer_id = transfer_id++, .next_chunk = 0});
+  for (const int timeouts : {4, 16, 64, 64}) {
+    reply({.transfer_id = transfer_id, .next_chunk = 0});
+    answer_heartbeats(timeouts - 1);
+    CHECK(last_chunk().transfer_id == transfer_id);
+    answer_heartbeats(1);
+    CHECK(last_chunk().transfer_id == ++transfer_id);
+  }
+  reply({.transfer_id = transfer_id, .next_chunk = 0});
+  sender.on_connected({"n1"});
+  sender.advance(ctx);
+  CHECK(last_chunk().transfer_id == transfer_id + 1);
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture,
@@ -69,7 +111,7 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture,
-                  "the window grows with each acknowledgment, and is one again after a timeout") {
+                  "the window grows with each acknowledgment, and is one again after a loss") {
   options.snapshot_window_chunks = 4;
   for (int i = 0; i < 30; ++i) {
     execute(kv::Put{{{"key" + std::to_string(i), "v"}}});
@@ -86,12 +128,17 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
   CHECK(last_sent_after(1) == 2);
   CHECK(last_sent_after(3) == 6);
   CHECK(last_sent_after(5) == 8);
-  wait(options.election_timeout);
-  sender.advance(ctx);
+  answer_heartbeats(2);
   CHECK(last_chunk().chunk == 5);
   CHECK(last_chunk().acknowledged == 5);
   CHECK_FALSE(sender.has_work());
-  CHECK(last_sent_after(9) == 12);  // The follower was only slow.
+  const std::ptrdiff_t sent = chunks_sent();
+  reply({.transfer_id = 2, .next_chunk = 7});  // The follower had chunk 6, and lacks chunk 7.
+  CHECK(chunks_sent() == sent + 1);
+  CHECK(last_chunk().chunk == 7);
+  CHECK(last_sent_after(9) == 12);
+  wait(3s);
+  CHECK(last_sent_after(11) == 12);  // Late acknowledgments shrink the window.
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture, "the history and the keys share the limit of a chunk") {
