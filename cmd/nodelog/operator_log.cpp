@@ -157,6 +157,11 @@ void OperatorLog::handle(const event::LogLine& line, const event::Event& event) 
   const logging::Level level = line.level == "error"  ? logging::Level::error
                                : line.level == "warn" ? logging::Level::warn
                                                       : logging::Level::info;
+  if (line.module == "snap") {
+    // One topic keeps the lines in order, and the lines of a new transfer are no duplicates.
+    const auto key = fmt::format("{} {}", line.message, event.time.mono.time_since_epoch().count());
+    return limiter_.submit(line.module, level, std::move(message), event.time.mono, key);
+  }
   limiter_.submit(line.message, level, std::move(message), event.time.mono);
 }
 

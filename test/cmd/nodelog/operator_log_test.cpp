@@ -354,3 +354,10 @@ TEST_CASE("a write that waited for disk space is not logged as slow") {
   CHECK(node.lines.size() == 2);
   CHECK(node.drain_output().find("disk space recovered free=5MiB") != std::string::npos);
 }
+
+TEST_CASE_FIXTURE(LogFixture, "each attempt to send a snapshot is logged") {
+  for (int attempt = 0; attempt < 2; ++attempt, elapsed += 1s) {
+    emit(event::LogLine{"info", "snap", "sending snapshot", {{"peer", "node1"}}});
+    CHECK(drain_output() == "sending snapshot peer=node1\n");
+  }
+}
