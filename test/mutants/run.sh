@@ -13,6 +13,7 @@
 #   == NAME          starts a mutant
 #   file PATH        the source file to patch
 #   -TEXT, +TEXT     the lines to replace, which must occur exactly once, and their replacement
+#   sim FLAG         only the simulator tests the mutant, with this flag
 #   vizor CHECK...   vizor's checker, which sees only events, must also detect the mutant with one of
 #                    these checks
 #   seed N           a seed that is known to show the mutant to vizor; it is tried first
@@ -198,6 +199,9 @@ test_mutant() {
   fi
   if [ "${file%/*}" = core/formation ]; then
     sim_arguments=(--formation) run_scenarios=
+  fi
+  if grep -q '^sim ' "$mutant"; then
+    sim_arguments=("$(sed -n 's/^sim //p' "$mutant")") run_scenarios=
   fi
   [ "$seeds_rate" -eq 0 ] || run_scenarios=
   if ! apply_mutant "$mutant" "$source_dir/$file" "$dir/mutated.cpp" 2>"$dir/log" ||
