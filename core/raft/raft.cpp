@@ -306,6 +306,10 @@ void Raft::on_peer_link_change(StepContext& ctx, const PeerLinkChange& link) {
   if (is_leader()) {
     Leader& leader = leader_state();
     if (const auto peer = leader.peers.find(link.peer); peer != leader.peers.end()) {
+      if (peer->second.inflight() > 0) {
+        // These requests may still arrive, and the first reply must not resend the others.
+        peer->second.set_probe_round(++leader.round);
+      }
       peer->second.become_probe();
       peer->second.link_broken = !link.up;
       if (link.up) {
@@ -324,6 +328,22 @@ void Raft::on_peer_link_change(StepContext& ctx, const PeerLinkChange& link) {
     const Duration delay_max = options_.broken_link_delay_max;
     election_due_ =
         std::min(election_due_, ctx.now.mono + random_.between(delay_max / 10, delay_max));
+  }
+}
+
+void Raft::on_message_arriving(StepContext& ctx, const MessageArriving& arriving) {
+  if (is_leader()) {
+    mark_contact(ctx, arriving.peer);
+  } else if (leader_ == arriving.peer) {
+    reset_election_timer(ctx.now.mono);
+    on_leader_contact(ctx, arriving.peer);
+    report_pending_request(ctx, arriving.peer);
+  }
+}
+
+void Raft::report_pending_request(StepContext& ctx, const NodeId& leader) {
+  if (disk_space_ != DiskSpace::none && !is_rolled_back()) {
+    send(ctx, leader, WriteInProgress{}, false);
   }
 }
 

@@ -205,6 +205,7 @@ void Raft::announce_commit(StepContext& ctx) {
 void Raft::send_heartbeats(StepContext& ctx) {
   Leader& leader = leader_state();
   leader.heartbeat_due = ctx.now.mono + options_.heartbeat_interval;
+  leader.next_read_asks_all = true;
   for (auto& [peer, progress] : leader.peers) {
     send_heartbeat(ctx, peer, progress);
   }
@@ -251,7 +252,7 @@ void Raft::on_append_request(StepContext& ctx,
             .module = "raft",
             .message = "dropped entries that do not continue the log",
             .fields = {{"from", message.from.text},
-                       {"hint", "if this persists, restart this node to fetch the leader's log"}}});
+                       {"hint", "if this persists, restart this node, and then the leader"}}});
     return;
   }
   // An undecodable entry would crash every server that stores it, again after each restart.

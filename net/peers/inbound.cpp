@@ -65,6 +65,13 @@ void InboundLink::on_tls_handshake(const tls::HandshakeResult& handshake, bool a
 void InboundLink::start_reading() {
   stream_->start({
       .on_frame = [this](std::string_view payload) { on_frame(payload); },
+      .on_arriving =
+          [this] {
+            if (state_ == State::accepted) {
+              heard_at_ = Clock::now();
+              handlers_.on_arriving(hello_.node);
+            }
+          },
       .on_written = [this] { flush(); },
       .on_broken = [this](const std::string& reason) { on_broken(reason); },
   });
@@ -153,6 +160,10 @@ void InboundLink::send(raft::Message message) {
   }
   if (approximate_message_bytes(message) > limits_.message_bytes_max) {
     return handlers_.on_drop(message, "too-long");
+  }
+  constexpr std::size_t large_message_bytes = 16 << 10;
+  if (approximate_message_bytes(message) >= large_message_bytes) {
+    backlog_until_ = Clock::now() + std::chrono::minutes(1);
   }
   if (!queue_.push(message)) {
     return handlers_.on_drop(message, "queue-full");
@@ -262,6 +273,7 @@ void Acceptor::on_accept(tcp::socket socket) {
             handlers_.on_message(std::move(message), from.hello().storage_id);
           },
       .on_probe = handlers_.on_probe,
+      .on_arriving = handlers_.on_arriving,
       .on_drop = [this](const raft::Message& message,
                         const std::string& reason) { handlers_.on_drop(message, reason); },
       .on_broken = [this](InboundLink& from,

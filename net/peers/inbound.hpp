@@ -38,6 +38,8 @@ struct InboundHandlers {
   std::function<void(InboundLink&, raft::Message)> on_message;
   // Receives a probe, or the reply to one, from `peer`.
   std::function<void(const NodeId& peer, const Probe&)> on_probe;
+  // Called repeatedly while a long message from `peer` is arriving.
+  std::function<void(const NodeId& peer)> on_arriving;
   // Reports an outgoing message that was dropped as "closed", "too-long" or "queue-full".
   std::function<void(const raft::Message&, std::string reason)> on_drop;
   // Called once when the link has closed itself after an error, a timeout or a rejection.
@@ -65,6 +67,11 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   // Queues `message` for the peer. Passes it to on_drop instead if the handshake is incomplete, the
   // link is closed, the message is too large, or the queue is full.
   void send(raft::Message message);
+
+  // Returns true for a minute after a large message was sent. Messages on another connection could
+  // overtake it, and Raft would then resend everything that is in transit.
+  bool may_have_backlog() const { return Clock::now() < backlog_until_; }
+
   // Sends `probe` ahead of the queued messages. Does nothing if the link is not established.
   void send_probe(const Probe& probe);
   // Closes the connection and discards the queued messages without calling any handler.
@@ -118,6 +125,7 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   Clock::time_point contested_since_;
   Clock::time_point contested_at_;
   SendQueue queue_;
+  Clock::time_point backlog_until_;
   std::string frames_;  // Encoded frames for the next write.
   boost::asio::steady_timer timer_;
   std::shared_ptr<Stream> stream_;
@@ -139,6 +147,8 @@ struct AcceptorHandlers {
   std::function<void(const Hello&)> on_cluster_mismatch;
   // Receives a probe, or the reply to one, from `peer`.
   std::function<void(const NodeId& peer, const Probe&)> on_probe;
+  // Called repeatedly while a long message from `peer` is arriving.
+  std::function<void(const NodeId& peer)> on_arriving;
   // Reports a message that could not be sent on an inbound link.
   std::function<void(const raft::Message&, std::string reason)> on_drop;
   // Called when a peer's link is accepted, unless it replaces a link of the same process.
