@@ -154,6 +154,9 @@ void write_snapshot(const FinalState& state, cli::PrivateFileWriter& file) {
       has_more = page.more;
       keys.range.from = has_more ? *kv::single_key_range(page.kvs.back().key).to : "";
     }
+    while (writer.write_keys()) {
+      file.write(writer.take_output());
+    }
     for (Revision next = writer.first_revision(); next <= data.revisions().current;) {
       const kv::WatchBatch batch = data.watch_events(kv::prefix_range(""), next, false);
       add(batch.events);

@@ -237,8 +237,15 @@ void SnapshotFile::read_users_and_origin() {
   constexpr std::size_t cluster_id_bytes_max = 1024;
   const AuthBuckets buckets{
       read_small_bucket("auth"), read_small_bucket("authRoles"), read_small_bucket("authUsers")};
+  std::map<std::string, std::string> own = read_small_bucket("graftd");
+  if (const std::uint64_t format = from_big_endian(own["format"]); format > buckets_format) {
+    throw CorruptFileError(
+        fmt::format("it has format {}, but this version of graftd reads only formats up to {}",
+                    format,
+                    buckets_format));
+  }
   etcd_records::Extension extension;
-  parse_record(read_small_bucket("graftd")["extension"], extension, "graftd's bucket");
+  parse_record(own["extension"], extension, "graftd's bucket");
   summary_.users = extension.auth_digest() == buckets.digest().value
                        ? Users{auth::decode_auth_state(extension.auth_state())}
                        : from_etcd(buckets);
@@ -248,6 +255,7 @@ void SnapshotFile::read_users_and_origin() {
   summary_.auth_revision = buckets.revision();
   summary_.digest = combine_digests(buckets.digest(), summary_.digest);
   if (extension.revision() == summary_.revisions.current.value) {
+    summary_.is_bumped = false;  // The jump preceded the backup, so clients have seen it.
     summary_.cluster = {extension.cluster().substr(0, cluster_id_bytes_max)};
     summary_.time_us = std::clamp<std::int64_t>(extension.time_us(), 0, year_10000_us - 1);
   }

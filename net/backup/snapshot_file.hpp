@@ -35,6 +35,10 @@
 
 namespace graftd::backup {
 
+// The format of the buckets `graftd` and `graftd_stamps`, stored under the key `format` of the
+// first. A file without that key has format 1. Raise it if an older version would misread them.
+constexpr std::uint64_t buckets_format = 1;
+
 // What a snapshot contains besides the keys and leases themselves.
 struct Summary {
   Revisions revisions{};

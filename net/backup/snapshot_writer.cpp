@@ -3,6 +3,7 @@
 #include "core/ensure.hpp"
 #include "core/json_writer.hpp"
 #include "net/backup/row_name.hpp"
+#include "net/backup/snapshot_file.hpp"
 #include "net/backup/users.hpp"
 
 #include <boost/json.hpp>
@@ -14,6 +15,7 @@
 #include <array>
 #include <chrono>
 #include <etcd_records.pb.h>
+#include <tuple>
 
 namespace graftd::backup {
 
@@ -23,6 +25,10 @@ namespace {
 constexpr Revision first_change{2};
 
 void check_openssl(int status) { ensure(status == 1, "OpenSSL computes SHA-256"); }
+
+bool is_newer(const kv::KeyValue& a, const kv::KeyValue& b) {
+  return std::tie(a.versioned.mod_revision, a.key) > std::tie(b.versioned.mod_revision, b.key);
+}
 
 boost::json::array to_urls(const std::vector<std::string>& urls, const std::string& address) {
   return urls.empty() ? boost::json::array{"http://" + address}
@@ -87,12 +93,23 @@ Revision SnapshotWriter::first_revision() const {
   return std::max(manifest_.revisions.compacted, first_change);
 }
 
-// etcd takes a key's revisions from the value of its row. The older keys therefore need no sorting:
-// all their rows are named after the revision before the compacted one.
 void SnapshotWriter::add(const kv::KeyValue& kv) {
   if (kv.versioned.mod_revision < first_revision()) {
-    add_row(first_revision().prev(), kv.key, &kv.versioned);
+    unwritten_keys_.push_back(kv);
+    std::ranges::push_heap(unwritten_keys_, is_newer);
   }
+}
+
+bool SnapshotWriter::write_keys() {
+  constexpr std::uint64_t bytes_target = 64 << 10;
+  for (std::uint64_t bytes = 0; bytes < bytes_target && !unwritten_keys_.empty();) {
+    std::ranges::pop_heap(unwritten_keys_, is_newer);
+    const auto& [key, versioned] = unwritten_keys_.back();
+    add_row(versioned.mod_revision, key, &versioned);
+    bytes += kv::Quota::key_cost(key.size(), versioned.value.size(), {}).encoded;
+    unwritten_keys_.pop_back();
+  }
+  return !unwritten_keys_.empty();
 }
 
 void SnapshotWriter::add(const kv::WatchEvent& event) {
@@ -187,12 +204,19 @@ void SnapshotWriter::add_manifest() {
   extension.set_time_us(manifest_.time_us);
   extension.set_auth_digest(buckets.digest().value);
   extension.set_auth_state(auth::encode_auth_state(state));
-  add_bucket("graftd", {{"extension", extension.SerializeAsString()}});
+  add_bucket(
+      "graftd",
+      {{"extension", extension.SerializeAsString()}, {"format", to_big_endian(buckets_format)}});
   end_stamps_row();
   add_bucket("graftd_stamps", std::exchange(stamps_rows_, {}));
 }
 
 bool SnapshotWriter::end_pass() {
+  // etcdutl takes the store's revision from the last row. A revision jump has no changes, so it
+  // gets the empty row with which etcdutl records its own jumps.
+  if (base_revision() && row_revision_ < manifest_.revisions.current) {
+    bolt_.add(row_name(manifest_.revisions.current, 0), "");
+  }
   bolt_.end_bucket("key");
   add_manifest();
   const BoltWriter::Layout layout = bolt_.finish();

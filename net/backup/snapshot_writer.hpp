@@ -7,6 +7,7 @@
 #include "net/backup/bolt_writer.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,12 +30,13 @@ struct Manifest {
   Configuration configuration{};
 };
 
-// Encodes a store as an etcd snapshot (snapshot_file.hpp). It keeps only about four bytes for
-// each revision in memory, because the times and authors follow the keys in the file.
+// Encodes a store as an etcd snapshot (snapshot_file.hpp). The file is ordered by revision, so the
+// writer holds the name and about 80 bytes of each key that is older than the history; the values
+// are shared with the store. It also keeps about four bytes for each revision.
 //
-// The caller passes the same content twice: first the keys at the compacted revision in key order,
-// then the changes from that revision on in the order of a watch, and then it calls end_pass().
-// Only the second pass produces output. Not thread-safe.
+// The caller passes the same content twice. It adds the keys at the compacted revision, calls
+// write_keys() until none remain, adds the changes from that revision on in the order of a watch,
+// and calls end_pass(). Only the second pass produces output. Not thread-safe.
 class SnapshotWriter {
  public:
   explicit SnapshotWriter(Manifest manifest);
@@ -48,6 +50,8 @@ class SnapshotWriter {
 
   // Adds the next key at base_revision().
   void add(const kv::KeyValue& kv);
+  // Writes about 64 KiB of the added keys, oldest first. Returns true if more remain.
+  bool write_keys();
   // Adds the next change, unless it is newer than the snapshot.
   void add(const kv::WatchEvent& event);
   // Returns false if this is the second pass and its content had another size than the first.
@@ -73,6 +77,7 @@ class SnapshotWriter {
   Manifest manifest_;
   std::optional<BoltWriter::Layout> layout_;
   BoltWriter bolt_{{}};
+  std::deque<kv::KeyValue> unwritten_keys_;  // A heap, because a sort would stall the caller.
   Revision row_revision_;
   std::uint64_t row_position_ = 0;
   std::vector<kv::Stamp> stamps_;  // Of the revisions up to row_revision_ that are in no row yet.

@@ -212,6 +212,9 @@ void BackupStream::add_keys(const kv::RangeResult& result) {
       std::clamp<std::uint64_t>(result.kvs.size() * read_bytes_target / bytes, 1, read_keys_max);
   if (result.more) {
     unread_keys_->from = *kv::single_key_range(result.kvs.back().key).to;
+  } else if (writer_->write_keys()) {
+    // An empty read lets other requests run before the next piece, and fails if the pin has ended.
+    unread_keys_ = {.from = "", .to = ""};
   } else {
     unread_keys_.reset();
   }

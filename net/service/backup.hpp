@@ -18,7 +18,7 @@ namespace graftd::service {
 
 // Produces a consistent backup of the store at one revision, as an etcd snapshot (net/backup). It
 // reads the keys and their history piece by piece, once to measure the file and once to write it,
-// so it neither blocks other requests nor copies the store. It pins the history
+// so it neither blocks other requests nor copies the values. It pins the history
 // (replica::RevisionPins), so compactions do not interrupt it.
 //
 // Not thread-safe. Must be owned by a shared_ptr.

@@ -146,6 +146,24 @@ class RestoredOnEtcd(SnapshotTestCase):
             self.assertEqual(self.state(), (revision, keys))
             self.assertEqual(self.write(put("next")), revision + 1)
 
+    def test_keys_and_the_store_keep_their_revisions_after_a_revision_jump(self):
+        for number in reversed(range(40)):
+            self.write(put(f"k{number:02}", "x" * 10_000))
+        self.restore_on_graftd(self.save())
+        snapshot, (revision, keys) = self.save(), self.state()
+        names = self.call("kv/range", keys_only=True, **EVERYTHING)["kvs"]
+        self.assertEqual(json.loads(real_etcdutl("snapshot", "status", snapshot, "-w", "json").stdout)["revision"],
+                         revision)
+        self.restore_on_etcd(snapshot)
+        self.assertEqual(self.state(), (revision, keys))
+        # etcd 3.7 answers this from the names of the rows.
+        self.assertEqual(self.call("kv/range", keys_only=True, **EVERYTHING)["kvs"], names)
+        self.write(delete("k00"))
+        self.assertEqual(len(self.events(revision, revision + 1, False)), 1)
+        self.call("kv/compaction", revision=revision + 1, physical=True)
+        self.restore_on_graftd(self.save())
+        self.assertEqual(self.state()[1], keys[1:])
+
     def test_etcd_compacts_a_tree_that_has_just_gained_a_level(self):
         """etcd panics when it deletes below a branch page with one child, which a new level invites."""
         def write_all(numbers, value_of):
@@ -224,8 +242,7 @@ class RestoredOnEtcd(SnapshotTestCase):
         self.restore_on_graftd(self.save())  # The bump must also work after graftd's own revision jump.
         revision, keys = self.state()
         self.restore_on_etcd(self.save(), "--bump-revision=1000", "--mark-compacted")
-        # etcdutl counts from the newest row of the file, which is just before the revision of the jump.
-        self.assertEqual(self.state(), (revision - 1 + 1000, keys))
+        self.assertEqual(self.state(), (revision + 1000, keys))
         snapshots = [(self.save(), self.state())]
         self.write(put("b"))
         snapshots.append((self.save(), self.state()))

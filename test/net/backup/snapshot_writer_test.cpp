@@ -40,6 +40,8 @@ std::string snapshot_of(const kv::StateMachine& store, Manifest manifest) {
         writer.add(kv);
       }
     }
+    while (writer.write_keys()) {
+    }
     for (const kv::WatchEvent& event :
          store.watch_events(all_keys, writer.first_revision(), false).events) {
       writer.add(event);
@@ -120,6 +122,21 @@ void check_same_store(const kv::StateMachine& found, const kv::StateMachine& exp
          expected.watch_events(all_keys, oldest.next(), true)));
 }
 
+// etcd builds its index from the names of the rows, and etcdutl takes the revision from the last.
+void check_row_names(const std::string& bytes, Revision current) {
+  std::string last = row_name({1}, 0);
+  BoltFile(bytes).for_each("key", [&](std::string_view name, std::string_view value) {
+    CHECK((name.substr(0, row_name_bytes) > last));
+    last = name.substr(0, row_name_bytes);
+    etcd_records::KeyValue record;
+    REQUIRE(record.ParseFromString(std::string(value)));
+    if (name.size() == row_name_bytes && !value.empty()) {
+      CHECK(record.mod_revision() == from_big_endian(name));
+    }
+  });
+  CHECK(from_big_endian(last) == current.value);
+}
+
 // The user "ann" has a password that etcd cannot verify, and an API token.
 auth::AuthState native_users() {
   return {.auth_enabled = true,
@@ -147,6 +164,8 @@ TEST_CASE("a random store is read back with its history and leases, and continue
     const std::string bytes = snapshot_of(store);
     const SnapshotFile file(bytes, Checksum::require);
     CHECK(file.summary().key_count == store.size());
+    CHECK_FALSE(file.summary().is_bumped);
+    check_row_names(bytes, store.revisions().current);
     kv::StateMachine loaded = file.load(std::nullopt);
     check_same_store(loaded, store);
     CHECK((snapshot_of(loaded) == bytes));
@@ -160,7 +179,7 @@ TEST_CASE("a random store is read back with its history and leases, and continue
   }
 }
 
-TEST_CASE("the rows of a revision are in watch order, and older keys precede the compaction") {
+TEST_CASE("the rows of a revision are in watch order, and older keys keep their revisions") {
   kv::StateMachine store;
   run(store, {kv::PutOp{"old2", ""}, kv::PutOp{"gone", ""}});
   run(store, {kv::PutOp{"old1", ""}});
@@ -174,13 +193,22 @@ TEST_CASE("the rows of a revision are in watch order, and older keys precede the
     REQUIRE(record.ParseFromString(value));
     keys[name] = record.key();
   }
-  CHECK((keys == std::map<std::string, std::string>{{row_name({3}, 0), "old1"},
-                                                    {row_name({3}, 1), "old2"},
+  CHECK((keys == std::map<std::string, std::string>{{row_name({2}, 0), "old2"},
+                                                    {row_name({3}, 0), "old1"},
                                                     {row_name({4}, 0), "z"},
                                                     {row_name({4}, 1) + "t", "gone"},
                                                     {row_name({4}, 2), "a"}}));
   CHECK(buckets["meta"]["finishedCompactRev"] == row_name({4}, 0));
   CHECK(buckets["meta"]["scheduledCompactRev"] == row_name({4}, 0));
+}
+
+TEST_CASE("graftd's buckets are read without a format number, and refused with a later one") {
+  Buckets buckets = read_buckets(snapshot_with(native_users()));
+  CHECK(buckets["graftd"]["format"] == to_big_endian(1));
+  buckets["graftd"].erase("format");
+  CHECK((summary_of(write_buckets(buckets)).users.state == native_users()));
+  buckets["graftd"]["format"] = to_big_endian(2);
+  CHECK_THROWS_AS(summary_of(write_buckets(buckets)), CorruptFileError);
 }
 
 TEST_CASE("a lease has its TTL in whole seconds and no remaining TTL") {
