@@ -211,6 +211,9 @@ void declare_inspection_flags(cli::Command& command, Flags& flags) {
                 "the state to return to: a revision, a time such as 2026-12-29T14:05:00Z, or 10m "
                 "for ten minutes ago")
         ->type_name("REVISION|TIME");
+    command.flag("leased",
+                 options.reverts_leased,
+                 "also revert keys that have or had a lease, which can give a lock two holders");
     command.flag("yes", options.is_confirmed, "make the changes without asking");
   }
 }

@@ -35,6 +35,7 @@ struct Options {
   std::string backup_file;      // history, revert: read this backup instead of the cluster.
   std::uint64_t limit = 0;      // history, du, top: the most rows; 0 for the command's default.
   bool is_confirmed = false;    // revert -yes: do not ask.
+  bool reverts_leased = false;  // revert -leased: include the keys that have or had a lease.
   std::string start_revision;   // watch: the first revision to report; empty for the next one.
   std::optional<Duration> ttl;  // -ttl of a key, lock or token; nullopt if not given.
   std::string lease;            // put: the ID of the lease to attach the key to, or empty.

@@ -22,7 +22,8 @@
 
 // The subcommand revert. It compares the past with the present, shows the difference, and writes it
 // in transactions that require each key to be as the preview saw it. It keeps no state, so a second
-// run finds and writes what an interrupted one has left.
+// run finds and writes what an interrupted one has left. A key with a lease stands for a live
+// client, such as the holder of a lock, so it is left alone unless the operator asks.
 
 namespace graftd::client {
 namespace {
@@ -63,7 +64,7 @@ class Revert {
 
   int run() {
     if (!(options_.backup_file.empty() ? read_history() : read_backup()) ||
-        !compare_with_present() || !check_leases()) {
+        !compare_with_present() || (options_.reverts_leased && !check_leases())) {
       return report_failure(context_, *failure_);
     }
     if (options_.at_time && revision_ == Revision{1}) {
@@ -149,9 +150,14 @@ class Revert {
       past.mod_revision = number_field(entry, "mod_revision");
       if (past.value == bytes_field(entry, "value") && past.lease == number_field(entry, "lease")) {
         past_.erase(found);
+      } else if (!options_.reverts_leased && number_field(entry, "lease") != 0) {
+        past.skipped = "it has a lease";
       }
     });
     for (auto& [key, difference] : std::exchange(past_, {})) {
+      if (!options_.reverts_leased && difference.lease != 0 && difference.skipped.empty()) {
+        difference.skipped = "it had a lease";
+      }
       plan_.emplace_back(std::move(difference)).key = key;
     }
     return has_listed;
@@ -219,6 +225,9 @@ class Revert {
                              counts["change"],
                              counts["delete"],
                              counts["skip"]));
+    if (counts["skip"] > 0 && !options_.reverts_leased) {
+      messages() << "-leased also reverts keys with a lease, which can give a lock two holders.\n";
+    }
   }
 
   bool is_confirmed() const {

@@ -234,7 +234,7 @@ cli::CommandSpec revert_spec() {
               "Shows what would change and asks first. Deleted keys return, changed keys get their "
               "old values, and newer keys are deleted, "
               "all in new revisions that watchers see. A key is skipped if it changes after the "
-              "preview or its lease is gone; the exit code is 1 in the first case. "
+              "preview, or has or had a lease; the exit code is 1 in the first case. "
               "An interrupted revert can be run again.",
           .examples =
               "graftd client revert app/ -to 4711\n"

@@ -5,6 +5,7 @@ import datetime
 import functools
 import json
 import os
+import re
 import shutil
 import subprocess
 import unittest
@@ -150,6 +151,7 @@ class Revert(unittest.TestCase):
         backup = os.path.join(self.cluster.directory, "backup")
         output(node, "snapshot", "save", backup)
         for source in (("-to", good), ("-to", time), ("-from", backup), ("-from", backup, "-to", time)):
+            source += ("-leased",)
             output(node, "del", "-prefix", "app/")
             output(node, "put", "app/0001", "new", "app/extra", "new", "jobs/held", "x", "other", "new")
             damaged = revision(node)
@@ -171,7 +173,7 @@ class Revert(unittest.TestCase):
         output(node, "del", "-prefix", "app/")
         output(node, "put", "app/d", "new")
         with subprocess.Popen([graftd(), "client", "-endpoints", self.cluster.endpoints(),
-                               "revert", "app/", "-to", good],
+                               "revert", "app/", "-to", good, "-leased"],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               env=clean_environment()) as revert:
             self.assertEqual(revert.stderr.read(4), b"Make")
@@ -182,6 +184,29 @@ class Revert(unittest.TestCase):
         self.assertIn("app/b (it has changed since the preview)", printed)
         self.assertEqual({key: value for key, (value, _) in state(node).items()},
                          {"app/a": "old", "app/b": "concurrent", "app/c": "old", "app/d": "concurrent"})
+
+    def test_keys_that_have_or_had_a_lease_are_listed_and_left_alone_unless_asked(self):
+        node = self.node
+        first, second = (output(node, "lease", "grant", "1h").strip() for _ in range(2))
+        for key in ("released", "detached", "moved", "changed", "same"):
+            output(node, "put", "-lease", first, key, "old")
+        output(node, "put", "attached", "old", "setting", "old")
+        before, good = state(node), revision(node)
+        backup = os.path.join(self.cluster.directory, "backup")
+        output(node, "snapshot", "save", backup)
+        for source in (("-to", good), ("-from", backup)):
+            output(node, "del", "released")
+            output(node, "put", "detached", "new", "setting", "new")
+            for key, lease in (("acquired", second), ("attached", second), ("moved", second), ("changed", first)):
+                output(node, "put", "-lease", lease, key, "new")
+            expected = {**state(node), "setting": ("old", None)}
+            printed = output(node, "revert", "", *source, "-yes")
+            self.assertEqual(state(node), expected)
+            self.assertEqual(dict(re.findall(r"skip +(\w+) \(it (ha.) a lease\)", printed)),
+                             {"acquired": "has", "attached": "has", "changed": "has", "moved": "has",
+                              "detached": "had", "released": "had"})
+            output(node, "revert", "", *source, "-yes", re.search(r"(\S+) also reverts", printed)[1])
+            self.assertEqual(state(node), before)
 
     def test_an_interrupted_revert_can_be_repeated(self):
         node = self.node

@@ -251,6 +251,29 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   assert.deepEqual([await value("app/007"), await value("app/249"), await value("app/%FF")], ["concurrent", "old", "\0\xff"]);
   await press(page, "Close");
 
+  await cluster.put("jobs/released?lease=9007199254740993", "old");
+  const { revision } = JSON.parse((await cluster.send("GET", "/v1/kv?prefix=jobs/")).text);
+  await cluster.send("DELETE", "/v1/kv/jobs/released");
+  await cluster.put("jobs/acquired?lease=9007199254740993", "new");
+  await cluster.put("jobs/setting", "new");
+  const jobs = async () => JSON.parse((await cluster.send("GET", "/v1/kv?prefix=jobs/")).text).keys.map(({ key }) => key);
+  await go(page, "view=keys&prefix=jobs/");
+  await see(page, /jobs\/setting/);
+  await press(page, "Revert…");
+  await page.getByLabel("Back to").fill(String(revision));
+  await press(page, "Preview");
+  await see(page, /1 to delete, 2 to skip[^]*acquired: it has a lease[^]*released: it had a lease/, "dialog");
+  await page.screenshot({ path: join(ARTIFACTS, "cluster-revert-leases.png") });
+  await press(page, "Revert 1 keys");
+  await see(page, /Reverted 1 of 1/, "dialog");
+  assert.deepEqual(await jobs(), ["jobs/acquired"]);
+  await page.getByLabel("Also revert keys with a lease").check();
+  await press(page, "Preview");
+  await press(page, "Revert 2 keys");
+  await see(page, /Reverted 2 of 2/, "dialog");
+  assert.deepEqual(await jobs(), ["jobs/released"]);
+  await press(page, "Close");
+
   await go(page, "view=keys&key=held/20000000000001");
   await see(page, /Lease 9007199254740993 · expires[^]*"n": 9007199254740993/);
   await press(page, "Edit");

@@ -194,11 +194,12 @@ async function listKeys(prefix, when) {
 }
 
 /**
- * Returns the writes that put `prefix` back as it was.
+ * Returns the writes that put `prefix` back as it was, and the rows for the keys that it skips.
  * @param {Bytes} prefix
  * @param {string} target A revision, a time, or a duration that says how long ago.
+ * @param {boolean} revertsLeased Whether to include the keys that have or had a lease.
  */
-async function planRevert(prefix, target) {
+async function planRevert(prefix, target, revertsLeased) {
   const [, count, unit] = /^(\d+)([smh]?)$/.exec(target) ?? [];
   const date = /^\d\d?:/.test(target) ? `${new Date().toDateString()} ${target}` : target;
   const time = unit ? Date.now() - Number(count) * (UNIT_MS[unit] ?? 0) : Date.parse(date);
@@ -210,13 +211,19 @@ async function planRevert(prefix, target) {
     isRevision ? { revision: target } : { at: new Date(time).toISOString() });
   if (!isRevision && past.revision === 1) throw new Error("The store's first write was later.");
   const present = await listKeys(prefix, {});
+  /** @type {[string, Bytes, string][]} */
+  const skipped = [];
   const writes = [...new Set([...past.keys.keys(), ...present.keys.keys()])].sort()
     .flatMap((key) => {
       const [old, now] = [past.keys.get(key), present.keys.get(key)];
-      return old?.value === now?.value && old?.lease === now?.lease ? []
-        : [{ key, modRevision: now?.mod_revision ?? 0, value: old?.value, lease: old?.lease }];
+      if (old?.value === now?.value && old?.lease === now?.lease) return [];
+      if (!revertsLeased && (old?.lease || now?.lease)) {
+        skipped.push(["skip", key, now?.lease ? "it has a lease" : "it had a lease"]);
+        return [];
+      }
+      return [{ key, modRevision: now?.mod_revision ?? 0, value: old?.value, lease: old?.lease }];
     });
-  return { writes, revision: past.revision };
+  return { writes, skipped, revision: past.revision };
 }
 
 /**
@@ -262,6 +269,7 @@ function keyList(rows) {
  */
 export function revertPrefix(prefix, target) {
   const input = el("input", { value: target, placeholder: "10m" });
+  const leased = el("input", { type: "checkbox" });
   const result = el("div", { class: "preview", role: "status" });
   /** The previewed writes that remain. It is replaced when the target changes. @type {Write[]} */
   let plan = [];
@@ -270,17 +278,20 @@ export function revertPrefix(prefix, target) {
     confirm.textContent = plan.length > 0 ? `Revert ${formatCount(plan.length)} keys` : "Preview";
   };
   const preview = () => fill(result, async () => {
-    const asked = input.value;
-    const { writes, revision } = await planRevert(prefix, asked.trim());
-    if (asked !== input.value) return [];
+    const [asked, revertsLeased] = [input.value, leased.checked];
+    const { writes, skipped, revision } = await planRevert(prefix, asked.trim(), revertsLeased);
+    if (asked !== input.value || revertsLeased !== leased.checked) return [];
     setPlan(writes);
     const counts = ["restore", "change", "delete"].map((action) =>
       `${formatCount(writes.filter((write) => actionOf(write) === action).length)} to ${action}`);
+    counts.push(`${formatCount(skipped.length)} to skip`);
     return [el("p", {}, `Back to revision ${revision}: ${counts.join(", ")}.`),
-      keyList(writes.map((write) => [actionOf(write), write.key]))];
+      keyList(writes.map((write) => [actionOf(write), write.key])), keyList(skipped)];
   });
   const confirm = openForm("Revert prefix", [keyLink("prefix", prefix),
-    field("Back to a revision, a time, or an age such as 10m", input), result], "Preview",
+    field("Back to a revision, a time, or an age such as 10m", input),
+    el("label", { class: "choice" }, leased,
+      "Also revert keys with a lease, which can give a lock two holders"), result], "Preview",
   async () => {
     if (plan.length === 0) return preview().then(() => false);
     const remaining = new Set(plan);
@@ -299,7 +310,7 @@ export function revertPrefix(prefix, target) {
     }
     return false;
   });
-  input.addEventListener("input", () => {
+  confirm.form?.addEventListener("input", () => {
     setPlan([]);
     result.replaceChildren();
   });
