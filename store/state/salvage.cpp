@@ -10,6 +10,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <fstream>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -23,12 +24,17 @@ struct Log {
   raft::Identity identity{};
   std::vector<Entry> entries{};
   Index last_index{};
+  // A restored store begins with a compacted log, whose entries lack the restored data.
+  bool is_compacted = true;
 };
 
 Log read_log(DataDirectory& directory) {
   const auto verified = log::open_and_verify_log(directory, log::read_node_id(directory));
   const Index last_index = log::last_position(verified->recovered).index;
-  return {verified->identity, std::move(verified->recovered.entries), last_index};
+  return {verified->identity,
+          std::move(verified->recovered.entries),
+          last_index,
+          verified->recovered.base.index != Index{}};
 }
 
 kv::Snapshot release_snapshot(VerifiedState& state) {
@@ -124,31 +130,55 @@ bool for_each_readable_row(std::uint64_t first,
                            const std::function<Statement&(std::uint64_t)>& seek,
                            const std::function<std::uint64_t(Statement&)>& visit) {
   constexpr int errors_max = 1'000'000;
-  for (int errors = 0; errors < errors_max; ++errors, ++first) {
-    Statement& query = seek(first);
+  // The steps grow with the gap, which may have no end. A step that leaves it is repeated in small
+  // ones.
+  std::uint64_t gap = 0;
+  for (int errors = 0; errors < errors_max && gap < json_safe_limit; ++errors) {
+    const std::uint64_t skipped = gap / 256;
+    Statement& query = seek(first + skipped);
     try {
-      while (query.step()) {
-        // NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): It is read after an exception.
-        first = visit(query) + 1;
+      if (skipped == 0) {
+        for (; query.step(); gap = 0) {
+          // NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): It is read after an exception.
+          first = visit(query) + 1;
+        }
+        return errors == 0;
       }
-      return errors == 0;
+      query.step();
+      gap = 0;
     } catch (const std::runtime_error&) {
-      query.reset();
+      first += skipped + 1;
+      gap += skipped + 1;
     }
+    query.reset();
   }
   return false;
+}
+
+// Opens a database that may be truncated, or was copied while it grew. SQLite rejects a file that
+// is shorter than its header says, and ignores the rest of a longer one, unless that size is 0. The
+// write also keeps SQLite from deleting the WAL of an empty file.
+// https://www.sqlite.org/fileformat2.html#in_header_database_size
+Database open_damaged(const DataDirectory& directory, const std::string& name, Journal journal) {
+  constexpr int size_offset = 28;
+  std::fstream(directory.real_path_of(name)).seekp(size_offset).write("\0\0\0\0", 4);
+  return {directory.real_path_of(name), journal};
 }
 
 // What is intact in one file of the log.
 struct SalvagedSegment {
   std::vector<Entry> entries{};
   std::optional<log::HardStateRow> row{};
+  bool is_compacted = true;
 };
 
 SalvagedSegment salvage_segment(DataDirectory& directory, const std::string& name, Index first) {
   if (const std::string wal = directory.read(name + "-wal", std::size_t{1} << 32).value_or("");
       !wal.empty() && log::find_wal_corruption(wal)) {
     directory.replace(name + "-wal", log::recompute_wal_checksums(wal));
+  }
+  if (directory.contains(name + "-wal") && !directory.contains(name)) {
+    directory.create_empty(name);
   }
   SalvagedSegment segment;
   const auto add_entry = [&](Statement& row) {
@@ -159,7 +189,7 @@ SalvagedSegment salvage_segment(DataDirectory& directory, const std::string& nam
     return segment.entries.emplace_back(std::move(entry)).index.value;
   };
   try {
-    Database database(directory.real_path_of(name), Journal::wal);
+    Database database = open_damaged(directory, name, Journal::wal);
     Statement query(database,
                     "SELECT idx, term, log_hash, payload, checksum FROM entry WHERE idx >= ?");
     for_each_readable_row(
@@ -168,6 +198,8 @@ SalvagedSegment salvage_segment(DataDirectory& directory, const std::string& nam
         add_entry);
     Statement hard_state(database, log::read_hard_state_sql);
     segment.row = log::read_hard_state(hard_state);
+    Statement base(database, "SELECT idx, term, log_hash, checksum FROM base");
+    segment.is_compacted = log::read_base(base).index != Index{};
   } catch (const std::runtime_error&) {
     return segment;
   }
@@ -176,7 +208,10 @@ SalvagedSegment salvage_segment(DataDirectory& directory, const std::string& nam
 
 Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_loss) {
   try {
-    return read_log(directory);
+    // If the log begins after `first`, its files may still have the compacted entries.
+    if (Log log = read_log(directory); log.last_index.value - log.entries.size() < first.value) {
+      return log;
+    }
   } catch (const StoreError& error) {
     on_loss(without_advice(error));
   }
@@ -199,10 +234,13 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
   if (age(previous) > age(current)) {
     std::swap(current, previous);
   }
-  Log log{.entries = std::move(previous.entries),
-          .last_index = current.row ? current.row->end.index : Index{}};
+  const Position end = current.row ? current.row->end : Position{};
+  Log log{.identity = identity ? identity->identity : raft::Identity{},
+          .entries = std::move(previous.entries),
+          .last_index = end.index,
+          .is_compacted = current.is_compacted};
   std::erase_if(log.entries, [&](const Entry& entry) {
-    return current.entries.empty() ? entry.index > log.last_index
+    return current.entries.empty() ? entry.index >= end.index && position_of(entry) != end
                                    : entry.index >= current.entries.front().index;
   });
   // An entry that was truncated must not take the place of its damaged replacement.
@@ -222,8 +260,7 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
 class StateSalvage {
  public:
   StateSalvage(const DataDirectory& directory, const LossCallback& on_loss)
-      : state_(Database(directory.real_path_of("state.db"), Journal::rollback)),
-        on_loss_(on_loss) {}
+      : state_(open_damaged(directory, "state.db", Journal::rollback)), on_loss_(on_loss) {}
 
   // Without the row that describes the snapshot, the result is at log index 0.
   kv::Snapshot run() {
@@ -274,34 +311,33 @@ class StateSalvage {
   }
 
   // SQLite does not return a row at all if one of its pages is damaged. The keys are on the first
-  // pages, so the values are read separately.
+  // pages, so the values are read separately. The index is not used, because a lost page of it
+  // would hide a thousand blocks; the rowids ascend with the numbers of the blocks.
   void read_blocks() {
     const std::uint64_t generation = state_.row.generation;
     Statement keys(state_.database,
-                   "SELECT number, oldest, checksum, values_checksum, keys, x'' FROM block "
-                   "WHERE generation = ? AND number >= ? ORDER BY number");
+                   "SELECT number, oldest, checksum, values_checksum, keys, x'', rowid FROM block "
+                   "NOT INDEXED WHERE generation = ? AND rowid >= ? ORDER BY rowid");
     const auto visit = [&](Statement& row) {
-      const Block block = read_block(row, generation);
-      load(block);
-      return block.number;
+      load(read_block(row, generation), row.integer(6));
+      return row.integer(6);
     };
     has_unknown_keys_ = !for_each_readable_row(
-        0,
-        [&](std::uint64_t number) -> Statement& { return keys.bind(generation, number); },
-        visit);
+        0, [&](std::uint64_t rowid) -> Statement& { return keys.bind(generation, rowid); }, visit);
   }
 
-  void load(const Block& block) {
-    if (block.oldest > state_.row.metadata.revisions.current) {
-      return;  // Left by an interrupted save.
+  void load(Block block, std::uint64_t rowid) {
+    if (block.oldest > state_.row.metadata.revisions.current ||
+        block.number < state_.usage.next_number) {
+      return;  // Left by an interrupted save, or found again in a damaged tree.
     }
+    state_.usage.next_number = block.number + 1;
     std::vector<kv::KeyVersion> versions;
     bool has_values = true;
     try {
-      Statement& row = state_.statements.read_blocks;
-      row.reset();
-      row.bind(block.generation, block.number).step();
-      versions = decode_versions(read_block(row, block.generation));
+      Statement row(state_.database, "SELECT vals FROM block WHERE rowid = ?");
+      block.values = row.bind(rowid).step() ? row.blob(0) : "";
+      versions = decode_versions(block);
     } catch (const std::runtime_error&) {
       has_values = false;
       for (const BlockEntry& entry : decode_entries(block)) {
@@ -311,7 +347,9 @@ class StateSalvage {
     for (kv::KeyVersion& version : versions) {
       latest_ = std::max(latest_, version.revision());
       lost_keys_.erase(version.key);
-      if (!has_values && !std::exchange(version.deleted, true)) {
+      // A placeholder remains the latest version if the change that replaced it is lost.
+      if ((!has_values || kv::is_placeholder(version.versioned)) &&
+          !std::exchange(version.deleted, true)) {
         lost_keys_.insert(version.key);
       }
       if (has_values && version.revision() == state_.row.metadata.revisions.current) {
@@ -357,6 +395,20 @@ kv::Snapshot read_snapshot(const DataDirectory& directory) {
   return release_snapshot(*open_and_verify_state(directory, owner, {}));
 }
 
+// In a copy of a running node, the journal may belong to another moment than state.db, and a
+// rollback would then damage an intact file.
+kv::Snapshot read_copied_snapshot(DataDirectory& directory) {
+  if (directory.file_size("state.db-journal") > 0) {
+    directory.rename("state.db-journal", "unused-journal");
+    try {
+      return read_snapshot(directory);
+    } catch (const StoreError&) {
+      directory.rename("unused-journal", "state.db-journal");
+    }
+  }
+  return read_snapshot(directory);
+}
+
 }  // namespace
 
 FinalState read_final_state(DataDirectory& directory) {
@@ -375,13 +427,14 @@ FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_
   kv::Snapshot snapshot;
   bool is_intact = true;
   try {
-    snapshot = read_snapshot(directory);
+    snapshot = read_copied_snapshot(directory);
   } catch (const StoreError& error) {
     on_loss(without_advice(error));
     is_intact = false;
   }
   Log log = salvage_log(directory, snapshot.metadata.position.index.next(), on_loss);
-  const bool is_whole_log = !log.entries.empty() && log.entries.size() == log.last_index.value;
+  const bool is_whole_log =
+      !log.is_compacted && !log.entries.empty() && log.entries.size() == log.last_index.value;
   if (!is_intact && !is_whole_log) {
     try {
       snapshot = StateSalvage(directory, on_loss).run();

@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
-// Reads the whole state of a stopped node, for `graftd export`. SQLite may write to the files, so
-// the directory should be a copy.
+// Reads the whole state of a stopped node, for `graftd export`. The files may be modified, so
+// the directory must be a copy.
 
 namespace graftd::store::state {
 

@@ -1,9 +1,11 @@
 """Tests `graftd export`, which writes a backup from the directory of a stopped node, even a damaged one."""
 
+import contextlib
 import json
 import os
 import pathlib
 import re
+import sqlite3
 import unittest
 
 from harness import Cluster, Node, file_hashes, run_graftd, wait_until
@@ -185,6 +187,58 @@ class Salvage(ExportTestCase):
         self.assertEqual(self.salvage(node, "raft.db"), (
             [f"the log has lost entry {index}, with the writes that followed revision {revision}"],
             ["logged004"]))
+
+    def test_a_truncated_snapshot_yields_the_blocks_before_the_cut(self):
+        node = self.start(1)
+        self.pairs = write_keys(node, "saved", 900)
+        node.terminate()
+        self.export(node)
+        self.exported_pairs()
+        node = self.cluster.nodes[-1]  # Its log has every entry, but none of the restored keys.
+        node.terminate()
+        size = os.path.getsize(node.data_file("state.db"))
+        for lost_bytes in (100_000, size // 2):
+            os.truncate(node.data_file("state.db"), size - lost_bytes)
+            losses, missing = self.salvage(node, "state.db")
+            self.assertTrue(losses)
+            self.assertLess(len(missing) * 2000, lost_bytes + (512 << 10))
+
+    def test_a_truncated_log_yields_the_entries_before_the_cut(self):
+        node = self.start(1)
+        self.pairs = write_keys(node, "logged", 100)
+        node.terminate()
+        os.truncate(node.data_file("raft.db"), os.path.getsize(node.data_file("raft.db")) // 2)
+        losses, missing = self.salvage(node, "raft.db")
+        self.assertIn("the log has lost the entries", losses[0])
+        self.assertLess(len(missing), 60)
+
+    def test_a_wal_is_read_although_its_database_is_empty_or_missing(self):
+        node = self.start(1)
+        self.pairs = write_keys(node, "logged", 20)
+        node.kill()
+        for damage in (lambda path: os.truncate(path, 0), os.unlink):
+            damage(node.data_file("raft.db"))
+            self.assertEqual(self.salvage(node, "raft.db"), ([], []))
+
+    def test_a_snapshot_that_was_copied_before_the_log_was_compacted_loses_nothing(self):
+        node = self.stopped_node()
+        state = pathlib.Path(node.data_file("state.db"))
+        earlier = state.read_bytes()
+        wait_until("the restart", node.start(*FREQUENT_SNAPSHOTS).is_leader)
+        self.pairs |= write_keys(node, "later", 200)
+        index = node.status()["commit_index"]
+        wait_until("a compacted log", lambda: node.status()["first_index"] >= index)
+        node.terminate()
+        # The journal is from an even later moment of the copy.
+        with contextlib.closing(sqlite3.connect(state)) as database:
+            database.execute("PRAGMA synchronous=OFF")
+            database.execute("UPDATE snapshot SET checksum = 0")
+            journal = pathlib.Path(f"{state}-journal").read_bytes()
+        state.write_bytes(earlier)
+        for content in (b"", journal):
+            pathlib.Path(f"{state}-journal").write_bytes(content)
+            self.assertEqual(json.loads(self.export(node, "-salvage", "-json"))["losses"], [])
+            self.assertEqual(self.exported_pairs(), self.pairs)
 
     def test_an_unreadable_log_leaves_the_snapshot(self):
         node = self.stopped_node()

@@ -236,6 +236,41 @@ TEST_CASE("either database alone is salvaged, and a directory with neither is an
   CHECK(store_error_of([&] { node.salvage(); }).starts_with("no data in"));
 }
 
+TEST_CASE("a key whose value was freed does not return if its deletion is lost") {
+  const ScratchDirectory scratch;
+  NodeDirectory node(scratch / "member");
+  {
+    store::state::StateStore state = node.open_state();
+    SourceState source;
+    source.put("kept", "value");
+    source.put("deleted", "value");
+    state.write(source.drain_delta());
+    source.apply(kv::Delete{"deleted"});
+    source.apply(kv::CompactHistory{});
+    state.write(source.drain_delta());
+    while (state.run_maintenance(0)) {
+    }
+  }
+  store::Database(scratch / "member/state.db", store::Journal::rollback)
+      .execute("DELETE FROM block WHERE number = 1");
+  const auto state = store::state::salvage_final_state(node.directory, [](const std::string&) {});
+  CHECK((values_of(state.store) == Values{{"kept", "value"}}));
+}
+
+TEST_CASE("any file may be truncated anywhere, and whatever it costs is reported") {
+  StoppedNode node;
+  for (auto& [name, bytes] : node.files) {
+    const std::string intact = bytes;
+    for (std::size_t size = 0; size < intact.size(); size += size < 128 ? 64 : 4096 - 128) {
+      const std::string file = name;
+      INFO(file, " at ", size);
+      bytes = intact.substr(0, size);
+      check_losses_are_reported(node, node.salvage().store);
+    }
+    bytes = intact;
+  }
+}
+
 // Most bytes are padding or part of a large value, and one of many suffices for those.
 TEST_CASE("a flipped bit anywhere is salvaged, and whatever it costs is reported" *
           doctest::test_suite("slow")) {
