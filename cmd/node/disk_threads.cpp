@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <limits>
 #include <pthread.h>
 #include <stdexcept>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
+#include <tuple>
 #include <unistd.h>
 #include <utility>
 
@@ -38,6 +40,13 @@ int count_log_files(const std::string& directory) {
     return access((directory + name).c_str(), F_OK) == 0;
   };
   return (exists("/raft.db") ? 1 : 0) + (exists("/raft2.db") ? 1 : 0);
+}
+
+// Returns an eighth of the reserve, or less if the volume is hardly larger than the reserve.
+std::uint64_t recovery_margin(const std::string& path, std::uint64_t reserve_bytes) {
+  std::error_code ignored;  // The capacity is then reported as unlimited.
+  const std::uint64_t capacity = std::filesystem::space(path, ignored).capacity;
+  return (std::clamp(capacity, reserve_bytes, 2 * reserve_bytes) - reserve_bytes) / 8;
 }
 
 }  // namespace
@@ -139,14 +148,25 @@ void SnapshotWriterThread::submit(kv::SnapshotWrite write) {
   ensure(accepted, "at most one snapshot write is outstanding");
 }
 
+void SnapshotWriterThread::set_disk_short(bool is_short) {
+  is_disk_short_ = is_short;
+  // If the queue is full, the task in it runs the maintenance.
+  std::ignore = worker_.submit([this] { run_maintenance(); }, net::Worker::Priority::high);
+}
+
 void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
   const auto start = std::chrono::steady_clock::now();
   for (auto backoff = snapshot_backoff_min;;
        backoff = std::min(2 * backoff, snapshot_backoff_max)) {
     if (const std::optional<std::uint64_t> bytes = store_.try_write(write)) {
       const auto elapsed = std::chrono::steady_clock::now() - start;
+      if (const auto* delta = std::get_if<kv::SnapshotDelta>(&write)) {
+        saved_index_ = delta->metadata.position.index;
+      }
       done_({std::chrono::duration_cast<Duration>(elapsed), *bytes});
       return;
+    }
+    while (store_.run_maintenance(0)) {
     }
     if (!worker_.sleep_for(backoff)) {
       return;
@@ -155,12 +175,16 @@ void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
 }
 
 void SnapshotWriterThread::run_maintenance() {
-  while (!worker_.should_yield() && store_.run_maintenance()) {
+  constexpr std::uint64_t usual_min = store::state::StateStore::default_garbage_bytes_min;
+  while (!worker_.should_yield() && store_.run_maintenance(is_disk_short_ ? 0 : usual_min)) {
   }
 }
 
 DiskSpaceMonitor::DiskSpaceMonitor(std::string path, std::uint64_t reserve_bytes)
-    : path_(std::move(path)), reserve_bytes_(reserve_bytes), log_files_(count_log_files(path_)) {}
+    : path_(std::move(path)),
+      reserve_bytes_(reserve_bytes),
+      margin_bytes_(recovery_margin(path_, reserve_bytes)),
+      log_files_(count_log_files(path_)) {}
 
 std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_space) {
   const auto now = std::chrono::steady_clock::now();
@@ -189,7 +213,7 @@ DiskSpace DiskSpaceMonitor::classify(bool out_of_space, std::uint64_t free_bytes
     return DiskSpace::none;
   }
   const std::uint64_t required_bytes =
-      reported_ == DiskSpace::enough ? reserve_bytes_ : 2 * reserve_bytes_;
+      reported_ == DiskSpace::enough ? reserve_bytes_ : reserve_bytes_ + margin_bytes_;
   return free_bytes < required_bytes ? DiskSpace::low : DiskSpace::enough;
 }
 

@@ -90,6 +90,11 @@ class SnapshotWriterThread {
   // Starts a write and returns immediately. Requires: the previous write has been reported through
   // the `done` callback.
   void submit(kv::SnapshotWrite write);
+  // Makes the maintenance free all the space that it can, from now on, or ends that. Thread-safe.
+  void set_disk_short(bool is_short);
+
+  // Returns the last entry of the latest incremental snapshot that was written, or 0. Thread-safe.
+  Index saved_index() const { return saved_index_; }
 
  private:
   // Writes and calls `done_`, retrying with backoff while the disk is full. Gives up at shutdown.
@@ -99,6 +104,8 @@ class SnapshotWriterThread {
 
   store::state::StateStore store_;
   DoneCallback done_;
+  std::atomic<bool> is_disk_short_ = false;
+  std::atomic<Index> saved_index_;
   net::Worker worker_{{.thread_name = "graftd-state", .max_queued = 1}};
 };
 
@@ -107,7 +114,7 @@ class SnapshotWriterThread {
 std::uint64_t free_disk_bytes(const std::string& path);
 
 // Classifies the free space for a node's data as enough, low or none, and reports changes. Space is
-// low below the reserve, and is enough again only at twice the reserve, so that a disk near the
+// low below the reserve, and is enough again only with a margin above it, so that a disk near the
 // limit does not flap with each write. Not thread-safe.
 class DiskSpaceMonitor {
  public:
@@ -132,6 +139,7 @@ class DiskSpaceMonitor {
 
   std::string path_;
   std::uint64_t reserve_bytes_;
+  std::uint64_t margin_bytes_;
   int log_files_;  // How many existed at the previous check.
   DiskSpace reported_ = DiskSpace::enough;
   std::chrono::steady_clock::time_point checked_at_;

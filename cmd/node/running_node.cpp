@@ -205,13 +205,14 @@ LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
   const auto check_space = [this](bool out_of_space) {
     if (const std::optional<replica::DiskSpaceChange> change = disk_space_.check(out_of_space)) {
       is_disk_short_ = change->space != DiskSpace::enough;
+      snapshot_writer_.set_disk_short(is_disk_short_);
       asio::post(loop_, [this, change] {
         operator_log_.on_disk_space_change(*change, instant_now());
         replica_loop_.step(*change);
       });
     }
     if (is_disk_short_) {
-      log_store_.release_space();
+      log_store_.release_space(snapshot_writer_.saved_index());
     }
   };
   return {.try_write = [this](const raft::LogWrite& write) { return log_store_.try_write(write); },

@@ -100,8 +100,13 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
 
 // The entry threshold is checked once per interval, the size limits in every step. See failure case
 // S16 (docs/internals/reliability.md). A compaction frees disk space only once it is saved, so a
-// member that is short of space saves it at once.
+// member that is short of space saves it at once. It saves other entries within a second, because
+// each of them keeps a whole segment of the log on disk.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
+  const bool is_space_low = raft_.disk_space() == DiskSpace::low;
+  if (is_space_low) {
+    next_check_ = std::min(next_check_, now.mono + std::chrono::seconds(1));
+  }
   const bool is_check_time = now.mono >= next_check_;
   if (is_check_time) {
     next_check_ = next_check_after(now);
@@ -112,7 +117,7 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
   const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
   const bool has_compacted = state_.store().revisions().compacted > saved_compacted_;
   return (is_check_time && (entries >= options_.snapshot_threshold || has_compacted)) ||
-         (has_compacted && raft_.disk_space() == DiskSpace::low) ||
+         (is_space_low && (is_check_time || has_compacted)) ||
          unsaved_bytes_ >= options_.snapshot_bytes_max ||
          state_.store().unsaved_count() >= unsaved_versions_max;
 }

@@ -30,6 +30,8 @@ constexpr std::uint64_t checkpoint_bytes_max = 4 << 20;
 constexpr int wal_pages_max = 32768;
 // A checkpoint that a full disk has prevented is tried again after this many pages.
 constexpr int retry_pages = 1024;
+// On a nearly full disk, a segment ends once its files have this size, so that they can be freed.
+constexpr std::uint64_t scarce_segment_bytes = 256 << 10;
 
 // Runs `write`, and returns false if it fails because the disk is full.
 bool try_with_space(const std::function<void()>& write) {
@@ -94,10 +96,12 @@ struct LogStore::Impl {
   bool commit(const raft::LogWrite& write);
   void run_maintenance(int pages);
   void release_space();
+  void shrink(Index saved);
   void begin_segment();
   void record_segment();
   void checkpoint();
   void execute(const raft::LogWrite& write);
+  Position position_at(Index index) const;
   void set_base(Position to);
   void truncate_from(Index from);
   void append(std::span<const Entry> entries);
@@ -133,10 +137,24 @@ bool LogStore::Impl::commit(const raft::LogWrite& write) {
   return true;
 }
 
+// The other file may take space although it is closed, if a full disk has prevented its reuse.
 void LogStore::Impl::release_space() {
-  if (log->previous && !needs_previous() && !is_identity_file_stale) {
+  if (!needs_previous() && !is_identity_file_stale) {
     log->previous.reset();
     try_with_space([&] { discard_previous_segment(directory, *log); });
+  }
+}
+
+void LogStore::Impl::shrink(Index saved) {
+  if (saved > base.index && saved <= row().end.index) {
+    commit({.compact_to = position_at(saved)});
+  }
+  release_space();
+  const std::string name = segment_file(row().segment);
+  if (!needs_previous() && !is_identity_file_stale &&
+      directory.file_size(name) + directory.file_size(name + "-wal") >= scarce_segment_bytes) {
+    begin_segment();
+    release_space();
   }
 }
 
@@ -233,8 +251,8 @@ void LogStore::Impl::execute(const raft::LogWrite& write) {
     truncate_from(*write.truncate_from);
   }
   append(write.entries);
-  if (write.compact_to) {
-    ensure(write.compact_to->index > base.index && write.compact_to->index <= row().end.index,
+  if (write.compact_to && write.compact_to->index > base.index) {
+    ensure(write.compact_to->index <= row().end.index,
            "the compaction target is an entry of the log");
     set_base(*write.compact_to);
   }
@@ -248,6 +266,15 @@ void LogStore::Impl::execute(const raft::LogWrite& write) {
     write_hard_state_row(statements(), row());
   }
   transaction.commit();
+}
+
+Position LogStore::Impl::position_at(Index index) const {
+  Segment& segment = index < log->first_in_current ? *log->previous : *log->current;
+  Statement& query = segment.statements.read_position.bind(index.value);
+  ensure(query.step(), "the log has no gaps");
+  const Position position{{query.integer(0)}, {query.integer(1)}, {query.integer(2)}};
+  query.reset();
+  return position;
 }
 
 // The entries up to the base remain until their segment is reused.
@@ -266,14 +293,7 @@ void LogStore::Impl::truncate_from(Index from) {
   }
   statements().truncate_from.bind(from.value).run();
   log->first_in_current = std::min(log->first_in_current, from);
-  row().end = base;
-  if (from.prev() != base.index) {
-    Segment& segment = from == log->first_in_current ? *log->previous : *log->current;
-    Statement& query = segment.statements.read_position.bind(from.prev().value);
-    ensure(query.step(), "the log has no gaps");
-    row().end = {{query.integer(0)}, {query.integer(1)}, {query.integer(2)}};
-    query.reset();
-  }
+  row().end = from.prev() == base.index ? base : position_at(from.prev());
 }
 
 // Checks the invariants that open() verifies, so that a log that it would reject is never written.
@@ -399,9 +419,9 @@ bool LogStore::try_write(const raft::LogWrite& write) {
   }
 }
 
-void LogStore::release_space() {
+void LogStore::release_space(Index saved) {
   try {
-    impl_->release_space();
+    impl_->shrink(saved);
   } catch (const std::runtime_error& error) {
     abort_on_failed_write(impl_->path(), error);
   }

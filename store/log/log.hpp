@@ -119,9 +119,11 @@ class LogStore {
   // compacted, or performs a checkpoint if the WAL has that many pages and few entries. Call it
   // between writes. A full disk postpones the work; any other failure aborts the process.
   void run_maintenance(int pages = 512);
-  // Frees the disk space of a segment that is compacted, instead of keeping it for reuse. Call it
-  // between writes while the disk is nearly full. A failure aborts the process.
-  void release_space();
+  // Compacts the stored log through `saved`, an entry that a durable snapshot includes, and frees
+  // the disk space of compacted segments instead of keeping it for reuse. The caller may keep these
+  // entries in memory and compact them later. Call it between writes while the disk is nearly full.
+  // A failure aborts the process.
+  void release_space(Index saved = {});
 
  private:
   struct Impl;

@@ -54,7 +54,7 @@ std::vector<kv::KeyVersion> decode_versions(const Block& block);
 
 // The size of a sequence of blocks, and how much of it each compaction turns into garbage.
 struct BlockUsage {
-  // About `bytes` become garbage when `revision` is older than the compacted revision.
+  // About `bytes` become garbage when the history is compacted at `revision` or later.
   struct FutureGarbage {
     Revision revision;
     std::uint64_t bytes = 0;

@@ -2,6 +2,7 @@
 
 #include "core/digest.hpp"
 #include "core/keyed_hash.hpp"
+#include "core/kv/freed_value.hpp"
 #include "store/database_file.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -32,7 +33,8 @@ struct HashKeyFingerprint {
 
 // The state of a collection for the compacted versions of one key.
 struct CompactedVersions {
-  std::uint32_t unswept : 31 = 0;
+  std::uint32_t unswept : 30 = 0;
+  std::uint32_t is_replaced : 1 = 0;   // The compacted revision has changed the key.
   std::uint32_t has_kept_put : 1 = 0;  // An unreachable put remains in a block.
 };
 
@@ -66,6 +68,7 @@ struct GarbageCollector::Collection {
   std::uint64_t next_number = 0;
   std::uint64_t removed_bytes = 0;  // In the current step.
   std::uint64_t kept_garbage_bytes = 0;
+  std::uint64_t next_garbage_bytes = 0;  // What only the compacted revision still needs.
 };
 
 GarbageCollector::GarbageCollector(PreparedStatements& statements,
@@ -77,8 +80,11 @@ GarbageCollector::~GarbageCollector() = default;
 
 bool GarbageCollector::is_due(Revision compacted, std::uint64_t garbage_bytes_min) {
   auto& future = usage_.future_garbage;
-  for (; !future.empty() && future.front().revision < compacted; future.pop_front()) {
+  for (; !future.empty() && future.front().revision <= compacted; future.pop_front()) {
     new_garbage_bytes_ += future.front().bytes;
+  }
+  if (garbage_bytes_min == 0) {
+    return new_garbage_bytes_ + kept_garbage_bytes_ > 0;
   }
   return new_garbage_bytes_ > std::max(garbage_bytes_min, usage_.bytes / 4);
 }
@@ -92,10 +98,11 @@ bool GarbageCollector::step(Revision compacted, std::uint64_t garbage_bytes_min)
     }
     // Rewriting fuller blocks costs more writes, so it waits until garbage dominates the file.
     const bool is_mostly_garbage = kept_garbage_bytes_ + new_garbage_bytes_ > usage_.bytes / 3 * 2;
-    collection =
-        std::make_unique<Collection>(Collection{.compacted = compacted,
-                                                .new_garbage_bytes = new_garbage_bytes_,
-                                                .rewrite_ratio = is_mostly_garbage ? 2U : 4U});
+    const std::uint64_t usual_ratio = is_mostly_garbage ? 2 : 4;
+    collection = std::make_unique<Collection>(
+        Collection{.compacted = compacted,
+                   .new_garbage_bytes = new_garbage_bytes_,
+                   .rewrite_ratio = garbage_bytes_min == 0 ? 1 : usual_ratio});
   }
   if (!collection->is_sweeping && count_step(*collection)) {
     collection->is_sweeping = true;
@@ -104,6 +111,8 @@ bool GarbageCollector::step(Revision compacted, std::uint64_t garbage_bytes_min)
   if (collection->is_sweeping && sweep_step(*collection)) {
     new_garbage_bytes_ -= collection->new_garbage_bytes;
     kept_garbage_bytes_ = collection->kept_garbage_bytes;
+    usage_.future_garbage.push_front(
+        {collection->compacted.next(), collection->next_garbage_bytes});
   } else {
     collection_ = std::move(collection);
   }
@@ -112,7 +121,7 @@ bool GarbageCollector::step(Revision compacted, std::uint64_t garbage_bytes_min)
 
 std::optional<Block> GarbageCollector::next_block(Collection& collection) {
   Statement& query = statements_.read_next_block_keys.bind(
-      generation_, collection.next_number, collection.compacted.value);
+      generation_, collection.next_number, collection.compacted.next().value);
   if (!query.step()) {
     return std::nullopt;
   }
@@ -131,6 +140,10 @@ bool GarbageCollector::count_step(Collection& collection) {
     for (const BlockEntry& entry : decode_entries(*block)) {
       if (entry.header.revision < collection.compacted) {
         ++collection.versions_of(entry.header.key).unswept;
+      } else if (entry.header.revision == collection.compacted) {
+        collection.versions_of(entry.header.key).is_replaced = 1;
+        // A delete leaves a tombstone and a placeholder of the same size.
+        collection.next_garbage_bytes += entry.header.deleted ? 2 * entry_bytes(entry) : 0;
       }
     }
   }
@@ -156,6 +169,7 @@ bool GarbageCollector::sweep_step(Collection& collection) {
 std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block) {
   const std::vector<BlockEntry> entries = decode_entries(block);
   std::vector<bool> is_garbage(entries.size());
+  std::vector<bool> is_value_garbage(entries.size());
   std::uint64_t needed_bytes = 0;
   std::uint64_t garbage_bytes = 0;
   for (std::size_t i = 0; i < entries.size(); ++i) {
@@ -165,10 +179,14 @@ std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block
       --versions.unswept;
       const bool is_last = versions.unswept == 0;
       is_garbage[i] = !is_last || (header.deleted && versions.has_kept_put == 0);
+      is_value_garbage[i] = versions.is_replaced == 1 && entries[i].value_bytes > 0;
     }
-    (is_garbage[i] ? garbage_bytes : needed_bytes) += entry_bytes(entries[i]);
+    const std::uint64_t freed_bytes = is_value_garbage[i] ? entries[i].value_bytes : 0;
+    garbage_bytes += freed_bytes;
+    (is_garbage[i] ? garbage_bytes : needed_bytes) += entry_bytes(entries[i]) - freed_bytes;
   }
-  if (needed_bytes * collection.rewrite_ratio > needed_bytes + garbage_bytes) {
+  if (garbage_bytes == 0 ||
+      needed_bytes * collection.rewrite_ratio > needed_bytes + garbage_bytes) {
     for (std::size_t i = 0; i < entries.size(); ++i) {
       if (is_garbage[i] && !entries[i].header.deleted) {
         collection.versions_of(entries[i].header.key).has_kept_put = 1;
@@ -194,6 +212,9 @@ std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block
     if (versions[i].revision() < collection.compacted) {
       versions[i].replaced_bytes = 0;  // Must not count as new garbage after a restart.
       versions[i].stamp = {};
+    }
+    if (is_value_garbage.at(i)) {
+      kv::replace_with_placeholder(versions[i].versioned);
     }
     if (!is_garbage.at(i)) {
       append_version(rewritten, versions[i]);

@@ -11,12 +11,13 @@ namespace graftd::store::state {
 
 // Removes the versions that compaction has made unreachable from the blocks of one generation.
 //
-// Of the versions of a key from before the compacted revision, only the last is needed. A
-// tombstone is needed only while an earlier put remains on disk. A collection starts when a
-// quarter of the stored bytes has become garbage, and makes two passes over the keys of the blocks.
-// The first counts the compacted versions of each key. The second deletes each block that holds
-// only garbage, and rewrites each block that holds mostly garbage. It proceeds oldest first, so no
-// step changes the state that a restart would load.
+// Of the versions of a key from before the compacted revision, only the last is needed, and only as
+// a placeholder (core/kv/freed_value.hpp) if the compacted revision replaced it. A tombstone is
+// needed only while an earlier put remains on disk. A collection starts when a quarter of the
+// stored bytes has become garbage, and makes two passes over the keys of the blocks. The first
+// counts the compacted versions of each key. The second deletes each block that holds only garbage,
+// and rewrites each block that holds mostly garbage. It proceeds oldest first, so no step changes
+// the state that a restart would load.
 //
 // A collection needs about 30 bytes of memory for each key. Not thread-safe.
 class GarbageCollector {
@@ -34,16 +35,17 @@ class GarbageCollector {
   std::uint64_t next_block_number() const { return usage_.next_number; }
 
   // Performs one bounded step of a collection, in a transaction of its own. `compacted` is the
-  // compacted revision on disk. Starts no collection for less than `garbage_bytes_min`. Returns
-  // false if there was nothing to do. After a SqliteError, the next call starts the collection
-  // over. Throws CorruptionError if a block is corrupt.
+  // compacted revision on disk. Starts no collection for less than `garbage_bytes_min`; if that is
+  // 0, removes all garbage, whatever it costs. Returns false if there was nothing to do. After a
+  // SqliteError, the next call starts the collection over. Throws CorruptionError if a block is
+  // corrupt.
   bool step(Revision compacted, std::uint64_t garbage_bytes_min);
 
  private:
   struct Collection;
 
   bool is_due(Revision compacted, std::uint64_t garbage_bytes_min);
-  // Returns the next block that has compacted versions, without its values.
+  // Returns the next block that has versions up to the compacted revision, without its values.
   std::optional<Block> next_block(Collection& collection);
   // These two return true when their pass is complete.
   bool count_step(Collection& collection);

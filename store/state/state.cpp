@@ -109,7 +109,7 @@ struct StateStore::Impl {
   WriteResult save(const kv::SnapshotChunk& chunk);
   SnapshotRow write_metadata(std::uint64_t generation, const kv::SnapshotMetadata& metadata);
   bool delete_stale_generations();
-  bool vacuum_step();
+  bool vacuum_step(bool keeps_spare_pages);
 
   DataDirectory& directory;
   std::unique_ptr<VerifiedState> verified;
@@ -159,7 +159,7 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
 bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
   const ScopedThrottle throttle(maintenance_sleep_max);
   try {
-    return collect_garbage(garbage_bytes_min) || vacuum_step();
+    return collect_garbage(garbage_bytes_min) || vacuum_step(garbage_bytes_min > 0);
   } catch (const SqliteError& error) {
     if (!error.is_no_space()) {
       throw;
@@ -317,10 +317,11 @@ bool StateStore::Impl::delete_stale_generations() {
 }
 
 // Returns some free pages to the file system. Returns false if there are no excess free pages.
-bool StateStore::Impl::vacuum_step() {
+bool StateStore::Impl::vacuum_step(bool keeps_spare_pages) {
   const std::int64_t free_pages_limit =
       std::max(free_pages_min, verified->database.query_integer("PRAGMA page_count") / 2);
-  if (verified->database.query_integer("PRAGMA freelist_count") <= free_pages_limit) {
+  if (verified->database.query_integer("PRAGMA freelist_count") <=
+      (keeps_spare_pages ? free_pages_limit : 0)) {
     return false;
   }
   verified->database.execute("PRAGMA incremental_vacuum(64)");

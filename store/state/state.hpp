@@ -82,7 +82,7 @@ class StateStore {
   // Performs one small step of background work: deleting the rows of obsolete snapshots, removing
   // compacted versions (if they exceed `garbage_bytes_min`), or returning free pages to the file
   // system. Returns true if the caller should call again, and false if nothing is left to do or the
-  // disk is full.
+  // disk is full. If `garbage_bytes_min` is 0, no garbage and no free page is kept.
   bool run_maintenance(std::uint64_t garbage_bytes_min = default_garbage_bytes_min);
 
  private:

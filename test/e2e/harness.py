@@ -369,13 +369,14 @@ class SmallDisk:
     # free space again after free().
     BYTES = 80_000_000
 
-    def __init__(self, directory):
+    def __init__(self, directory, size=BYTES):
         self.directory = directory
+        self.size = size
         self.ballast = os.path.join(directory, "lost+found")  # A node ignores this file name.
 
     def __enter__(self):
         os.makedirs(self.directory, exist_ok=True)
-        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={self.BYTES},mode=0700",
+        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={self.size},mode=0700",
                                   "graftd-test", self.directory], capture_output=True, check=False)
         if mounted.returncode != 0:
             raise unittest.SkipTest("needs permission to mount a small file system: " +
@@ -384,6 +385,13 @@ class SmallDisk:
 
     def __exit__(self, *_):
         subprocess.run(["umount", "--lazy", self.directory], check=False)
+
+    def bytes_in(self, pattern):
+        """Returns the size of the files that match `pattern`."""
+        try:
+            return sum(file.stat().st_size for file in pathlib.Path(self.directory).glob(pattern))
+        except FileNotFoundError:  # The node has just removed one.
+            return self.bytes_in(pattern)
 
     def fill(self, free_bytes=0):
         """Fills the file system until only `free_bytes` remain."""

@@ -123,6 +123,51 @@ TEST_CASE("D1, D5, D11, S18: power cuts lose nothing that was reported durable")
   CHECK(power_cuts > 70);
 }
 
+TEST_CASE("compacted segments are freed, and no entry is lost, whichever write fails") {
+  std::vector<Entry> entries;
+  for (Position last; entries.size() < 3; last = position_of(entries.back())) {
+    entries.push_back(entry_after(last, {1}, std::string(entries.size() < 2 ? 300'000 : 1, 'x')));
+  }
+  const ScratchDirectory scratch;
+  const std::string path = scratch / "data";
+  {
+    DataDirectory directory(path);
+    auto store = log::LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+    store.write({.entries = {entries[0]}, .hard_state = raft::HardState{{1}, node0}});
+    store.run_maintenance(1);
+    store.write({.entries = {entries[1], entries[2]}});
+  }
+  const auto files = read_files(path);
+  constexpr int no_fault = 50;
+  constexpr int not_freed = 51;
+  for (const DiskFault fault : {DiskFault::no_space, DiskFault::power_cut}) {
+    ChildResult child;
+    for (std::uint64_t fail_at = 1; child.exit_code != no_fault; ++fail_at) {
+      replace_files(path, files);
+      child = run_in_child([&] {
+        install_failing_disk(fault, fail_at, fail_at);
+        DataDirectory directory(path);
+        auto store = log::LogStore::open(directory, node0);
+        if (store.try_write({.compact_to = position_of(entries[0])})) {
+          store.run_maintenance(1);
+          store.release_space(entries[1].index);
+          if (directory.file_size("raft.db") > 300'000) {
+            _exit(not_freed);
+          }
+          store.release_space(entries[2].index);
+        }
+        _exit(disk_has_failed() ? 0 : no_fault);
+      });
+      INFO(fail_at, ": ", child.stderr_text);
+      REQUIRE(child.signal == 0);
+      REQUIRE(child.exit_code != not_freed);
+      DataDirectory directory(path);
+      const raft::RecoveredLog found = log::LogStore::open(directory, node0).release_recovered();
+      CHECK(found.base.index.value + found.entries.size() == entries.size());
+    }
+  }
+}
+
 TEST_CASE("D2, D7: a node stops at its first failed fsync or write") {
   Random random(2);
   int aborted = 0;

@@ -76,7 +76,7 @@ TEST_CASE("maintenance runs after the completion callback and before the next wr
   CHECK(order == "write report tidy write tidy ");
 }
 
-TEST_CASE("disk space is low below the reserve and recovers at twice the reserve") {
+TEST_CASE("disk space is low below the reserve and recovers with a margin") {
   constexpr std::uint64_t huge_reserve = std::uint64_t{1} << 60;
   DiskSpaceMonitor small("/", 0);
   CHECK_FALSE(small.check(false).has_value());
@@ -93,9 +93,9 @@ TEST_CASE("disk space is low below the reserve and recovers at twice the reserve
   CHECK(large.check(true)->space == DiskSpace::none);
   CHECK(large.check(false)->space == DiskSpace::low);
 
-  // The free space is between the reserve and twice the reserve. It counts as low only after the
+  // The free space is just above the reserve. It counts as low only after the
   // disk has run short.
-  DiskSpaceMonitor between("/", low->free_bytes / 4 * 3);
+  DiskSpaceMonitor between("/", low->free_bytes - low->free_bytes / 200);
   CHECK_FALSE(between.check(false).has_value());
   CHECK(between.check(true)->space == DiskSpace::none);
   CHECK(between.check(false)->space == DiskSpace::low);

@@ -312,14 +312,36 @@ TEST_CASE("a compacted segment frees its disk space in release_space() and at a 
     log.write({.compact_to = position_of(entries[0])});
     crashed = read_files(path);
     log.release_space();
-    CHECK(first_segment_bytes() == 0);
-    log.run_maintenance(1);
-    CHECK(first_segment_bytes() > 0);
+    CHECK(first_segment_bytes() < 64 << 10);  // It holds the next segment, which is empty.
   }
   CHECK(reopen(path).entries == std::vector{entries[1]});
   replace_files(path, crashed);
   CHECK(reopen(path).entries == std::vector{entries[1]});
   CHECK(first_segment_bytes() == 0);
+}
+
+TEST_CASE("release_space() frees the saved entries before the caller compacts them") {
+  const ScratchDirectory scratch;
+  const std::string path = scratch / "data";
+  std::vector<Entry> entries;
+  std::map<std::string, std::string> crashed;
+  {
+    store::DataDirectory directory(path);
+    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+    write_mebibyte(log, entries);
+    log.run_maintenance(1);
+    write_mebibyte(log, entries);
+    log.release_space(entries[1].index);
+    for (const auto& [name, bytes] : read_files(path)) {
+      CHECK(bytes.size() < 64 << 10);
+    }
+    log.write({.compact_to = position_of(entries[0])});
+    CHECK(log.base() == position_of(entries[1]));
+    write_mebibyte(log, entries);
+    crashed = read_files(path);
+  }
+  replace_files(path, crashed);
+  CHECK(reopen(path).entries == std::vector{entries[2]});
 }
 
 TEST_CASE("a missing, outdated or misplaced segment is detected, unless it is compacted") {

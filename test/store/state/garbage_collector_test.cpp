@@ -63,6 +63,41 @@ TEST_CASE_FIXTURE(SavedState, "a value is stored once, and removed after it is c
   CHECK(stored_value_bytes() == 1'000'000);
 }
 
+TEST_CASE_FIXTURE(SavedState, "the values that the compacted revision replaced are removed") {
+  for (int i = 0; i < 100; ++i) {
+    source.put("key" + std::to_string(i), std::string(10'000, 'v'));
+  }
+  source.put("replaced", std::string(10'000, 'v'));
+  source.apply(
+      kv::Txn{{}, {kv::DeleteRangeOp{kv::prefix_range("key")}, kv::PutOp{"replaced", "new"}}, {}});
+  source.apply(kv::CompactHistory{});
+  save();
+  collect();
+  SUBCASE("at once") { CHECK(stored_value_bytes() == 3); }
+  SUBCASE("and their keys after the next compaction") {
+    source.put("last", "");
+    source.apply(kv::CompactHistory{});
+    save();
+    collect();
+    CHECK(restart("SELECT sum(length(keys)) FROM block") < 100);
+  }
+}
+
+TEST_CASE_FIXTURE(SavedState, "on a short disk, a small share of garbage is freed too") {
+  for (int i = 0; i < 1000; ++i) {
+    source.put(std::to_string(i % 5) + "/" + std::to_string(i), std::string(5000, 'v'));
+  }
+  source.apply(kv::Txn{{}, {kv::DeleteRangeOp{kv::prefix_range("0/")}}, {}});
+  source.apply(kv::CompactHistory{});
+  save();
+  collect();
+  CHECK(stored_value_bytes() == 5'000'000);
+  while (store->run_maintenance(0)) {
+  }
+  CHECK(stored_value_bytes() == 4'000'000);
+  CHECK(restart("PRAGMA freelist_count") == 0);
+}
+
 TEST_CASE_FIXTURE(SavedState, "S5: a tombstone is kept while the put that it deletes is stored") {
   source.put("deleted", "x");
   source.put("kept", std::string(1000, 'v'));
@@ -94,7 +129,7 @@ TEST_CASE_FIXTURE(SavedState,
       source.apply(kv::CompactHistory{source.state.revisions().current.prev()});
     }
     save();
-    store->run_maintenance(1);
+    store->run_maintenance(round % 7 == 0 ? 0 : 1);
     if (round > 150 && random.below(8) == 0) {
       restart();
     }

@@ -1,0 +1,91 @@
+"""Tests the standard cure for a volume that clients have filled, with the default limits."""
+
+import concurrent.futures
+import itertools
+import json
+import unittest
+
+from dropin.etcd_cluster import EtcdCluster
+from harness import Cluster, SmallDisk, request, wait_until
+
+MIB = 1 << 20
+
+
+def fill(port, value_bytes, writers):
+    """Writes keys below 0/, 1/, 2/ and 3/ in turn, until the disk is full. Returns those that were acknowledged."""
+    numbers, keys = itertools.count(), set()
+
+    def write(_):
+        while True:
+            batch = [f"{number % 4}/{number}" for number in itertools.islice(numbers, 500_000 // value_bytes)]
+            response = request(port, "POST", "/key", json.dumps(dict.fromkeys(batch, "x" * value_bytes)), 30)
+            if response.status == 200:
+                keys.update(batch)
+            elif response.error_code == "no_space":
+                return
+            else:
+                assert response.status > 500, response.body
+
+    with concurrent.futures.ThreadPoolExecutor(writers) as pool:
+        list(pool.map(write, range(writers)))
+    return keys
+
+
+class FullDisk(unittest.TestCase):
+    def fill_for_good(self, ports, disks, value_bytes, writers=1):
+        """Fills the volumes until the members cannot make room by shrinking their logs."""
+        keys = set()
+
+        def is_full():
+            keys.update(fill(ports[0], value_bytes, writers))
+            statuses = [request(port, "GET", "/v1/status").json() for port in ports]
+            return (all(status["disk_space"] != "enough" and status["snapshot_index"] == status["last_index"]
+                        for status in statuses) and
+                    all(disk.bytes_in("member/raft*") < MIB for disk in disks))
+
+        wait_until("full volumes", is_full, 120, 0.1)
+        return keys
+
+    def wait_writable(self, ports):
+        for port in ports:
+            wait_until("free space", lambda: request(port, "GET", "/v1/status").json()["disk_space"] == "enough")
+        wait_until("a write", lambda: request(ports[0], "PUT", "/v1/kv/probe", "v").status == 200)
+
+    def cure_with_etcdctl(self, size, mebibytes, value_bytes, prefix="", writers=1, restarts=False):
+        cluster = self.enterContext(EtcdCluster(size))
+        disks = [self.enterContext(SmallDisk(member.directory, mebibytes * MIB)) for member in cluster.members]
+        member, ports = cluster.start().members[0], [member.client_port for member in cluster.members]
+        keys = self.fill_for_good(ports, disks, value_bytes, writers)
+        if restarts:
+            member.kill()
+            member.start().wait_ready()
+        member.output("compact", str(member.json("del", "--prefix", prefix)["header"]["revision"]))
+        member.output("defrag", "--cluster")
+        member.output("alarm", "disarm")
+        self.wait_writable(ports)
+        for each in cluster.members:
+            each.kill()
+        cluster.start()
+        found = set(member.output("get", "--prefix", "--keys-only", "").split())
+        self.assertEqual(found, {key for key in keys if not key.startswith(prefix)} | {"probe"})
+
+    def test_a_volume_that_is_hardly_larger_than_the_reserve(self):
+        self.cure_with_etcdctl(1, 68, 10_000)
+
+    def test_concurrent_writers_and_a_restart(self):
+        self.cure_with_etcdctl(1, 200, 500_000, writers=16, restarts=True)
+
+    def test_deleting_a_quarter_of_each_block_suffices(self):
+        self.cure_with_etcdctl(1, 128, 5000, prefix="1/")
+
+    def test_three_members(self):
+        self.cure_with_etcdctl(3, 90, 50_000)
+
+    def test_the_advice_in_the_log_of_graftd_node(self):
+        with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory, 80 * MIB) as disk:
+            node = cluster.start().nodes[0]
+            self.fill_for_good([node.http_port], [disk], 500)
+            self.assertIn("delete keys and compact the history", node.stderr())
+            for command in (("del", "-prefix", "0/"), ("del", "-prefix", "1/"), ("compact",)):
+                node.client(*command).check_returncode()
+            self.wait_writable([node.http_port])
