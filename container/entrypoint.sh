@@ -17,20 +17,58 @@ esac
 # string to turn that output off.
 [ "$subcommand" != node ] || export GRAFTD_EVENTS="${GRAFTD_EVENTS--}"
 
-# Succeeds if certs or insecure is set by a flag, an environment variable or the -config file.
-has_security_setting() {
-  [ -z "${GRAFTD_CERTS:-}${GRAFTD_INSECURE+set}" ] || return 0
-  file=${GRAFTD_CONFIG:-} previous=
-  for argument; do
-    case $argument in
-      -certs* | --certs* | -insecure* | --insecure*) return 0 ;;
-      -config=* | --config=*) file=${argument#*=} ;;
-    esac
-    case $previous in -config | --config) file=$argument ;; esac
-    previous=$argument
+arguments=$(printf '%s\n' "$@" true) # The last line is the value of a final switch.
+config=
+
+# setting FLAG: prints the value that a flag, or else an environment variable, or else the -config file
+# gives FLAG. Fails if none of them sets it.
+setting() {
+  printf '%s\n' "$arguments" | sed -En -e "/^--?$1\$/{n;p;q;}" -e "s/^--?$1=//p" | grep '' ||
+    printenv "GRAFTD_$(echo "$1" | tr a-z- A-Z_)" ||
+    { [ -f "$config" ] && sed -En "s/^[[:space:]-]*$1\s*=\s*\"?([^[:space:]\"]*).*/\1/p" "$config" | grep ''; }
+}
+
+# Bypasses /etc/hosts, which peers do not share.
+query_dns() { RES_OPTIONS='timeout:1 attempts:1' getent -s dns "$@"; }
+
+# Succeeds if DNS resolves the name $1 to this container alone, and all of the node's certificates list it.
+is_own_name() {
+  resolved=$(query_dns ahostsv4 "$1" | cut -d ' ' -f 1 | sort -u)
+  case " $(hostname -I)" in *" ${resolved:-none} "*) ;; *) return 1 ;; esac
+  for certificate in $certificates; do
+    # DER encodes a DNS name as the tag 0x82, its length and its text.
+    sed '0,/BEGIN CERT/d; /END CERT/,$d' "$certificate" | base64 -di |
+      LC_ALL=C grep -qzP "\\x82\\x$(printf %02x ${#1})\\Q$1\\E" || return 1
   done
-  [ -n "$file" ] || return 1
-  [ ! -f "$file" ] || grep -Eq '^[[:space:]-]*(certs|insecure)[[:space:]]*=' "$file"
+}
+
+# Prints a name by which peers find this container even after it was created again, or fails. That
+# excludes the default host name, which is the container's ID. Reverse DNS gives CONTAINER.NETWORK.
+find_own_name() {
+  for name in $(hostname -f | grep -Evx '[0-9a-f]{12}') $(setting id) \
+    $(query_dns hosts "$(hostname -I | cut -d ' ' -f 1)" | sed -E 's/^\S+\s+//; s/\.[^.]*$//'); do
+    is_own_name "$name" && echo "$name" && return
+  done
+  return 1
+}
+
+# A container's IP address can change with every start, so a name becomes the default of -raddr.
+advertise_name() {
+  [ -z "$(setting raddr)" ] || return 0
+  # On the host's network, systemd-resolved answers for names that no other machine knows.
+  ! grep -qs '^nameserver 127.0.0.53' /etc/resolv.conf || return 0
+  certificates=$(
+    setting certs | sed 's|.$|&/tls.crt|'
+    setting cert-file || true
+    setting peer-cert-file || true
+  )
+  case $certificates$(setting insecure) in '' | false | 0) return ;; esac # The node stays on loopback.
+  listen=$(setting listen-peer | cut -d , -f 1)
+  case ${listen:=:12000} in
+    :[1-9]* | 0.0.0.0:[1-9]* | '[::]:'[1-9]*)
+      if name=$(find_own_name); then export GRAFTD_RADDR="$name:${listen##*:}"; fi
+      ;;
+  esac
 }
 
 # Without -certs or -insecure a server listens on loopback only, which is useless in a container, so
@@ -42,11 +80,17 @@ case "$subcommand ${1:-}" in
   'node /'*) if [ -f "$1" ]; then is_server=false; else is_server=true; fi ;;
   *) is_server=false ;;
 esac
-if $is_server && ! has_security_setting "$@"; then
+config=$(setting config) || true
+# A -config that is a pipe can be read only once, so it gets no defaults.
+[ -z "$config" ] || [ -f "$config" ] || is_server=false
+if $is_server && [ -z "$(setting certs)" ] && ! setting insecure >/dev/null; then
   export GRAFTD_INSECURE=true
   echo "graftd: without -certs this image runs with -insecure: it trusts every" \
     "client on the container's network, and anyone who can reach a published port" >&2
 fi
+case "$subcommand ${1:-} ${2:-}" in
+  'node '[-/\ ]* | *' /raftnode '* | *' graftd node') ! $is_server || advertise_name ;;
+esac
 
 case "${1:-}" in
   bash | sh | curl | ping | tc | ip | nft | graftd | etcd | etcdctl | etcdutl) exec "$@" ;;

@@ -9,6 +9,7 @@ Starts a private daemon, which needs root. Exits with 77 (skipped) if that is no
 import argparse
 import json
 import os
+import re
 import subprocess
 import sys
 import time
@@ -244,6 +245,70 @@ class Steps:
         print(f"  {LINES} lines in {time.monotonic() - begin:.1f} s")
         self.check_lines(counts)
         self.daemon.docker("rm", "-f", *counts)
+        self.daemon.script("stop.sh")
+
+    def recreate_nodes(self, subnet, *flags):
+        """Replaces the three containers with new ones at 192.168.`subnet`.x, which have the same volumes."""
+        self.daemon.docker("rm", "-f", "node0", "node1", "node2", check=False)
+        for number, image in enumerate(("-h node0 raft-demo", "raft-demo", "-h node2 raft-demo /raftnode")):
+            name = f"node{number}"
+            self.daemon.docker("run", "-d", *NODE_FLAGS, f"--name={name}", f"--ip=192.168.{subnet}.{number + 1}",
+                               f"--volume={name}:/data", *image.split(), f"-id=member{number}", *flags,
+                               *(["-join=node0:11000"] if number else []), "/data/node")
+        wait_until("three voters", lambda: self.voter_count() == 3)
+
+    def wait_for_registration(self, *hosts):
+        """Waits until the members are registered at `hosts`, and each of them knows that."""
+        wait_until(f"the registration of {hosts}", lambda: [f"{host}:12000" for host in hosts] == sorted(
+            member["raft_address"] for member in json.loads(self.client("-o=json", "members"))["members"]))
+        for node in ("node0", "node1", "node2"):
+            self.client("put", node, "written", nodes=[node])
+
+    def check_new_ip_addresses(self):
+        self.wait_for_registration("node0", "node1", "node2")
+        self.recreate_nodes(2)
+        for node in ("node0", "node1", "node2"):
+            assert self.client("-timeout=30s", "get", node, nodes=[node]) == "written"
+        self.daemon.script("stop.sh")
+        self.daemon.docker("volume", "rm", "node0", "node1", "node2")
+
+    def step_11_containers_return_with_other_ip_addresses(self):
+        self.daemon.script("run.sh")
+        self.recreate_nodes(1)
+        self.check_new_ip_addresses()
+
+    def step_12_members_that_are_registered_by_ip_address_change_to_names(self):
+        self.daemon.script("run.sh")
+        self.recreate_nodes(1, "-raddr=:12000")  # This was the default of earlier images.
+        self.wait_for_registration("192.168.1.1", "192.168.1.2", "192.168.1.3")
+        self.recreate_nodes(1)
+        self.check_new_ip_addresses()
+
+    def step_13_a_name_is_advertised_only_where_it_works(self):
+        self.daemon.script("run.sh")
+        self.daemon.docker("run", "--rm", "--volume=files:/data", "--user=10001", "chaos", "sh", "-ec",
+                           "graftd cert new by-ip a=192.168.3.1,box.example; graftd cert new by-name a=box; "
+                           "echo 'raddr = 192.168.3.1:7' >raddr.conf; echo 'certs = \"by-ip/a\"' >certs.conf")
+        network = "--net=mynet --ip=192.168.3.1"
+        for docker_flags, flags, expected in (
+                (network, "", "box:12000"),
+                (network + " --network-alias=a", "", "a:12000"),
+                (network + " -h host --network-alias=host", "", "host:12000"),
+                (network + " -h vizor", "", "box:12000"),
+                (network, "-listen-peer 0.0.0.0:7", "box:7"),
+                (network, "-listen-peer=192.168.3.1:7", "192.168.3.1:7"),
+                (network, "-config raddr.conf", "192.168.3.1:7"),
+                (network + " -e GRAFTD_RADDR=:7", "", "192.168.3.1:7"),
+                (network, "-certs by-name/a", "box:12000"),
+                (network, "-config=certs.conf", "192.168.3.1:12000"),
+                (network, "-insecure=false", "127.0.0.1:12000"),
+                ("-h box", "", r"172\.[\d.]+:12000")):  # The default network has no DNS.
+            self.daemon.docker("run", "-d", "--name=box", "--volume=files:/data", *docker_flags.split(), "raft-demo",
+                               "-id=a", *flags.split(), "/tmp/a")
+            found = wait_until("the node's start", lambda: re.search(
+                r'peer_address\W+([\w.:]+)', self.daemon.run("sh", "-c", "docker logs box 2>&1")))
+            assert re.fullmatch(expected, found[1]), (docker_flags, flags, found[1])
+            self.daemon.docker("rm", "-f", "box")
         self.daemon.script("stop.sh")
 
     def event_count(self):
