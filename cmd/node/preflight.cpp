@@ -9,6 +9,7 @@
 #include "cmd/node/cluster/formation_settings.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/disk_threads.hpp"
+#include "cmd/node/etcd_voters.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/nodelog/messages.hpp"
 #include "core/host_port.hpp"
@@ -178,6 +179,9 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
       findings.push_back({severity, message});
     }
   };
+  add(Severity::warning,
+      {"after the move, a job that backs up by copying member/snap/db gets nothing useful; such a "
+       "job must use `etcdctl snapshot save`"});
   std::set<std::string> errors;
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
     try {
@@ -196,6 +200,7 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
                    "running and its last writes were not replayed"
                  : "the data fits the memory and the disk, and converts exactly"});
       }
+      std::ranges::move(check_etcd_voters(options, contents.log), std::back_inserter(findings));
       return findings;
     } catch (const MalformedDatabaseError&) {
       if (!directory.is_in_use()) {
@@ -212,7 +217,8 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
   const std::uint64_t bytes = files::file_size(database, ignored);
   add(Severity::warning,
       {fmt::format(
-          "etcd's files could not be read while it runs, so v2 keys and alarms are unknown, and "
+          "etcd's files could not be read while it runs, so v2 keys, alarms and voters are "
+          "unknown, and "
           "the data is estimated at {} from the size of its database; check again when etcd is "
           "less busy",
           cli::format_bytes(bytes))});

@@ -2,11 +2,13 @@
 
 import re
 import shutil
+import threading
 import unittest
 
 from dropin.etcd_cluster import require_program
-from harness import is_sanitized
-from migration.swap_cluster import ETCD, SwapCluster, Writers, fingerprint
+from harness import is_sanitized, wait_until
+from migration.round_trip_test import require_client_certificates
+from migration.swap_cluster import ETCD, GRAFTD, SwapCluster, Writers, fingerprint
 
 
 def errors(report, check):
@@ -47,6 +49,9 @@ class Check(unittest.TestCase):
         self.assertEqual(re.findall(r"^warning +flags +(\S+) is ignored", report, re.M),
                          ["--discovery-srv", "--max-wals"])
 
+    def test_it_warns_about_backups_that_copy_the_database(self):
+        self.assertRegex(self.member.check()[1], "warning .* copying member/snap/db .*etcdctl snapshot save")
+
     def assert_predicts_refusal(self, problem):
         code, report = self.member.check()
         self.assertEqual(code, 1, report)
@@ -76,6 +81,75 @@ class Check(unittest.TestCase):
         code, report = self.member.check()
         self.assertEqual(code, 1, report)
         self.assertIn("does not match its CRC", errors(report, "directory"))
+
+
+class Voters(unittest.TestCase):
+    def start(self, scheme="http"):
+        self.cluster = self.enterContext(SwapCluster(3, ["--election-timeout=1000"], scheme))
+        if scheme == "https":
+            require_client_certificates(self.cluster)
+        self.cluster.run(ETCD).fill()
+        return self.cluster.members
+
+    def report_without_errors(self, member):
+        report = member.check()[1]
+        self.assertEqual(errors(report, "directory"), "")
+        return report
+
+    def assert_blames(self, member, problem, name):
+        code, report = member.check()
+        self.assertEqual(code, 1, report)
+        self.assertRegex(errors(report, "directory"), f"{problem}.* GRAFTD_ABANDON_MEMBERS={name} ")
+
+    def test_it_reports_a_dead_voter_with_peer_tls_and_authentication(self):
+        first, _, last = self.start("https")
+        first.enable_auth()
+        self.assertRegex(self.report_without_errors(first), "m., m., m. have the same data")
+        last.kill()
+        self.assert_blames(first, "do not answer", "m2")
+        self.assertIn("m2 was not compared", self.report_without_errors(last))
+        last.start_as(GRAFTD)
+        wait_until("an answer from graftd", lambda: "it already runs graftd" in first.check()[1])
+        self.report_without_errors(first)
+
+    def test_it_says_that_a_stopped_cluster_was_not_compared(self):
+        first = self.start()[0]
+        self.cluster.stop()
+        self.assertRegex(self.report_without_errors(first), "warning .* nothing could be compared")
+
+    def diverge(self, *lacks_a_write):
+        """Starts members that have the same log, but of which some lack the last write."""
+        members = self.start()
+        old = members[0].save("old.db")
+        members[0].put(b"lost")
+        new = members[0].save("new.db")
+        self.cluster.stop()
+        for member in members:
+            member.restore(old if member.name in lacks_a_write else new)
+        return self.cluster.run(ETCD)
+
+    def test_it_names_a_member_that_lacks_a_write(self):
+        first = self.diverge("m1")
+        self.assert_blames(first, "stay at revisions", "m1")
+        with Writers(self.cluster) as writers:
+            writers.wait_progress(20)
+            self.assert_blames(first, "the hashes", "m1")
+
+    def test_it_names_its_own_member_if_that_has_an_extra_write(self):
+        self.assert_blames(self.diverge("m1", "m2"), "stay at revisions", "m0")
+
+    def test_writes_and_compactions_cause_no_false_alarm(self):
+        first = self.start()[0]
+
+        def compact():
+            while not writers.is_done.wait(0.1):
+                first.call("kv/compaction", revision=first.put(b"compacted"))
+        compactor = threading.Thread(target=compact)
+        with Writers(self.cluster) as writers:
+            compactor.start()
+            self.addCleanup(compactor.join)
+            reports = [self.report_without_errors(member) for member in self.cluster.members * 2]
+        self.assertIn("have the same data", "".join(reports))
 
 
 class Names(unittest.TestCase):

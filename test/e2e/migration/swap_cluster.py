@@ -138,7 +138,7 @@ class SwapMember(Member):
         """Runs `graftd etcd check` with the member's flags. Returns the exit code and the output."""
         flags = (f"--{name}={value}" for name, value in self.all_settings().items())
         result = subprocess.run([*self.wrapper, graftd(), "etcd", "check", *flags, *self.cluster.flags, *extra],
-                                capture_output=True, text=True, timeout=60, check=False,
+                                capture_output=True, text=True, timeout=60, check=False, cwd=self.cluster.directory,
                                 env={**clean_environment(), **self.environment})
         return result.returncode, result.stdout + result.stderr
 
