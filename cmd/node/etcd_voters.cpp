@@ -71,7 +71,7 @@ Finding report_difference(const EtcdVoters& voters, std::string_view what, const
     }
   }
   return {Severity::error,
-          fmt::format("the data differs: {} {} {}; {}",
+          fmt::format("a member has diverged or is cut off: {} {} {}; {}",
                       fmt::join(voters.names, ", "),
                       what,
                       fmt::join(values, ", "),
@@ -103,7 +103,7 @@ Finding compare_voters(EtcdVoters& voters) {
     }
   }
   if (latest == first && std::ranges::min(latest) > 0 && !are_equal(latest)) {
-    return report_difference(voters, "have diverged or are cut off, and stay at revisions", latest);
+    return report_difference(voters, "stay at revisions", latest);
   }
   return {Severity::warning,
           fmt::format("{} could not be compared at their revisions {}, because a member is behind, "
@@ -147,10 +147,15 @@ Findings check_etcd_voters(Options options, const formation::EtcdLog& log) {
   Findings findings;
   EtcdVoters voters;
   std::vector<std::string> dead;
+  std::size_t total = 0;
+  std::size_t remaining = 0;
   for (const auto& [id, member] : log.members) {
-    if (member.is_learner || member.name.empty()) {
+    total += member.is_learner ? 0 : 1;
+    if (member.is_learner || member.name.empty() ||
+        std::ranges::count(options.abandoned_members, member.name) > 0) {
       continue;
     }
+    ++remaining;
     const std::string name = escape_controls(member.name);
     const std::string error = contact_voter(options, member, voters);
     if (std::ranges::count(voters.names, name) == 0) {
@@ -162,6 +167,10 @@ Findings check_etcd_voters(Options options, const formation::EtcdLog& log) {
     if (!error.empty() && id != log.member_id) {
       dead.push_back(name);
     }
+  }
+  if (!options.abandoned_members.empty() && 2 * remaining <= total) {
+    return {
+        {Severity::error, "GRAFTD_ABANDON_MEMBERS leaves no majority of the voters; name fewer"}};
   }
   if (voters.names.empty()) {
     return {{Severity::warning,
@@ -175,9 +184,11 @@ Findings check_etcd_voters(Options options, const formation::EtcdLog& log) {
                      fmt::join(dead, ","),
                      advise_abandoning(dead))});
   }
-  if (voters.names.size() > 1) {
-    findings.push_back(compare_voters(voters));
-  }
+  // Without a quorum, a member that is behind cannot catch up.
+  findings.push_back(
+      2 * voters.names.size() > total
+          ? compare_voters(voters)
+          : Finding{Severity::warning, "nothing could be compared, because no majority runs etcd"});
   return findings;
 }
 

@@ -100,6 +100,9 @@ class Voters(unittest.TestCase):
         code, report = member.check()
         self.assertEqual(code, 1, report)
         self.assertRegex(errors(report, "directory"), f"{problem}.* GRAFTD_ABANDON_MEMBERS={name} ")
+        member.environment = {"GRAFTD_ABANDON_MEMBERS": name}
+        self.assertIn("have the same data", self.report_without_errors(member))
+        member.environment = {}
 
     def test_it_reports_a_dead_voter_with_peer_tls_and_authentication(self):
         first, _, last = self.start("https")
@@ -116,6 +119,8 @@ class Voters(unittest.TestCase):
         first = self.start()[0]
         self.cluster.stop()
         self.assertRegex(self.report_without_errors(first), "warning .* nothing could be compared")
+        first.environment = {"GRAFTD_ABANDON_MEMBERS": "m1,m2"}
+        self.assertIn("leaves no majority", errors(first.check()[1], "directory"))
 
     def diverge(self, *lacks_a_write):
         """Starts members that have the same log, but of which some lack the last write."""
