@@ -13,14 +13,27 @@ bool has_ip_literal(const std::string& address) {
 
 }  // namespace
 
+// As in etcd, a member that witnesses a MemberUpdate runs on until the operator restarts it. One
+// that finds its address changed when it returns may be what a move has left behind.
 void Formation::update_registration(const View& view,
                                     const Configuration& configuration,
-                                    Index index) {
-  if (lists_store(configuration, view) && index >= registration_.index && !is_restored() &&
-      !view.etcd) {
-    registration_ = {index,
-                     configuration.find(settings_.name)->peer_addresses(),
-                     configuration.members.size() + configuration.unstarted.size() == 1};
+                                    Index index,
+                                    bool is_committed) {
+  if (!lists_store(configuration, view) || index < registration_.index || is_restored() ||
+      view.etcd) {
+    return;
+  }
+  const bool was_registered = !registration_.addresses.empty();
+  const std::string expected = peer_address();
+  registration_ = {index,
+                   configuration.find(settings_.name)->peer_addresses(),
+                   configuration.members.size() + configuration.unstarted.size() == 1};
+  if (!is_committed || registration_.addresses.front() == old_address_) {
+    return;
+  }
+  old_address_.reset();
+  if (view.is_running && !was_current_ && was_registered && !is_registered(expected)) {
+    is_in_place_ = false;
   }
 }
 
@@ -35,11 +48,12 @@ void Formation::register_etcd_member(const EtcdLog& own,
 
 // Only a node that is in its place runs, so no report of a running node leads to a copy.
 void Formation::learn_addresses(const View& view, const Reports& reports) {
+  update_registration(view, view.configuration, view.configuration_index, view.is_committed);
   for (const Report& other : reports) {
     if (other.cluster != view.cluster) {
       continue;
     }
-    update_registration(view, other.configuration, other.configuration_index);
+    update_registration(view, other.configuration, other.configuration_index, other.is_committed);
     for (const auto& [name, member] : other.configuration.members) {
       const std::string& address = name == other.node ? other.peer_address : member.raft_address;
       const bool is_news =

@@ -14,6 +14,10 @@ bool has_voter(const EtcdLog& log, std::uint64_t id) {
   return member != log.members.end() && !member->second.is_learner;
 }
 
+std::uint64_t source_of(const Report& report) {
+  return report.etcd ? report.etcd->source_id : report.lineage.backup_id;
+}
+
 bool can_convert(const EtcdLog& log) { return log.is_convertible && has_voter(log, log.member_id); }
 
 // Compares logs as a Raft election does (thesis §3.6.1).
@@ -142,7 +146,9 @@ Decision Formation::decide_as_etcd_member(Instant now, const View& view, const R
   std::set<std::string> abandoned(settings_.abandoned.begin(), settings_.abandoned.end());
   Report cluster{};
   for (const Report& other : reports) {
-    abandoned.insert(other.abandoned.begin(), other.abandoned.end());
+    if (source_of(other) == own.source_id) {
+      abandoned.insert(other.abandoned.begin(), other.abandoned.end());
+    }
     const auto rank = [&](const Report& report) {
       return std::tuple(report.is_established,
                         report.is_current,
@@ -178,7 +184,7 @@ Decision Formation::force_conversion(const View& view, const Reports& reports) c
   const Report self = report(view);
   std::vector<const Report*> better;
   for (const Report& other : reports) {
-    if ((other.etcd ? other.etcd->source_id : other.lineage.backup_id) != own.source_id) {
+    if (source_of(other) != own.source_id) {
       continue;
     }
     if (other.is_established || other.is_current) {
@@ -188,15 +194,17 @@ Decision Formation::force_conversion(const View& view, const Reports& reports) c
       better.push_back(&other);
     }
   }
-  // The others may still be reading their files, or comparing.
-  if (surveyed_at_ - *searching_since_ < listen_period ||
-      std::ranges::any_of(reports, &Report::is_starting)) {
-    return {Rule::listen};
+  const auto is_abandoned = [&](const Report* other) {
+    return std::ranges::count(settings_.abandoned, other->node.text) > 0;
+  };
+  if (std::ranges::all_of(better, is_abandoned)) {
+    better.clear();
   }
   std::ranges::stable_sort(better, std::greater(), end_of_log);
-  return check_force(better).value_or(Decision{!own.is_convertible ? Rule::inconvertible
-                                               : is_fenced(view)   ? Rule::convert
-                                                                   : Rule::fence});
+  return check_force(reports, better)
+      .value_or(Decision{!own.is_convertible ? Rule::inconvertible
+                         : is_fenced(view)   ? Rule::convert
+                                             : Rule::fence});
 }
 
 // If the operator has taken the fence down and etcd has run again, this log has a later term.

@@ -65,9 +65,10 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   }
   on_configuration(view);
   // A late member of etcd may be unable to reach its own address, and no replica dials it yet.
-  const bool awaits_etcd_member = record_.etcd_member_id != 0 && !view.configuration.unstarted.empty();
-  const bool has_doubt = awaits_etcd_member || !view.has_leader || is_forming(view) || view.disputed_entry ||
-                         suspected_rule_ || surveys_due_ > 0;
+  const bool awaits_etcd_member =
+      record_.etcd_member_id != 0 && !view.configuration.unstarted.empty();
+  const bool has_doubt = awaits_etcd_member || !view.has_leader || is_forming(view) ||
+                         view.disputed_entry || suspected_rule_ || surveys_due_ > 0;
   surveys_due_ = std::max(surveys_due_ - 1, 0);
   if (!has_doubt) {
     dialers_.clear();
@@ -96,7 +97,7 @@ void Formation::on_configuration(const View& view) {
   if (is_listed || (known_members_.members.empty() && !is_restored())) {
     known_members_ = view.configuration;
   }
-  update_registration(view, view.configuration, view.configuration_index);
+  update_registration(view, view.configuration, view.configuration_index, view.is_committed);
   std::erase_if(moves_, [&](const auto& move) {
     const Member* member = known_members_.find(move.first);
     return member == nullptr || member->raft_address != move.second.from;
@@ -130,6 +131,7 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
   decision = confirm(now, decision);
   apply(now, view, decision);
   last_rule_ = decision.rule;
+  was_current_ = view.is_current;
   return decision;
 }
 
@@ -181,7 +183,7 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     ensure(!view.is_running, "no replica runs on a store that is discarded");
     forget_store(evidence);
     hopeful_at_ = now;
-  } else if (action == Action::restart) {
+  } else if (action == Action::restart || decision.rule == Rule::await_log) {
     hopeful_at_ = now;
   } else if (decision.rule == Rule::move) {
     old_address_ = evidence.endpoint.address;
@@ -253,7 +255,7 @@ void Formation::finish_force(const View& view) {
 
 // Members dial only registered addresses.
 void Formation::on_dialed(const View& view, const std::string& address, const ClusterId& cluster) {
-  is_in_place_ = is_in_place_ || cluster == view.cluster;
+  is_in_place_ = is_in_place_ || (!view.is_running && cluster == view.cluster);
   const Endpoint dialer{address_of_url(address)};
   surveys_due_ = std::max(surveys_due_, 1);
   if (std::ranges::count(dialers_, dialer) == 0) {

@@ -80,7 +80,7 @@ struct Settings {
   Duration join_timeout{};  // How long a node that can create no cluster looks for one.
   bool force = false;       // Force a new cluster, unless that was done since this was last false.
   ClusterId confirmed_cluster{};  // Force a new cluster in any case if the store is of this one.
-  // The members whose data a conversion or a force may leave behind, by name.
+  // The members of etcd whose data a conversion may leave behind, by name.
   std::vector<std::string> abandoned{};
   std::set<std::string> listen_addresses{};  // The "host:port" that the peer port is bound to.
   std::string moved_from{};  // If the member is registered here, it has moved to `peer_address`.
@@ -178,7 +178,10 @@ class Formation {
   };
 
   // address.cpp
-  void update_registration(const View& view, const Configuration& configuration, Index index);
+  void update_registration(const View& view,
+                           const Configuration& configuration,
+                           Index index,
+                           bool is_committed);
   void register_etcd_member(const EtcdLog& own,
                             const std::map<std::uint64_t, UnstartedMember>& members);
   void learn_addresses(const View& view, const Reports& reports);
@@ -218,7 +221,8 @@ class Formation {
   std::vector<Endpoint> update_etcd_peers(const EtcdLog& own);
 
   // member.cpp
-  std::optional<Decision> check_force(const std::vector<const Report*>& better) const;
+  std::optional<Decision> check_force(const Reports& reports,
+                                      const std::vector<const Report*>& better) const;
   Decision decide_as_member(const View& view, const Reports& reports) const;
   std::optional<Decision> check_replaced(const View& view, const Reports& reports) const;
   std::optional<Decision> check_membership(const View& view, const Reports& reports) const;
@@ -266,6 +270,7 @@ class Formation {
   Instant surveyed_at_;
   Instant hopeful_at_;  // When waiting last had a prospect of success.
   int surveys_due_ = 0;
+  bool was_current_ = false;  // At the latest decision.
   bool has_just_forced_ = false;
   Rule last_rule_ = Rule::listen;
   std::optional<Rule> suspected_rule_;

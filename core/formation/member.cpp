@@ -40,18 +40,26 @@ std::vector<const Report*> find_better_logs(const View& view, const std::vector<
 
 }  // namespace
 
-std::optional<Decision> Formation::check_force(const std::vector<const Report*>& better) const {
-  const auto kept = std::ranges::find_if(better, [&](const Report* other) {
-    return std::ranges::count(settings_.abandoned, other->node.text) == 0;
-  });
-  if (kept == better.end()) {
+// Returns nullopt if a force discards nothing that is within reach. The survivors are often
+// restarted together, so they get time to open their ports and to read their logs.
+std::optional<Decision> Formation::check_force(const Reports& reports,
+                                               const std::vector<const Report*>& better) const {
+  for (const Report& other : reports) {
+    if (other.is_starting && other.stored_cluster.text.empty()) {
+      return Decision{Rule::await_log, other};
+    }
+  }
+  if (surveyed_at_ - hopeful_at_ < listen_period) {
+    return Decision{Rule::listen};
+  }
+  if (better.empty()) {
     return std::nullopt;
   }
   std::set<std::string> names;
   for (const Report* other : better) {
     names.insert(other->node.text);
   }
-  return Decision{Rule::better_log, **kept, 0, {names.begin(), names.end()}};
+  return Decision{Rule::better_log, *better.front(), 0, {names.begin(), names.end()}};
 }
 
 Decision Formation::decide_as_member(const View& view, const Reports& reports) const {
@@ -64,9 +72,11 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   if (const std::optional<Decision> replaced = check_replaced(view, reports)) {
     return *replaced;
   }
-  const bool is_confirmed = settings_.confirmed_cluster == view.cluster;
-  if (!view.is_running && (is_confirmed || (settings_.force && !record_.has_forced))) {
-    return check_force(find_better_logs(view, reports)).value_or(Decision{Rule::force});
+  if (!view.is_running && settings_.confirmed_cluster == view.cluster) {
+    return {Rule::force};
+  }
+  if (!view.is_running && settings_.force && !record_.has_forced) {
+    return check_force(reports, find_better_logs(view, reports)).value_or(Decision{Rule::force});
   }
   if (const std::optional<Decision> conflict = check_membership(view, reports)) {
     return *conflict;
@@ -74,6 +84,9 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   if (const std::optional<Decision> conflict = check_other_clusters(view, reports)) {
     const bool must_stop = view.is_running && conflict->action() == Action::discard;
     return must_stop ? Decision{Rule::stop_to_leave, conflict->evidence} : *conflict;
+  }
+  if (view.is_running && !is_in_place_) {
+    return {Rule::displaced};
   }
   if (record_.relies_on_etcd() && !view.has_data && !has_any_leader(view, reports)) {
     return {Rule::converter_lost};
@@ -193,7 +206,8 @@ Decision Formation::find_warning(const View& view, const Reports& reports) const
     return {!view.has_leader || foreign != reports.end() ? Rule::stalled : Rule::stay};
   }
   if (settings_.force && !view.has_leader) {
-    return {Rule::force_needs_confirmation};
+    const std::vector<const Report*> better = find_better_logs(view, reports);
+    return {Rule::force_needs_confirmation, better.empty() ? Report{} : *better.front()};
   }
   return foreign != reports.end() ? Decision{Rule::foreign_endpoint, *foreign}
                                   : Decision{Rule::stay};

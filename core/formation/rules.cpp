@@ -12,6 +12,7 @@ RuleInfo info_of(Rule rule) {
     case Rule::clone: return {"clone", Action::exit};
     case Rule::unreached: return {"unreached", Action::wait};
     case Rule::move: return {"move", Action::wait, confirmed};
+    case Rule::displaced: return {"displaced", Action::restart};
     case Rule::await_majority: return {"await_majority", Action::wait};
     case Rule::await_rival: return {"await_rival", Action::wait};
     case Rule::create: return {"create", Action::create};
@@ -39,6 +40,7 @@ RuleInfo info_of(Rule rule) {
     case Rule::other_source: return {"other_source", Action::exit, confirmed};
     case Rule::converter_lost: return {"converter_lost", Action::restart, confirmed};
     case Rule::nothing_to_force: return {"nothing_to_force", Action::exit};
+    case Rule::await_log: return {"await_log", Action::wait};
     case Rule::better_log: return {"better_log", Action::exit};
     case Rule::force: return {"force", Action::force};
     case Rule::ignore_force: return {"ignore_force", Action::run};

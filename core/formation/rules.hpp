@@ -29,6 +29,7 @@ enum class Rule : std::uint8_t {
   clone,      // Another process runs on a copy of this store.
   unreached,  // This process has not been reached at the member's registered address.
   move,       // The operator says that the member has left that address.
+  displaced,  // The replica has learned of a new address that was registered in its absence.
 
   // A node that is not a member.
   await_majority,  // No majority of the listed voters names this node as its candidate.
@@ -61,9 +62,10 @@ enum class Rule : std::uint8_t {
   converter_lost,     // The replica runs without data, and no leader is there to send it.
 
   // A force.
-  nothing_to_force,  // There is no data.
-  better_log,  // A reachable member that the operator has not abandoned has writes that this lacks.
-  force,       // The operator has asked for it, and has not had it yet.
+  nothing_to_force,          // There is no data.
+  await_log,                 // A reachable member has not read its log yet.
+  better_log,                // A reachable member has writes that this node lacks.
+  force,                     // The operator has asked for it, and has not had it yet.
   ignore_force,              // The operator has already had it. The node runs.
   force_needs_confirmation,  // It was ignored, and the cluster has no leader.
 

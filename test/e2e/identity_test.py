@@ -245,6 +245,12 @@ class DuplicateIds(unittest.TestCase):
             wait_until("the warning", lambda: "is not at its registered peer address" in original.stderr())
             self.assertIsNone(original.status())
             self.assertNotIn("member has lost data", leader.stderr())
+            for node in cluster.nodes:
+                node.kill()
+            wait_until("a start without any peer", original.start().status)
+            for node in set(cluster.nodes) - {original}:
+                node.start()
+            wait_until("the retreat", lambda: original.status() is None)
 
     def test_M21_a_copy_takes_no_part_while_the_original_restarts(self):
         with Cluster(3) as cluster:
@@ -421,8 +427,9 @@ class Bootstrap(unittest.TestCase):
             first.terminate()
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
             self.assertEqual(first.start("-force-new-cluster").process.wait(15), 4)
-            self.assertIn("-abandon-members=node1,node2", first.stderr())
-            first.start("-force-new-cluster", "-abandon-members=node1,node2")
+            confirmation = "-confirm-force=" + others[0].status()["cluster"]
+            self.assertIn(confirmation, first.stderr())
+            first.start("-force-new-cluster", confirmation)
             for node in others:
                 self.assertEqual(node.process.wait(15), 0)
                 self.assertIn("has replaced that cluster with -force-new-cluster", node.stderr())

@@ -56,12 +56,16 @@ class Opener {
         machine_(stored_formation.machine()),
         directory_(stored_formation.directory()) {
     if (store::log::LogStore::exists(directory_)) {
-      open(store::log::LogStore::open(directory_, options_.id, next_incarnation()));
+      open(listen_during([this] {
+        return store::state::open_stores(
+            directory_, store::log::LogStore::open(directory_, options_.id, next_incarnation()));
+      }));
       claim();
     }
     if (!view_.has_data) {
       read_etcd_directory();
     }
+    is_loading_ = false;
   }
 
   OpenedStore run() {
@@ -102,7 +106,7 @@ class Opener {
           read_etcd_directory();
           break;
         case Action::force:
-          force_new_cluster();
+          force_new_cluster(survey.errors);
           break;
         case Action::restart:
           ensure(false, "only a running replica is restarted");
@@ -157,9 +161,8 @@ class Opener {
             [this](const peers::Query& query, const peers::QueryResponder& respond) {
               machine_.on_query(formation::decode_query(query.body).value_or(formation::Query{}));
               formation::Report report = machine_.report(view_);
-              report.is_starting =
-                  report.is_starting || (etcd_directory_ && etcd_.log.source_id == 0);
-              report.can_create = report.can_create && !etcd_directory_;
+              report.is_starting = report.is_starting || is_loading_;
+              report.can_create = report.can_create && !is_loading_;
               respond(formation::encode_report(std::move(report)));
             }};
   }
@@ -178,7 +181,7 @@ class Opener {
 
   // Returns the result of `task`, and answers queries while it runs.
   template <class Task>
-  auto listen_during(Task task) {
+  std::invoke_result_t<Task> listen_during(Task task) {
     pause(Duration::zero());  // The task may query this node.
     auto result = std::async(std::launch::async, std::move(task));
     do {
@@ -261,6 +264,7 @@ class Opener {
   }
 
   void claim() {
+    formation_.etcd_database();  // Refuses a database that was copied in while this node waited.
     if (const std::string warning = claim_directory(directory_); !warning.empty()) {
       logging::log_warning("data directory problem", {{"detail", warning}});
     }
@@ -329,7 +333,7 @@ class Opener {
   }
 
   // The cluster gets a new ID, so that the members of the old one can never mix with it.
-  void force_new_cluster() {
+  void force_new_cluster(const std::string& survey_errors) {
     const ClusterId old_cluster = view_.cluster;
     Member self = make_own_member(options_, view_.storage_id);
     if (const Member* old = view_.configuration.find(options_.id)) {
@@ -347,6 +351,7 @@ class Opener {
         {{"previous_cluster", old_cluster.text},
          {"cluster", view_.cluster.text},
          {"last_index", write.entries.front().index.value - 1},
+         {"not_compared", survey_errors},
          {"hint",
           fmt::format("move the other members' data directories aside and {}; remove {}",
                       options_.policy.joins_freely
@@ -357,8 +362,10 @@ class Opener {
 
   void create_store(const ClusterId& cluster, StorageId storage_id, const raft::RecoveredLog& log) {
     claim();
-    open(store::log::LogStore::create(
-        directory_, {cluster, options_.id, storage_id, next_incarnation()}, log));
+    open(store::state::open_stores(
+        directory_,
+        store::log::LogStore::create(
+            directory_, {cluster, options_.id, storage_id, next_incarnation()}, log)));
   }
 
   void discard_store() {
@@ -367,8 +374,8 @@ class Opener {
     store::state::remove_stores(directory_);
   }
 
-  void open(store::log::LogStore log) {
-    stored_.emplace(OpenedStore{store::state::open_stores(directory_, std::move(log)), {}});
+  void open(store::state::Stores stores) {
+    stored_.emplace(OpenedStore{std::move(stores), {}});
     stored_->recovered = stored_->stores.release_recovered();
     update_view();
   }
@@ -387,6 +394,7 @@ class Opener {
   formation::View view_;
   std::optional<EtcdDirectory> etcd_directory_;
   EtcdDirectory::Contents etcd_;
+  bool is_loading_ = true;
   Instant started_at_;
   nodelog::SystemdNotifier systemd_{cli::process_environment};
   boost::asio::io_context loop_{1};

@@ -556,8 +556,8 @@ std::vector<Row> recovery_rows(Flags& /*flags*/, Options& options) {
       {"abandon-members",
        {"ID,...",
         [&](const Value& value) { options.abandoned_members = cli::split_list(value.text); }},
-       "let -force-new-cluster, or the conversion of etcd's data, go on without the data of these "
-       "members",
+       "let the conversion of etcd's data go on without these members, which are lost or have "
+       "diverged",
        by_variable,
        Setting::abandon_members},
       {"force-new-cluster",
@@ -568,7 +568,8 @@ std::vector<Row> recovery_rows(Flags& /*flags*/, Options& options) {
        Setting::force_new_cluster},
       {"confirm-force",
        text(options.confirm_force.text, "ID"),
-       "apply -force-new-cluster again if DATA-DIR belongs to the cluster with this ID",
+       "if DATA-DIR belongs to the cluster with this ID, apply -force-new-cluster again, or "
+       "although another member has a better log",
        by_variable,
        Setting::confirm_force},
       {"bump-revision",

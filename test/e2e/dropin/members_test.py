@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import unittest
 
@@ -230,7 +231,9 @@ class Changing(MembersTestCase):
             survivor, stopped, *majority = cluster.start().members
             survivor.output("put", "k", "v")
             survivor.kill(), stopped.kill()
-            survivor.environment["GRAFTD_ABANDON_MEMBERS"] = "m2,m3,m4"
+            wait_until("a later write", lambda: majority[0].etcdctl("put", "k", "later").returncode == 0)
+            self.assert_exits(survivor.start("--force-new-cluster"), 1, "has a better log")
+            survivor.environment.update(re.findall(r"(GRAFTD_CONFIRM_FORCE)=(\w+)", survivor.log()))
             survivor.start("--force-new-cluster").wait_ready()
             for member in (*majority, stopped.start()):
                 self.assert_exits(member, 0, "m0 has replaced that cluster with --force-new-cluster")

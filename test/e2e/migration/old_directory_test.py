@@ -51,7 +51,7 @@ class Membership(unittest.TestCase):
         self.first.start_as(GRAFTD).wait_log("waiting for m2 (")
         self.first.kill()
         self.assert_starts_with(keys, member_list, self.first, promoted)
-        self.assertIn("move this directory aside", removed.refusal())
+        self.assertIn("has no place for this member", removed.refusal())
 
     def test_the_members_come_from_the_snap_file_and_a_learner_stays_a_learner(self):
         self.start(1, FREQUENT_SNAPSHOTS)

@@ -107,7 +107,7 @@ class ThreeMembers(unittest.TestCase):
         for member in self.cluster.members:
             member.restore(odd if member is self.first else common)
         self.cluster.run(ETCD).put(b"on all")
-        contents = self.second.contents()
+        keys = self.second.keys()
         for member in self.cluster.members:
             member.flush()
         self.cluster.stop()
@@ -117,7 +117,9 @@ class ThreeMembers(unittest.TestCase):
             member.wait_log("the committed data of m0 differs")
         self.assertEqual(fingerprint(*(member.directory for member in self.cluster.members)), before)
         self.abandon(self.second, "m0")
-        self.assertEqual([member.contents() for member in self.cluster.members], [contents] * 3)
+        self.cluster.assert_one_cluster(keys)
+        self.assertEqual(sorted(self.first.contents()["leases"]), ["101", "102"])
+        self.assertEqual(self.first.call("auth/user/list").get("users", []), [])
 
     def test_a_member_with_other_keys_is_named_and_receives_those_of_the_majority(self):
         self.check_odd_member(lambda: self.first.put(b"odd"))

@@ -140,7 +140,7 @@ void Operator::force(Machine& machine, bool is_confirmed) {
   machine.settings.force = true;
   machine.settings.abandoned = is_confirmed ? hosts : std::vector<std::string>();
   std::erase(machine.settings.abandoned, machine.host);
-  if (machine.record.has_forced) {
+  if (is_confirmed) {
     machine.settings.confirmed_cluster = machine.cluster;
   }
   world_.history.may_force.insert(&machine);
@@ -287,12 +287,15 @@ void Operator::follow_warning(Machine& machine) {
         wipe(*other);
       }
     }
-  } else if ((machine.is_running() || rule == Rule::unreached) && machine.cluster == wanted_cluster() &&
-             world_.view_of(machine).has_data && !machine.members().is_forming &&
-             has_lost_quorum(machine.cluster) &&
-             (!machine.settings.force || rule == Rule::force_needs_confirmation || rule == Rule::unreached)) {
+  } else if ((machine.is_running() || rule == Rule::unreached) &&
+             machine.cluster == wanted_cluster() && world_.view_of(machine).has_data &&
+             !machine.members().is_forming && has_lost_quorum(machine.cluster) &&
+             (!machine.settings.force || rule == Rule::force_needs_confirmation ||
+              rule == Rule::unreached)) {
     force(machine);
-  } else if (rule == Rule::unreached ? !machine.has_hairpin && !machine.has_etcd_data && machine.cluster != wanted_cluster() : machine.is_running() && is_separate_for_good(machine)) {
+  } else if (rule == Rule::unreached ? !machine.has_hairpin && !machine.has_etcd_data &&
+                                           machine.cluster != wanted_cluster()
+                                     : machine.is_running() && is_separate_for_good(machine)) {
     const ClusterId separate = machine.cluster;
     for (Machine* other : members) {
       if (other->cluster == separate) {

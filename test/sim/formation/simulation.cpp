@@ -480,10 +480,31 @@ class Episodes {
     }
     operator_.run_with_faults(members_);
     await_registration();
+    if (!swaps && moving.size() == 1) {
+      start_old_directory(early, *moving.front());
+    }
+  }
+
+  // The machine that `moved` has left starts during a partition, and `moved` is down.
+  void start_old_directory(Machine& old, Machine& moved) {
+    world_.stop(moved);
+    old.host = moved.settings.name.text;
+    old.settings.peer_address = std::exchange(old.settings.moved_from, "");
+    world_.history.copies.erase(&old);
+    world_.set_partition(old, 1);
+    world_.start(old);
+    operator_.run_for(seconds(3));
+    world_.set_partition(old, 0);
+    operator_.run_until("the old directory of a moved member retreats",
+                        [&] { return old.last_rule == Rule::unreached; });
   }
 
   // Forces `lagging` without a confirmation, and then the member that the refusal names.
   void force_beside(Machine& lagging, Machine& better) {
+    world_.stop(better);
+    better.load_time = rng_.duration({}, seconds(3));
+    world_.start(better);
+    better.load_time = {};
     world_.history.survivors = {&better};
     operator_.force(lagging, false);
     operator_.run_until("a force ends", [&] { return lagging.has_exited || lagging.is_running(); });
@@ -502,6 +523,9 @@ class Episodes {
     operator_.run_for(seconds(3));
     for (Machine* machine : std::span(machines).subspan(2)) {
       world_.stop(*machine);
+    }
+    for (Machine* machine : members_) {
+      machine->settings.force = machine->record.has_forced = false;  // An earlier flag is removed.
     }
     force_beside(*machines[0], *machines[1]);
   }
@@ -599,7 +623,6 @@ class Episodes {
       convert_without(*rng_.pick(machines));
       std::ranges::for_each(copies, [&](Machine* copy) { world_.install(*copy, {}); });
     } else if (damage == 1) {
-      world_.start(*machines.front());
       force_beside(*machines.back(), *machines.front());
     } else if (damage <= 3) {
       convert_with_odd_member(*machines[0], *machines[1]);

@@ -65,7 +65,11 @@ void World::start(Machine& machine) {
   machine.has_exited = false;
   machine.last_rule = formation::Rule::listen;
   advance_generation(machine);
-  begin_round(machine);
+  machine.is_listening = machine.is_loading = true;
+  later(machine, machine.load_time, [this, &machine] {
+    machine.is_loading = false;
+    begin_round(machine);
+  });
 }
 
 void World::stop(Machine& machine) {
@@ -279,15 +283,18 @@ void World::survey(Machine& machine, const formation::Survey& survey) {
         return machine.partition == 0 || rng.chance(500'000) ? receive(std::nullopt) : void();
       }
       formation::Query query = survey.query;
-      const bool leads_here = endpoint.is_client_address && peer->settings.peer_address == peer->host + ":2380";
+      const bool leads_here =
+          endpoint.is_client_address && peer->settings.peer_address == peer->host + ":2380";
       query.address = leads_here ? peer->settings.peer_address : endpoint.address;
-      answer(*peer, formation::decode_query(encode_query(query)).value(), [=, this, &machine](const formation::Report& report) {
-        if (machine.generation == generation) {
-          later(machine, network_delay(), [receive, body = encode_report(report)] {
-            receive(formation::decode_report(body).value());
-          });
-        }
-      });
+      answer(*peer,
+             formation::decode_query(encode_query(query)).value(),
+             [=, this, &machine](const formation::Report& report) {
+               if (machine.generation == generation) {
+                 later(machine, network_delay(), [receive, body = encode_report(report)] {
+                   receive(formation::decode_report(body).value());
+                 });
+               }
+             });
     });
   }
   later(machine, survey.endpoints.empty() ? Duration(0) : survey.timeout, finish);
@@ -296,6 +303,9 @@ void World::survey(Machine& machine, const formation::Survey& survey) {
 void World::answer(Machine& machine,
                    const formation::Query& query,
                    const std::function<void(const formation::Report&)>& respond) {
+  if (machine.is_loading) {
+    return respond({.node = machine.settings.name, .is_starting = true});
+  }
   const formation::View view = view_of(machine);
   formation::Report report = machine.formation->report(view);
   if (!machine.is_running()) {

@@ -42,12 +42,14 @@ struct Machine {
   Duration partitioned_at{};     // When its connectivity last changed.
   Duration started_at{};         // When the process started.
   bool is_listening = false;     // The process answers queries although no replica runs.
+  bool is_loading = false;       // It has not read its directory yet.
   bool has_etcd_data = false;    // The process takes its data from `etcd`.
   Configuration joined_members{};
   formation::Rule last_rule = formation::Rule::listen;  // The latest decision.
   Duration last_rule_since{};
   bool has_exited = false;  // The process ended by `last_rule`.
   int partition = 0;        // Machines reach each other if this is equal.
+  Duration load_time{};
   bool has_hairpin = true;  // The machine can connect to its own address.
 
   bool is_up() const { return formation.has_value(); }
