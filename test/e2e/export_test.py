@@ -13,9 +13,9 @@ from harness import Cluster, Node, file_hashes, run_graftd, wait_until
 FREQUENT_SNAPSHOTS = ("-snapshot-threshold", "1", "-trailing-logs", "1", "-snapshot-interval", "100ms")
 
 
-def write_keys(node, prefix, count):
+def write_keys(node, prefix, count, value_bytes=2000):
     """Writes each key in its own log entry, and returns the pairs. Every value begins with <KEY>."""
-    pairs = {f"{prefix}{number:03}": f"<{prefix}{number:03}>".ljust(2000, "x") for number in range(count)}
+    pairs = {f"{prefix}{number:03}": f"<{prefix}{number:03}>".ljust(value_bytes, "x") for number in range(count)}
     for key, value in pairs.items():
         assert node.put(key, value).status == 200
     return pairs
@@ -190,7 +190,7 @@ class Salvage(ExportTestCase):
 
     def test_a_truncated_snapshot_yields_the_blocks_before_the_cut(self):
         node = self.start(1)
-        self.pairs = write_keys(node, "saved", 900)
+        self.pairs = write_keys(node, "saved", 120, 50_000)
         node.terminate()
         self.export(node)
         self.exported_pairs()
@@ -201,7 +201,7 @@ class Salvage(ExportTestCase):
             os.truncate(node.data_file("state.db"), size - lost_bytes)
             losses, missing = self.salvage(node, "state.db")
             self.assertTrue(losses)
-            self.assertLess(len(missing) * 2000, lost_bytes + (512 << 10))
+            self.assertLess(len(missing) * 50_000, lost_bytes + (512 << 10))
 
     def test_a_truncated_log_yields_the_entries_before_the_cut(self):
         node = self.start(1)

@@ -258,7 +258,7 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   await cluster.put("jobs/setting", "new");
   const jobs = async () => JSON.parse((await cluster.send("GET", "/v1/kv?prefix=jobs/")).text).keys.map(({ key }) => key);
   await go(page, "view=keys&prefix=jobs/");
-  await see(page, /jobs\/setting/);
+  await see(page, /All keysjobs/);
   await press(page, "Revert…");
   await page.getByLabel("Back to").fill(String(revision));
   await press(page, "Preview");

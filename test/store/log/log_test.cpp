@@ -312,7 +312,7 @@ TEST_CASE("a compacted segment frees its disk space in release_space() and at a 
     log.write({.compact_to = position_of(entries[0])});
     crashed = read_files(path);
     log.release_space();
-    CHECK(first_segment_bytes() < 64 << 10);  // It holds the next segment, which is empty.
+    CHECK(first_segment_bytes() < 64 << 10);  // The file holds the next, empty segment.
   }
   CHECK(reopen(path).entries == std::vector{entries[1]});
   replace_files(path, crashed);

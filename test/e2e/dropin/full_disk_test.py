@@ -43,7 +43,7 @@ class FullDisk(unittest.TestCase):
                         for status in statuses) and
                     all(disk.bytes_in("member/raft*") < MIB for disk in disks))
 
-        wait_until("full volumes", is_full, 120, 0.1)
+        wait_until("full volumes", is_full, 60, 0.1)
         return keys
 
     def wait_writable(self, ports):
