@@ -186,12 +186,15 @@ class Release:
                     lines.append(f"{pod.address} {pod.name}.{name}.default.svc.cluster.local\n")
         self.hosts_file.write_text("".join(lines))
 
+    def launch(self, name, kind="StatefulSet"):
+        self.pods[name] = Pod(self, name, self.spec(kind))
+        self.publish_names()
+        self.pods[name].start_container()
+
     def start(self, *names, kind="StatefulSet"):
         """Starts the pods in order, each at a new address, and waits until all are ready."""
         for name in names:
-            self.pods[name] = Pod(self, name, self.spec(kind))
-            self.publish_names()
-            self.pods[name].start_container()
+            self.launch(name, kind)
         for name in names:
             wait_until(f"the readiness of {name}", self.pods[name].is_ready, DEADLINE_S, 0.2)
 
@@ -318,7 +321,10 @@ class Release:
             shutil.rmtree(volume)
         run("setpriv", "--reuid=10001", "--regid=10001", "--clear-groups",
             "graftd", "restore", "-id=graftd-0", backups[-1], self.directory / "data-graftd-0/data")
-        self.start("graftd-2", "graftd-1", "graftd-0")
+        self.launch("graftd-0")
+        log = self.pods["graftd-0"].directory / "container.log"
+        wait_until("the start of the restored member", lambda: "waiting for" in log.read_text(), DEADLINE_S, 0.2)
+        self.start("graftd-2", "graftd-1")
         self.wait_for_voters(3)
         assert self.client("get", "color") == "green"
         self.stop(*self.pods)
