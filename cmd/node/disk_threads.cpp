@@ -166,6 +166,11 @@ void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
       done_({std::chrono::duration_cast<Duration>(elapsed), *bytes});
       return;
     }
+    // The earlier chunks hold the space, and only the end of their transfer frees it.
+    if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
+        chunk != nullptr && !chunk->first && backoff > snapshot_backoff_min) {
+      return done_({.lacks_space = true});
+    }
     while (store_.run_maintenance(0)) {
     }
     if (!worker_.sleep_for(backoff)) {

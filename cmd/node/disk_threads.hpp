@@ -75,9 +75,10 @@ class LogWriterThread {
 };
 
 // The thread that writes snapshots of the state machine, at low priority: a write may take seconds,
-// and no client waits for it. A write that finds the disk full is retried until it succeeds. At
-// most one write is outstanding, and between writes the thread runs the store's maintenance. The
-// destructor waits for a write in progress, but not for free space.
+// and no client waits for it. A write that finds the disk full is retried, or reported if it
+// continues a received snapshot. At most one write is outstanding, and between writes the thread
+// runs the store's maintenance. The destructor waits for a write in progress, but not for free
+// space.
 class SnapshotWriterThread {
  public:
   // Called on the writer thread with the duration and size of each completed write.

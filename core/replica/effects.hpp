@@ -39,6 +39,8 @@ struct ClientRequest {
 struct SnapshotWritten {
   Duration elapsed{};       // How long the write took. Only reported in events.
   std::uint64_t bytes = 0;  // The size of the write. Only reported in events.
+  // Nothing was written, because the disk is full. Only a chunk other than the first may end so.
+  bool lacks_space = false;
 };
 
 // The input that reports a change in the free space of the data directory's disk. Safety does not

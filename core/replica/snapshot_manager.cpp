@@ -96,6 +96,11 @@ void SnapshotManager::on_snapshot_written(StepContext& ctx,
   const DiskWrite completed = *std::exchange(in_flight_, std::nullopt);
   if (const auto* delta = std::get_if<DeltaWrite>(&completed)) {
     on_delta_written(ctx, *delta, written);
+  } else if (written.lacks_space) {
+    has_partial_snapshot_ = true;
+    reject(ctx,
+           "the disk has no room for the snapshot beside the old data; free some space, or delete "
+           "keys and compact the history");
   } else {
     on_chunk_written(ctx, std::get<ChunkWrite>(completed), on_restored);
   }
@@ -210,9 +215,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
   if (request.acknowledged > incoming_->durable_chunks) {
     // This member restarted, and then received a late copy of the first chunk. See failure case S10
     // (docs/internals/reliability.md).
-    abandon(ctx, "earlier chunks were lost in a restart");
-    raft_.send_snapshot_reply(
-        ctx, message.from, {.transfer_id = request.transfer_id, .next_chunk = 0});
+    reject(ctx, "earlier chunks were lost in a restart");
   } else if (request.chunk < incoming_->durable_chunks) {
     raft_.send_snapshot_reply(
         ctx,
@@ -230,6 +233,14 @@ void SnapshotManager::abandon(StepContext& ctx, const std::string& error) {
     recorder_.record(
         ctx, snapshot_log_line("warn", "receiving snapshot failed", incoming_->from, error));
     incoming_.reset();
+  }
+}
+
+void SnapshotManager::reject(StepContext& ctx, const std::string& error) {
+  if (incoming_) {
+    raft_.send_snapshot_reply(
+        ctx, incoming_->from, {.transfer_id = incoming_->transfer_id, .next_chunk = 0});
+    abandon(ctx, error);
   }
 }
 
@@ -264,11 +275,9 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
 
 void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
   if (!load_chunk(chunk)) {
-    raft_.send_snapshot_reply(
-        ctx, incoming_->from, {.transfer_id = incoming_->transfer_id, .next_chunk = 0});
-    abandon(ctx,
-            "the snapshot failed verification; if this repeats, restart the leader, whose memory "
-            "may be damaged");
+    reject(ctx,
+           "the snapshot failed verification; if this repeats, restart the leader, whose memory "
+           "may be damaged");
     return;
   }
   incoming_->metadata = chunk.metadata;  // nullopt except in the last chunk.

@@ -129,6 +129,8 @@ class SnapshotManager {
 
   // Drops incoming_, if there is one, and logs why.
   void abandon(StepContext& ctx, const std::string& error);
+  // Abandons incoming_, and asks its sender to start over.
+  void reject(StepContext& ctx, const std::string& error);
   // Adds a chunk to incoming_. Returns false if the chunk or the completed snapshot is corrupt.
   bool load_chunk(const ChunkPayload& chunk);
   void accept_chunks_in_order(StepContext& ctx);

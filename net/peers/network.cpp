@@ -269,6 +269,9 @@ std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
 // ---- link state reports ----
 
 void Network::Impl::on_arriving(const NodeId& peer) {
+  if (faults.probe_delay(LinkDirection::in, peer) != Duration::zero()) {
+    return;  // An injected fault holds the message back.
+  }
   if (const auto link = link_health.find(peer); link != link_health.end()) {
     link->second.last_contact = steady_now();
   }

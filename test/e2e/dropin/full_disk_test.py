@@ -81,6 +81,21 @@ class FullDisk(unittest.TestCase):
     def test_three_members(self):
         self.cure_with_etcdctl(3, 90, 50_000)
 
+    def test_a_snapshot_that_does_not_fit_is_given_up_and_a_smaller_one_is_received(self):
+        cluster = self.enterContext(Cluster(2, flags=["-snapshot-threshold", "1", "-trailing-logs", "1",
+                                                      "-snapshot-interval", "100ms", "-disk-reserve", "1MiB"]))
+        leader, follower = cluster.nodes
+        self.enterContext(SmallDisk(follower.directory, 16 * MIB))
+        leader.start()
+        for number in range(48):
+            self.assertEqual(cluster.wait_leader().put(f"large/{number}", "x" * 500_000).status, 200)
+        wait_until("a compacted log", lambda: leader.status()["first_index"] > 40)
+        follower.start("-join", f"127.0.0.1:{leader.http_port}")
+        wait_until("the failure", lambda: "no room for the snapshot" in follower.stderr())
+        for command in (("del", "-prefix", "large/"), ("compact",)):
+            leader.client(*command).check_returncode()
+        cluster.wait_voters(2)
+
     def test_the_advice_in_the_log_of_graftd_node(self):
         with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory, 80 * MIB) as disk:
             node = cluster.start().nodes[0]
