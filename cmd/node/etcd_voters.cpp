@@ -83,14 +83,17 @@ Finding report_difference(const EtcdVoters& voters, std::string_view what, const
 // The peer port does not report the applied index, so members whose revisions stand still for all
 // rounds count as having applied the same entries.
 Finding compare_voters(EtcdVoters& voters) {
-  const Numbers first = request_hashes(voters, 0).revisions;
+  Numbers first;
   Numbers latest;
   int mismatches = 0;
   for (int round = 0; round < comparison_rounds; ++round) {
     std::this_thread::sleep_for(std::chrono::seconds(round > 0 ? 1 : 0));
-    latest = request_hashes(voters, 0).revisions;
+    KvHashes found = request_hashes(voters, 0);
+    latest = found.revisions;
+    first = round == 0 ? latest : first;
     const std::int64_t common = std::ranges::min(latest);
-    const KvHashes found = request_hashes(voters, common);
+    // etcd refuses to hash a compacted revision that is given by its number, even the latest.
+    found = are_equal(latest) ? found : request_hashes(voters, common);
     if (common == 0 || std::ranges::min(found.revisions) == 0 || !are_equal(found.compacted)) {
       continue;
     }
@@ -104,6 +107,16 @@ Finding compare_voters(EtcdVoters& voters) {
   }
   if (latest == first && std::ranges::min(latest) > 0 && !are_equal(latest)) {
     return report_difference(voters, "stay at revisions", latest);
+  }
+  if (latest.size() >
+      2) {  // One member that is far behind must not hide a difference of the others.
+    const auto last = std::ranges::min_element(latest) - latest.begin();
+    const std::string name = *(voters.names.begin() + last);
+    voters.names.erase(voters.names.begin() + last);
+    voters.clients.erase(voters.clients.begin() + last);
+    const Finding others = compare_voters(voters);
+    return {std::max(others.severity, Severity::warning),
+            fmt::format("{} could not be compared; {}", name, others.message)};
   }
   return {Severity::warning,
           fmt::format("{} could not be compared at their revisions {}, because a member is behind, "

@@ -115,6 +115,11 @@ class Voters(unittest.TestCase):
         wait_until("an answer from graftd", lambda: "it already runs graftd" in first.check()[1])
         self.report_without_errors(first)
 
+    def test_it_compares_a_cluster_that_is_compacted_at_its_latest_revision(self):
+        first = self.start()[0]
+        first.call("kv/compaction", revision=first.put(b"last"), physical=True)
+        self.assertRegex(self.report_without_errors(first), "m., m., m. have the same data")
+
     def test_it_says_that_a_stopped_cluster_was_not_compared(self):
         first = self.start()[0]
         self.cluster.stop()
