@@ -108,6 +108,9 @@ void LocalMember::on_query(const peers::Query& encoded, const peers::QueryRespon
   if (!query) {
     return;
   }
+  if (encoded.sender != identity_.node) {
+    formation_.machine().on_query(view(), *query);
+  }
   if (!query->join || query->cluster != identity_.cluster || shutdown_.in_progress()) {
     formation::Report report = formation_.machine().report(view());
     report.entry_term = replica_.position_at(query->entry_index).value_or(Position{}).term;

@@ -87,15 +87,18 @@ std::vector<Endpoint> Formation::own_endpoints() {
       endpoints.push_back({address});
     }
   }
-  if (prefers_name()) {
-    endpoints.push_back({settings_.peer_address});
-  }
   return endpoints;
 }
 
-void Formation::on_query(const Query& query) {
-  if (is_registered(query.address) || query.address == settings_.peer_address) {
+// A name may resolve only on its own machine, so a peer must have reached it.
+void Formation::on_query(const View& view, const Query& query) {
+  if (is_registered(query.address)) {
     reached_at_.insert(query.address);
+  } else if (view.is_running && prefers_name() && query.address == settings_.peer_address) {
+    old_address_ = peer_address();
+  }
+  if (view.is_running && query.cluster == view.cluster && !query.call_back.empty()) {
+    on_dialed(view, query.call_back, query.cluster);
   }
 }
 
@@ -123,8 +126,7 @@ std::optional<Decision> Formation::check_address(const View& view, const Reports
   if (!is_reached && !registration_.is_alone) {
     return Decision{Rule::unreached, evidence};
   }
-  const bool has_name = prefers_name() && reached_at_.contains(settings_.peer_address);
-  if (may_move && settings_.follows_address && (registration_.is_alone || has_name)) {
+  if (may_move && settings_.follows_address && registration_.is_alone) {
     old_address_ = registered;
   }
   return std::nullopt;

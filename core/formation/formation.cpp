@@ -67,8 +67,9 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   // A late member of etcd may be unable to reach its own address, and no replica dials it yet.
   const bool awaits_etcd_member =
       record_.etcd_member_id != 0 && !view.configuration.unstarted.empty();
-  const bool has_doubt = awaits_etcd_member || !view.has_leader || is_forming(view) ||
-                         view.disputed_entry || suspected_rule_ || surveys_due_ > 0;
+  const bool has_doubt = awaits_etcd_member || prefers_name() || !view.has_leader ||
+                         is_forming(view) || view.disputed_entry || suspected_rule_ ||
+                         surveys_due_ > 0;
   surveys_due_ = std::max(surveys_due_ - 1, 0);
   if (!has_doubt) {
     dialers_.clear();
@@ -84,7 +85,9 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   std::set<Endpoint> distinct(endpoints.begin(), endpoints.end());
   distinct.erase({""});
   return {.endpoints = {distinct.begin(), distinct.end()},
-          .query = {.entry_index = view.disputed_entry.value_or(Position{}).index},
+          .query = {.entry_index = view.disputed_entry.value_or(Position{}).index,
+                    .cluster = view.cluster,
+                    .call_back = view.is_running && prefers_name() ? settings_.peer_address : ""},
           .timeout = is_starting && last_rule_ == Rule::listen && !settings_.force
                          ? start_survey_timeout
                          : survey_timeout};

@@ -132,8 +132,8 @@ class Formation {
   // and is unknown to the replica, if one runs. The handshake may be forged. The caller must listen
   // on the peer port during every survey.
   void on_dialed(const View& view, const std::string& address, const ClusterId& cluster);
-  // Reports a query that has arrived while no replica runs.
-  void on_query(const Query& query);
+  // Reports that a query has arrived.
+  void on_query(const View& view, const Query& query);
 
   // Returns the peer address that the cluster should have for this node.
   const std::string& peer_address() const;

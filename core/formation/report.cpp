@@ -145,6 +145,7 @@ std::string encode_query(const Query& query) {
     kv::write_request(out, *query.join);
   }
   out.text(query.address);
+  out.text(query.call_back);
   return body;
 }
 
@@ -161,6 +162,7 @@ std::optional<Query> decode_query(std::string_view body) {
     query.join = *join;
   }
   query.address = in.finished() ? "" : in.text();
+  query.call_back = in.finished() ? "" : in.text();
   return in.ok() ? std::optional(std::move(query)) : std::nullopt;
 }
 

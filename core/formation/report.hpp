@@ -101,6 +101,8 @@ struct Query {
   ClusterId cluster{};
   std::uint64_t backup_id = 0;  // The backup that the sender of `join` was restored from, or 0.
   std::string address{};        // The peer address that the sender has dialed.
+  // If not empty, the sender, a member of `cluster`, asks for a query to this address.
+  std::string call_back{};
 };
 
 // What a node tells others. A node either runs in a cluster or waits for one.

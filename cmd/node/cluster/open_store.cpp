@@ -144,27 +144,27 @@ class Opener {
   }
 
   peers::Callbacks listener_callbacks() {
-    return {
-        .on_message = [](const raft::ReceivedMessage&) {},
-        .on_link = [](const NodeId&, peers::LinkState, const std::string&) {},
-        .on_drop = [](const raft::Message&, const std::string&) {},
-        .on_fault = {},
-        .on_unknown_dialer =
-            [this](const std::string& address, const ClusterId& cluster) {
-              machine_.on_dialed(view_, address, cluster);
-            },
-        .on_auth_failure =
-            [](const std::string& /*remote*/, const std::string& reason) {
-              logging::log_persistent_warning("peer connection rejected", {{"error", reason}});
-            },
-        .on_query =
-            [this](const peers::Query& query, const peers::QueryResponder& respond) {
-              machine_.on_query(formation::decode_query(query.body).value_or(formation::Query{}));
-              formation::Report report = machine_.report(view_);
-              report.is_starting = report.is_starting || is_loading_;
-              report.can_create = report.can_create && !is_loading_;
-              respond(formation::encode_report(std::move(report)));
-            }};
+    return {.on_message = [](const raft::ReceivedMessage&) {},
+            .on_link = [](const NodeId&, peers::LinkState, const std::string&) {},
+            .on_drop = [](const raft::Message&, const std::string&) {},
+            .on_fault = {},
+            .on_unknown_dialer =
+                [this](const std::string& address, const ClusterId& cluster) {
+                  machine_.on_dialed(view_, address, cluster);
+                },
+            .on_auth_failure =
+                [](const std::string& /*remote*/, const std::string& reason) {
+                  logging::log_persistent_warning("peer connection rejected", {{"error", reason}});
+                },
+            .on_query =
+                [this](const peers::Query& query, const peers::QueryResponder& respond) {
+                  machine_.on_query(
+                      view_, formation::decode_query(query.body).value_or(formation::Query{}));
+                  formation::Report report = machine_.report(view_);
+                  report.is_starting = report.is_starting || is_loading_;
+                  report.can_create = report.can_create && !is_loading_;
+                  respond(formation::encode_report(std::move(report)));
+                }};
   }
 
   void pause(Duration duration) {

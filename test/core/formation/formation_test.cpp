@@ -96,6 +96,23 @@ TEST_CASE("the checkpoint of an etcd member is compared with earlier and later s
   CHECK(history.matches({{24}, {8}, {81}}) == std::nullopt);  // Not known to be committed.
 }
 
+TEST_CASE("a name replaces a registered IP address only after a peer has reached it") {
+  const Member self{.raft_address = "10.0.0.1:2380", .storage_id = {1}};
+  View view{.cluster = {"c"},
+            .storage_id = {1},
+            .configuration = {.members = {{{"a"}, self}, {{"b"}, {.raft_address = "b:2380"}}}},
+            .has_data = true};
+  Settings settings = settings_of("a", "ab");
+  settings.listen_addresses.insert(self.raft_address);
+  settings.follows_address = true;
+  Formation formation(settings, {});
+  REQUIRE(formation.decide({}, view, {}).rule == Rule::run);
+  CHECK_FALSE(formation.is_moving(self));
+  view.is_running = view.has_leader = true;
+  formation.on_query(view, {.address = formation.begin_survey({}, view).query.call_back});
+  CHECK(formation.is_moving(self));
+}
+
 TEST_CASE("a report does not reveal the hash key") {
   const Report report{
       .node = {"a"}, .cluster = {"new"}, .configuration = {.members = {}, .hash_key = {1, 2}}};

@@ -309,7 +309,7 @@ void World::answer(Machine& machine,
   const formation::View view = view_of(machine);
   formation::Report report = machine.formation->report(view);
   if (!machine.is_running()) {
-    machine.formation->on_query(query);
+    machine.formation->on_query(view, query);
     return respond(report);
   }
   if (!query.join || query.cluster != machine.cluster) {
