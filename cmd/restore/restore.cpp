@@ -3,6 +3,7 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/input_file.hpp"
+#include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/restored_store.hpp"
 #include "cmd/node/options/limits.hpp"
 #include "cmd/node/options/options.hpp"
@@ -156,7 +157,11 @@ Result write_directory(const RestoreOptions& options, const backup::SnapshotFile
   const Member self{.role = MemberRole::voter,
                     .raft_address = normalize_address("-raddr", options.raft_address, 12000),
                     .http_address = normalize_address("-haddr", options.http_address, 11000),
-                    .storage_id = {}};
+                    .storage_id = store::log::random_storage_id()};
+  // The node replaces the configuration when it creates its cluster. A member that receives the
+  // snapshot must not take the cluster for established before then.
+  const Configuration alone{
+      .members = {{{options.id}, self}}, .hash_key = cli::make_hash_key(), .is_forming = true};
   Result result{{},
                 kv::restored_revision(summary.revisions.current,
                                       summary.time_us,
@@ -166,7 +171,7 @@ Result write_directory(const RestoreOptions& options, const backup::SnapshotFile
   prepare_directory(directory);
   try {
     result.cluster =
-        node::create_restored_store(directory, {options.id}, self, std::move(data), summary.alarms)
+        node::create_restored_store(directory, {options.id}, alone, std::move(data), summary.alarms)
             .stores.log.identity()
             .cluster;
   } catch (...) {

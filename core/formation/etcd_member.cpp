@@ -137,7 +137,7 @@ std::optional<Decision> find_difference(const EtcdLog& best, const std::vector<R
 Decision Formation::decide_as_etcd_member(Instant now, const View& view, const Reports& reports) {
   const EtcdLog& own = *view.etcd;
   if (view.has_data) {
-    return {last_rule_ != Rule::convert ? Rule::run : settings_.force ? Rule::force : Rule::create};
+    return {last_rule_ == Rule::convert && settings_.force ? Rule::force : Rule::run};
   }
   compare_data(own, reports);
   if (settings_.force) {
@@ -152,10 +152,14 @@ Decision Formation::decide_as_etcd_member(Instant now, const View& view, const R
     const auto rank = [&](const Report& report) {
       return std::tuple(report.is_established,
                         report.is_current,
-                        report.configuration.members.size(),
+                        !report.configuration.members.empty(),
                         report.cluster == view.cluster);
     };
-    cluster = !other.configuration.members.empty() && rank(other) > rank(cluster) ? other : cluster;
+    const bool is_left =
+        !other.is_established && std::ranges::count(record_.outlived, other.cluster) > 0;
+    cluster = !other.configuration.members.empty() && !is_left && rank(other) > rank(cluster)
+                  ? other
+                  : cluster;
   }
   register_etcd_member(own, etcd_members_);
   register_etcd_member(own, cluster.configuration.unstarted);
@@ -164,22 +168,17 @@ Decision Formation::decide_as_etcd_member(Instant now, const View& view, const R
   if (abandoned.contains(settings_.name.text) && !cluster.is_established) {
     return {Rule::abandoned};
   }
-  if ((cluster.is_established || cluster.is_current) && !mixed_source_) {
+  if (!cluster.configuration.members.empty() && !mixed_source_) {
     hopeful_at_ = now;
     return enter_converted(view, cluster);
   }
-  const Decision decision = compare_logs(now, view, reports, abandoned);
-  const bool has_cluster = !cluster.configuration.members.empty();
-  return has_cluster && decision.rule == Rule::await_etcd_members
-             ? Decision{Rule::await_leader, cluster}
-             : decision;
+  return compare_logs(now, view, reports, abandoned);
 }
 
 Decision Formation::force_conversion(const View& view, const Reports& reports) const {
   const EtcdLog& own = *view.etcd;
   const auto end_of_log = [](const Report* other) {
-    return other->etcd ? std::tie(other->etcd->last_term, other->etcd->last_index)
-                       : std::tie(other->lineage.etcd_term, other->lineage.etcd_index);
+    return std::tie(other->etcd->last_term, other->etcd->last_index);
   };
   const Report self = report(view);
   std::vector<const Report*> better;
@@ -187,10 +186,11 @@ Decision Formation::force_conversion(const View& view, const Reports& reports) c
     if (source_of(other) != own.source_id) {
       continue;
     }
-    if (other.is_established || other.is_current) {
+    if (other.last_index != Index{}) {
       return {Rule::other_source, other};
     }
-    if (end_of_log(&other) > end_of_log(&self) || either_lists(&Report::differing, self, other)) {
+    if (other.etcd &&
+        (end_of_log(&other) > end_of_log(&self) || either_lists(&Report::differing, self, other))) {
       better.push_back(&other);
     }
   }
@@ -201,10 +201,11 @@ Decision Formation::force_conversion(const View& view, const Reports& reports) c
     better.clear();
   }
   std::ranges::stable_sort(better, std::greater(), end_of_log);
+  const Rule next = !is_fenced(view)            ? Rule::fence
+                    : view.cluster.text.empty() ? Rule::convert
+                                                : Rule::make_room;
   return check_force(reports, better)
-      .value_or(Decision{!own.is_convertible ? Rule::inconvertible
-                         : is_fenced(view)   ? Rule::convert
-                                             : Rule::fence});
+      .value_or(Decision{own.is_convertible ? next : Rule::inconvertible});
 }
 
 // If the operator has taken the fence down and etcd has run again, this log has a later term.
@@ -213,17 +214,29 @@ Decision Formation::enter_converted(const View& view, const Report& cluster) con
   const Lineage& source = cluster.lineage;
   const Configuration& members = cluster.configuration;
   const Member* namesake = members.find(settings_.name);
-  const bool has_place = members.unstarted.contains(own.member_id) || lists_store(members, view) ||
+  // A voter announces its client address once it has data, which this node would then have lost.
+  const bool is_voter = members.is_voter(settings_.name) && namesake->member_id == own.member_id &&
+                        (lists_store(members, view) || namesake->http_address.empty()) &&
+                        std::ranges::count(record_.outlived, cluster.cluster) == 0;
+  const bool has_place = is_voter || members.unstarted.contains(own.member_id) ||
+                         lists_store(members, view) ||
                          (own.is_fenced && namesake != nullptr && namesake->is_pending_voter());
   if (source.backup_id != own.source_id ||
       std::tie(own.last_term, own.commit_index) > std::tie(source.etcd_term, source.etcd_index) ||
       !has_place) {
     return {Rule::other_source, cluster};
   }
-  if (!cluster.is_current) {
-    return {Rule::await_leader, cluster};
+  if (!is_fenced(view)) {
+    return {Rule::fence, cluster};
   }
-  return is_fenced(view) ? enter(view, cluster) : Decision{Rule::fence, cluster};
+  if (!is_voter) {
+    return enter(view, cluster);
+  }
+  return {.rule = lists_store(members, view)  ? Rule::joined
+                  : view.cluster.text.empty() ? Rule::prepare
+                                              : Rule::make_room,
+          .evidence = cluster,
+          .storage_id = namesake->storage_id};
 }
 
 // Leases and users have no history, so they can be compared only where two logs end alike.
@@ -305,6 +318,10 @@ Decision Formation::compare_logs(Instant now,
   if (!is_candidate || !await(is_ready).members.empty()) {
     return await_candidate;
   }
+  if (!view.cluster.text.empty()) {
+    return {Rule::make_room};
+  }
+  adopt_reported_names(reports);
   const auto is_unchecked = [&](const Report& other) {
     return !own.is_restored && other.node != best->node &&
            !either_lists(&Report::matching, *best, other);
@@ -312,8 +329,20 @@ Decision Formation::compare_logs(Instant now,
   return {Rule::convert, {}, 0, find_voters(log, reports, is_unchecked)};
 }
 
+// etcd lets a member change its name at any start, and lets several have the same.
+void Formation::adopt_reported_names(const Reports& reports) {
+  for (const Report& other : reports) {
+    for (auto& [id, member] : etcd_members_) {
+      if (other.etcd && (other.etcd->member_id == id || member.name == other.node.text)) {
+        member.name = other.etcd->member_id == id ? other.node.text : "";
+      }
+    }
+  }
+}
+
 Record Formation::make_conversion_record(const EtcdLog& own) const {
   Record record{.stage = Record::Stage::converting,
+                .outlived = record_.outlived,
                 .lineage = {.backup_id = own.source_id,
                             .etcd_term = own.last_term,
                             .etcd_index = own.last_index},

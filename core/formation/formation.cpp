@@ -43,7 +43,7 @@ Formation::Formation(Settings settings, Record record)
     : settings_(std::move(settings)), record_(std::move(record)) {
   ensure(record_.stage != Record::Stage::restoring, "a node does not start on a partial restore");
   if (record_.stage == Record::Stage::converting) {
-    record_ = {.stage = Record::Stage::converting};
+    record_ = {.stage = Record::Stage::converting, .outlived = record_.outlived};
   }
   record_.has_forced = record_.has_forced && settings_.force;
   for (const auto* members : {&settings_.members, &record_.backup_members}) {
@@ -64,9 +64,12 @@ Survey Formation::begin_survey(Instant now, const View& view) {
     return {.endpoints = endpoints, .timeout = survey_timeout};
   }
   on_configuration(view);
-  // A late member of etcd may be unable to reach its own address, and no replica dials it yet.
+  // A late member of etcd may be unable to reach its own address.
   const bool awaits_etcd_member =
-      record_.etcd_member_id != 0 && !view.configuration.unstarted.empty();
+      record_.etcd_member_id != 0 &&
+      (!view.configuration.unstarted.empty() ||
+       std::ranges::any_of(view.configuration.members,
+                           [](const auto& member) { return member.second.http_address.empty(); }));
   const bool has_doubt = awaits_etcd_member || prefers_name() || !view.has_leader ||
                          is_forming(view) || view.disputed_entry || suspected_rule_ ||
                          surveys_due_ > 0;
@@ -126,7 +129,8 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
   learn_addresses(view, reports);
   Decision decision = select_rule(now, view, reports);
   const bool takes_part =
-      view.etcd ? !settings_.force && decision.action() != Action::exit
+      view.etcd ? !settings_.force &&
+                      (decision.action() != Action::exit || decision.rule == Rule::other_source)
                 : decision.action() == Action::run || decision.action() == Action::join;
   if (takes_part) {
     decision = check_address(view, reports).value_or(decision);
@@ -184,7 +188,7 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
   }
   if (action == Action::discard || decision.rule == Rule::rejected) {
     ensure(!view.is_running, "no replica runs on a store that is discarded");
-    forget_store(evidence);
+    forget_store(view, evidence);
     hopeful_at_ = now;
   } else if (action == Action::restart || decision.rule == Rule::await_log) {
     hopeful_at_ = now;
@@ -196,7 +200,7 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     record_.stage = settled_stage;
     record_.has_seen_cluster = evidence.is_established;
   } else if (action == Action::create) {
-    record_.created_here = !is_restored() && !view.etcd;
+    record_.created_here = !is_restored();
     record_.has_seen_cluster = false;
     record_.lineage.admits_any_copy = is_restored() && settings_.members.size() == 1 &&
                                       record_.backup_members.size() < 2 &&
@@ -210,6 +214,7 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     remember(record_.outlived, evidence.cluster);
   } else if (action == Action::run) {
     record_.stage = settled_stage;
+    hopeful_at_ = now;
     surveys_due_ = 1;  // A node that is alone leads at once, and would never check its endpoints.
   } else if (decision.rule == Rule::diverged) {
     // After a restart, the leader would overwrite the entries, which are no longer known to be
@@ -223,18 +228,23 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
   }
   is_in_place_ = is_in_place_ || action == Action::prepare || action == Action::create ||
                  action == Action::run;
-  // A node that is alone commits its configuration, and serves, as soon as it runs.
+  // A node that is alone commits its configuration, and serves, as soon as it runs. A conversion
+  // begins with a committed one.
   const bool is_committed =
-      view.is_committed || (action == Action::run && view.configuration.members.size() == 1);
+      view.is_committed || (action == Action::run &&
+                            (view.configuration.members.size() == 1 || record_.relies_on_etcd()));
   record_.has_seen_cluster = record_.has_seen_cluster || (is_committed && !is_forming(view));
-  if (record_.has_seen_cluster && record_.stage == Record::Stage::converted) {
+  if (record_.has_seen_cluster && record_.stage == Record::Stage::converted &&
+      action != Action::prepare) {
     record_.stage = Record::Stage::ordinary;  // etcd's files may lack writes from now on.
   }
 }
 
-void Formation::forget_store(const Report& evidence) {
-  record_.stage = record_.relies_on_etcd() && !evidence.is_established ? Record::Stage::converting
-                                                                       : Record::Stage::discarding;
+void Formation::forget_store(const View& view, const Report& evidence) {
+  if (record_.relies_on_etcd()) {
+    remember(record_.outlived, view.cluster);
+  }
+  record_.stage = record_.relies_on_etcd() ? Record::Stage::converting : Record::Stage::discarding;
   record_.created_here = false;
   record_.has_seen_cluster = evidence.is_established && settings_.may_create;
   record_.lineage = {.backup_id = record_.lineage.backup_id};
@@ -289,6 +299,7 @@ Report Formation::report(const View& view) const {
     own.can_create = can_create() && !own.is_starting && !view.etcd;
     own.candidate = candidate_;
     own.etcd = view.etcd;
+    own.wants_force = settings_.force && !record_.has_forced;
     own.matching = matching_;
     own.differing = differing_;
     return own;
@@ -331,7 +342,9 @@ Query Formation::join_query(const Decision& decision, kv::JoinRequest self) cons
 
 // A node that joins late passes through the forming configurations, and at first has none.
 bool Formation::is_forming(const View& view) const {
-  return (view.configuration.is_forming || view.configuration.members.empty()) &&
+  const bool awaits_commit =
+      record_.relies_on_etcd() && !view.may_have_writes && view.configuration.voters().size() > 1;
+  return (view.configuration.is_forming || view.configuration.members.empty() || awaits_commit) &&
          !record_.has_seen_cluster;
 }
 

@@ -32,9 +32,10 @@
 // The directories of stopped etcd members are no copies: only the most advanced log has every
 // acknowledged write. Its node converts it once the voters have compared their data, have named
 // that node and have *fenced* their directories, so that etcd cannot go on beside the new cluster.
-// As in an election, a majority of the voters is enough for safety. A node relies on etcd's files
-// until its store has data, so the others can convert again exactly as long as no majority has the
-// converted store.
+// As in an election, a majority of the voters is enough for safety. etcd's voters are voters of the
+// new cluster from its first entry, so any that has received the store can take over from the
+// converter, and the cluster is established with its first commit. A node relies on etcd's files
+// until its store has data, so the others can convert again only while no majority has that.
 //
 // A copy of a directory has all that the original has, except its place in the network. A member of
 // a cluster of several therefore takes part only once it has been *reached* at the peer address
@@ -104,6 +105,7 @@ struct Decision {
   // The members that the rule is about: the missing, odd or differing ones, those with a better log
   // or, with Rule::convert, those whose data could not be compared.
   std::vector<std::string> members{};
+  StorageId storage_id{};  // With Rule::prepare, the ID that the cluster expects, or 0 for any.
 
   Action action() const { return info_of(rule).action; }
 };
@@ -156,7 +158,8 @@ class Formation {
 
   // Returns the query for Action::join. `self` describes this node and its prepared store.
   Query join_query(const Decision& decision, kv::JoinRequest self) const;
-  // Returns the configuration for Action::create. `self` is this node as a voter.
+  // Returns the configuration for Action::create or Action::convert. `self` is this node as a
+  // voter.
   Configuration first_configuration(Member self, const HashKey& hash_key) const;
 
  private:
@@ -216,6 +219,7 @@ class Formation {
                         const View& view,
                         Reports reports,
                         const std::set<std::string>& abandoned);
+  void adopt_reported_names(const Reports& reports);
   Record make_conversion_record(const EtcdLog& own) const;
   bool is_fenced(const View& view) const;
   std::vector<Endpoint> update_etcd_peers(const EtcdLog& own);
@@ -233,7 +237,7 @@ class Formation {
   Decision select_rule(Instant now, const View& view, const Reports& reports);
   Decision confirm(Instant now, Decision decision);
   void apply(Instant now, const View& view, const Decision& decision);
-  void forget_store(const Report& evidence);
+  void forget_store(const View& view, const Report& evidence);
 
   void finish_force(const View& view);
 

@@ -14,12 +14,6 @@ bool lacks_entry(const Report& leader, const Position& entry) {
                                      : leader.last_index < entry.index;
 }
 
-bool has_any_leader(const View& view, const std::vector<Report>& reports) {
-  return view.has_leader || std::ranges::any_of(reports, [&](const Report& other) {
-           return other.cluster == view.cluster && other.is_current;
-         });
-}
-
 // Returns the reports with a more advanced log of the same cluster, the best first (thesis §3.6.1).
 std::vector<const Report*> find_better_logs(const View& view, const std::vector<Report>& reports) {
   // An earlier version reports no term.
@@ -45,7 +39,9 @@ std::vector<const Report*> find_better_logs(const View& view, const std::vector<
 std::optional<Decision> Formation::check_force(const Reports& reports,
                                                const std::vector<const Report*>& better) const {
   for (const Report& other : reports) {
-    if (other.is_starting && other.stored_cluster.text.empty()) {
+    // Of two forces on equal logs, the second ends when it finds the cluster of the first.
+    const bool is_first = other.wants_force && other.node < settings_.name && better.empty();
+    if (is_first || (other.is_starting && other.stored_cluster.text.empty())) {
       return Decision{Rule::await_log, other};
     }
   }
@@ -88,7 +84,11 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   if (view.is_running && !is_in_place_) {
     return {Rule::displaced};
   }
-  if (record_.relies_on_etcd() && !view.has_data && !has_any_leader(view, reports)) {
+  const auto has_store = [&](const Report& other) {
+    return other.stored_cluster == view.cluster && other.last_index != Index{};
+  };
+  if (record_.relies_on_etcd() && !view.has_data && !view.has_leader &&
+      std::ranges::none_of(reports, has_store)) {
     return {Rule::converter_lost};
   }
   if (view.is_running) {
@@ -101,7 +101,9 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
 // forced store that is started again later may be an old copy, from a force that the operator has
 // taken back. It must not stop a cluster that works, not even when that cluster later restarts.
 std::optional<Decision> Formation::check_replaced(const View& view, const Reports& reports) const {
-  const bool has_leader = has_any_leader(view, reports);
+  const bool has_leader = view.has_leader || std::ranges::any_of(reports, [&](const Report& other) {
+                            return other.cluster == view.cluster && other.is_current;
+                          });
   for (const Report& other : reports) {
     if (std::ranges::count(other.lineage.forced_from, view.cluster) == 0) {
       continue;
@@ -202,6 +204,10 @@ Decision Formation::find_warning(const View& view, const Reports& reports) const
     return !other.cluster.text.empty() && other.cluster != view.cluster &&
            !is_dialer(other.endpoint);
   });
+  if (record_.relies_on_etcd() &&
+      (!view.has_data || surveyed_at_ - hopeful_at_ < settings_.join_timeout)) {
+    return {Rule::stay};  // A converted cluster begins with an election.
+  }
   if (is_forming(view)) {
     return {!view.has_leader || foreign != reports.end() ? Rule::stalled : Rule::stay};
   }

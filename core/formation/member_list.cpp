@@ -19,6 +19,25 @@ bool includes(const std::vector<UnstartedMember>& members, const UnstartedMember
   });
 }
 
+// Turns the places of voters into members, with storage IDs that are derived from `seed`. A voter
+// without a usable name of its own keeps its place, and joins as a learner does.
+void add_etcd_voters(Configuration& first, StorageId seed) {
+  constexpr std::size_t name_bytes_max = 253;
+  const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
+  for (const auto& [id, place] : std::map(first.unstarted)) {
+    if (place.is_learner || place.name.empty() || place.name.size() > name_bytes_max ||
+        std::ranges::any_of(place.name, is_control) || first.contains({place.name})) {
+      continue;
+    }
+    first.unstarted.erase(id);
+    first.members[{place.name}] = {.role = MemberRole::voter,
+                                   .raft_address = address_of_url(place.peer_urls.front()),
+                                   .storage_id = {digest_of(place.name, {seed.value}).value | 1},
+                                   .member_id = id,
+                                   .peer_urls = place.peer_urls};
+  }
+}
+
 }  // namespace
 
 // etcd ignores its member list once it has data, so the list of a restored member may be stale. The
@@ -117,9 +136,12 @@ std::uint64_t Formation::find_place(const Configuration& configuration) const {
 
 Configuration Formation::first_configuration(Member self, const HashKey& hash_key) const {
   Configuration first{.members = {}, .hash_key = hash_key};
+  self.member_id = record_.etcd_member_id;
+  if (settings_.force) {
+    return {.members = {{settings_.name, self}}, .hash_key = hash_key, .is_forming = true};
+  }
   if (record_.etcd_member_id != 0) {
     first.unstarted = etcd_members_;
-    self.member_id = record_.etcd_member_id;
     self.raft_address = address_of_url(etcd_members_.at(self.member_id).peer_urls.front());
   } else {
     for (const UnstartedMember& member : settings_.members) {
@@ -128,7 +150,10 @@ Configuration Formation::first_configuration(Member self, const HashKey& hash_ke
     self.member_id = listed_member_id(settings_.listed_as);
   }
   self.peer_urls = first.unstarted.extract(self.member_id).mapped().peer_urls;
-  first.members[settings_.name] = std::move(self);
+  first.members[settings_.name] = self;
+  if (record_.etcd_member_id != 0) {
+    add_etcd_voters(first, self.storage_id);
+  }
   first.is_forming = first.awaits_voters();
   return first;
 }

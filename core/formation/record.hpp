@@ -50,7 +50,9 @@ struct Record {
   bool has_forced = false;  // Settings::force was applied, and has been set at every start since.
   // A force may have been interrupted. The store's cluster ID shows whether it took effect.
   bool is_forcing = false;
-  std::vector<ClusterId> outlived{};  // Forced copies beside which this cluster has had a leader.
+  // Forced copies beside which this cluster has had a leader, and conversions whose store this node
+  // has deleted, together with its votes.
+  std::vector<ClusterId> outlived{};
   Lineage lineage{};
   // The members that the restored backup or etcd's log names; empty if it names none.
   std::vector<UnstartedMember> backup_members{};

@@ -14,6 +14,7 @@ namespace {
 
 // A follower keeps naming its last leader, so only a recent contact counts.
 constexpr std::int64_t leader_contact_ms_max = 1000;
+constexpr Index first_entry{1};  // It is always a configuration.
 
 bool is_valid_join(const kv::JoinRequest& join) {
   return join.storage_id.value != 0 && !address_of_url(join.raft_address).empty() &&
@@ -53,6 +54,7 @@ EtcdLog read_etcd_log(ByteReader& in) {
 void write_later_fields(ByteWriter& out, const Report& report) {
   out.text(report.stored_cluster.text);
   out.varint(report.last_term.value);
+  out.boolean(report.wants_force);
   write_urls(out, report.abandoned);
   write_urls(out, report.matching);
   write_urls(out, report.differing);
@@ -67,6 +69,7 @@ void write_later_fields(ByteWriter& out, const Report& report) {
 void read_later_fields(ByteReader& in, Report& report) {
   report.stored_cluster.text = in.text();
   report.last_term = {in.varint()};
+  report.wants_force = in.boolean();
   report.abandoned = read_urls(in);
   report.matching = read_urls(in);
   report.differing = read_urls(in);
@@ -99,7 +102,7 @@ View view_of(const raft::Identity& identity, const replica::RecoveredState& stor
             .storage_id = identity.storage_id,
             .configuration = snapshot.configuration,
             .has_data = !stored.entries.empty() || snapshot.position.index != Index{},
-            .may_have_writes = stored.base.index != Index{},
+            .may_have_writes = stored.base.index > first_entry,
             .last_index = stored.entries.empty() ? stored.base.index : stored.entries.back().index,
             .last_term = stored.entries.empty() ? stored.base.term : stored.entries.back().term,
             .configuration_index = snapshot.configuration_index};
@@ -123,6 +126,7 @@ View view_of(const raft::Identity& identity, const replica::Replica& replica, In
       .storage_id = identity.storage_id,
       .configuration = replica.configuration(),
       .has_data = status.last_index != Index{},
+      .may_have_writes = status.commit_index > first_entry,
       .last_index = status.last_index,
       .last_term = status.last_term,
       .configuration_index = replica.configuration_index(),

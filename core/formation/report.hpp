@@ -64,7 +64,9 @@ struct View {
   StorageId storage_id{};
   Configuration configuration{};  // The latest one; empty until the log contains one.
   bool has_data = false;          // There is a log entry or a snapshot.
-  bool may_have_writes = true;    // False only if no client can have written to this log.
+  // False if no client can have written to the log or, while the replica runs, to its committed
+  // part.
+  bool may_have_writes = true;
   Index last_index{};
   Term last_term{};
   Index configuration_index{};
@@ -140,6 +142,7 @@ struct Report {
   // Earlier versions do not send these.
   ClusterId stored_cluster{};  // That of the store, also while the node waits.
   Term last_term{};
+  bool wants_force = false;              // The node waits, and is about to force a new cluster.
   std::vector<std::string> abandoned{};  // See Settings.
   // The nodes whose etcd data this node has found to be like its own, and unlike it.
   std::vector<std::string> matching{};

@@ -11,7 +11,7 @@ enum class Action : std::uint8_t {
   wait,     // Change nothing; survey and decide again a little later.
   run,      // Start the replica on the store.
   fence,    // Keep etcd from starting on the directory.
-  convert,  // Create a store with etcd's data, as a restore does.
+  convert,  // Create a store with etcd's data and Formation::first_configuration().
   create,   // Append Formation::first_configuration() to the restored store, or to a new one.
   prepare,  // Create a store with an empty log for the cluster in Decision::evidence.
   join,     // Send Formation::join_query() to Decision::evidence, and pass on only the response.
@@ -59,11 +59,11 @@ enum class Rule : std::uint8_t {
   fence,              // All voters name one candidate, or its cluster exists.
   convert,            // They name this node, and are fenced.
   other_source,       // A cluster exists, but was not converted from this log or a later one.
-  converter_lost,     // The replica runs without data, and no leader is there to send it.
+  converter_lost,     // The replica runs without data, and no member is there that has it.
 
   // A force.
   nothing_to_force,          // There is no data.
-  await_log,                 // A reachable member has not read its log yet.
+  await_log,                 // A reachable member has not read its log yet, or is forced first.
   better_log,                // A reachable member has writes that this node lacks.
   force,                     // The operator has asked for it, and has not had it yet.
   ignore_force,              // The operator has already had it. The node runs.

@@ -96,7 +96,10 @@ class Opener {
           create_cluster();
           break;
         case Action::prepare:
-          create_store(decision.evidence.cluster, store::log::random_storage_id(), {});
+          create_store(decision.evidence.cluster,
+                       decision.storage_id != StorageId{} ? decision.storage_id
+                                                          : store::log::random_storage_id(),
+                       {});
           break;
         case Action::join:
           survey = join(decision);
@@ -233,10 +236,9 @@ class Opener {
   // while this one reads, so it answers them meanwhile.
   void read_etcd_directory() {
     std::string database = formation_.etcd_database();
-    if (database.empty()) {
+    if (database.empty() || view_.etcd) {
       return;
     }
-    etcd_ = {};
     etcd_directory_.emplace(options_, std::move(database));
     systemd_.notify_converting();
     const auto read = [this] { return etcd_directory_->read_for_conversion(); };
@@ -250,15 +252,14 @@ class Opener {
 
   // The others would convert too if this node did not answer meanwhile.
   void convert() {
-    stored_.reset();  // An empty log remains if the first converter was lost.
-    store::state::remove_stores(directory_);
-    Member self = make_own_member(options_, {});
-    self.member_id = etcd_.log.member_id;
+    const Configuration first = machine_.first_configuration(
+        make_own_member(options_, store::log::random_storage_id()), cli::make_hash_key());
     const Revision revision = etcd_.store.revisions().current;
     stored_ = listen_during([&] {
       return create_restored_store(
-          directory_, options_.id, self, std::move(etcd_.store), etcd_.alarms);
+          directory_, options_.id, first, std::move(etcd_.store), etcd_.alarms);
     });
+    stored_->mode = "bootstrap";
     update_view();
     logging::log_info("converted etcd's data", {{"revision", revision.value}});
   }
@@ -370,7 +371,7 @@ class Opener {
 
   void discard_store() {
     stored_.reset();
-    view_ = {};
+    view_ = {.etcd = view_.etcd};
     store::state::remove_stores(directory_);
   }
 

@@ -38,20 +38,16 @@ void write_snapshot(kv::Snapshot& snapshot,
 
 }  // namespace
 
-// The node replaces the configuration when it creates its cluster. A member that receives the
-// snapshot must not take the cluster for established before then.
 OpenedStore create_restored_store(store::DataDirectory& directory,
                                   const NodeId& name,
-                                  Member self,
+                                  const Configuration& configuration,
                                   kv::StateMachine data,
                                   const kv::Alarms& alarms) {
-  self.storage_id = store::log::random_storage_id();
-  const Configuration configuration{
-      .members = {{name, self}}, .hash_key = cli::make_hash_key(), .is_forming = true};
   raft::RecoveredLog log;
   const Position position =
       position_of(formation::append_first_entries(log, configuration).entries.front());
-  const raft::Identity identity{cli::make_cluster_id(), name, self.storage_id, next_incarnation()};
+  const raft::Identity identity{
+      cli::make_cluster_id(), name, configuration.members.at(name).storage_id, next_incarnation()};
   OpenedStore opened{
       store::state::open_stores(directory, store::log::LogStore::create(directory, identity, log)),
       {}};

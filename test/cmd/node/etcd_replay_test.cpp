@@ -31,8 +31,9 @@ struct EtcdReplay {
     entry.set_index(9);
     entry.set_data(data);
     const std::string prefix = "entry 9 of its log, which its database does not include yet, ";
+    formation::EtcdLog log;
     const std::string reason =
-        replay_etcd_requests({entry}, database, std::chrono::seconds(1), store);
+        replay_etcd_requests({entry}, database, std::chrono::seconds(1), store, log);
     REQUIRE((reason.empty() || reason.starts_with(prefix)));
     return reason.empty() ? "" : reason.substr(prefix.size());
   }

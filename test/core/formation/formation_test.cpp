@@ -39,10 +39,12 @@ Record restored_with(const std::string& names) {
 
 const View restored_view{.cluster = {"restored"}, .storage_id = {1}, .has_data = true};
 
-Rule decide_after_listening(Formation& formation, const std::vector<Report>& reports) {
+Rule decide_after_listening(Formation& formation,
+                            const std::vector<Report>& reports,
+                            const View& view = {}) {
   formation.begin_survey(Instant(1s), {});
   formation.begin_survey(Instant(2s), {});
-  return formation.decide(Instant(2s), {}, reports).rule;
+  return formation.decide(Instant(2s), view, reports).rule;
 }
 
 }  // namespace
@@ -111,6 +113,23 @@ TEST_CASE("a name replaces a registered IP address only after a peer has reached
   view.is_running = view.has_leader = true;
   formation.on_query(view, {.address = formation.begin_survey({}, view).query.call_back});
   CHECK(formation.is_moving(self));
+}
+
+TEST_CASE("of two members with equal logs that are forced at once, only one goes ahead") {
+  const View member{.cluster = {"old"}, .storage_id = {1}, .has_data = true};
+  const auto make_forced = [](const std::string& name) {
+    Settings settings = settings_of(name, "abc");
+    settings.force = true;
+    return Formation(settings, {});
+  };
+  const auto decide = [&](const std::string& name, const std::string& other) {
+    Formation formation = make_forced(name);
+    Report report = decode_report(encode_report(make_forced(other).report(member))).value();
+    report.endpoint = {other + ":2380"};
+    return decide_after_listening(formation, {report}, member);
+  };
+  CHECK(decide("a", "b") == Rule::force);
+  CHECK(decide("b", "a") == Rule::await_log);
 }
 
 TEST_CASE("a report does not reveal the hash key") {
@@ -209,8 +228,9 @@ TEST_CASE("an interrupted force has no effect once the flag is removed") {
   Settings settings = settings_of("a", "abc");
   settings.force = true;
   Formation interrupted(settings, {});
-  REQUIRE(interrupted.decide({}, member, {}).rule == Rule::force);
-  CHECK(Formation(settings, interrupted.record()).decide({}, member, {}).rule == Rule::force);
+  REQUIRE(decide_after_listening(interrupted, {}, member) == Rule::force);
+  Formation repeated(settings, interrupted.record());
+  CHECK(decide_after_listening(repeated, {}, member) == Rule::force);
   settings.force = false;
   Formation restarted(settings, interrupted.record());
   CHECK(restarted.decide({}, member, {}).rule == Rule::run);

@@ -95,8 +95,29 @@ class ThreeMembers(unittest.TestCase):
         self.assertEqual(self.first.call("kv/range", key=b"later")["count"], "1")
         self.second.wait_log("too far behind to compare: m0")
         self.first.put(b"on graftd")
+        keys = self.first.keys()
+        self.second.kill()
         self.cluster.run(GRAFTD, self.third)
-        self.cluster.assert_one_cluster(self.first.keys())
+        self.cluster.assert_one_cluster(keys, self.first, self.third)
+
+    def lose_converter(self, moment):
+        """Kills the converter as soon as any member has logged `moment`."""
+        members, keys = self.cluster.members, self.first.keys()
+        self.cluster.stop()
+        self.cluster.launch(GRAFTD)
+        wait_until(moment, lambda: any(moment in member.last_log() for member in members), interval_s=0.001)
+        converter, = (member for member in members if "converted etcd's data" in member.last_log())
+        converter.kill()
+        others = [member for member in members if member is not converter]
+        self.cluster.assert_one_cluster(keys, *others)
+        self.cluster.run(GRAFTD, converter)
+        self.cluster.assert_one_cluster(others[0].keys())
+
+    def test_the_others_convert_again_if_the_converter_is_lost_before_they_have_the_store(self):
+        self.lose_converter("joined cluster")
+
+    def test_the_others_go_on_if_the_converter_is_lost_once_one_has_the_store(self):
+        self.lose_converter("received snapshot")
 
     def check_odd_member(self, diverge):
         """Gives the first member another past, in which `diverge` has happened, at the same log position."""

@@ -29,6 +29,7 @@ struct ProbedNode {
   void start(const std::string& target) {
     prober.handle(parse_call(make_request("GET", target)),
                   loop_stall,
+                  false,
                   [this](const http::Response& response) {
                     responses.push_back(std::to_string(response.status) + " " + response.body);
                   });

@@ -293,7 +293,7 @@ void Operator::follow_warning(Machine& machine) {
              (!machine.settings.force || rule == Rule::force_needs_confirmation ||
               rule == Rule::unreached)) {
     force(machine);
-  } else if (rule == Rule::unreached ? !machine.has_hairpin && !machine.has_etcd_data &&
+  } else if (rule == Rule::unreached ? !machine.has_hairpin && leader() != nullptr &&
                                            machine.cluster != wanted_cluster()
                                      : machine.is_running() && is_separate_for_good(machine)) {
     const ClusterId separate = machine.cluster;

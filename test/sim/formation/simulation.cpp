@@ -544,11 +544,14 @@ class Episodes {
     return machines;
   }
 
-  // Runs all members but `lost`, and does what their messages say until they serve.
-  void convert_without(const Machine& lost) {
+  // Runs all members but `lost`, and does what their messages say until they serve. Only further
+  // faults can divide them between two conversions, so that one must be forced.
+  void convert_without(const Machine& lost, bool has_faults) {
     std::vector<Machine*> others = members_;
     std::erase(others, &lost);
-    operator_.run_with_faults(others);
+    if (has_faults) {
+      operator_.run_with_faults(others);
+    }
     const auto is_serving = [&](const Machine* machine) {
       return machine->is_running() && world_.view_of(*machine).is_current &&
              !machine->members().is_forming;
@@ -559,7 +562,7 @@ class Episodes {
           world_.scheduler.now() - std::max(machine.last_rule_since, machine.changed_at) >
               seconds(20) &&
           std::ranges::none_of(others, is_serving);
-      if (is_stuck && machine.is_running() && world_.view_of(machine).has_data) {
+      if (is_stuck && has_faults && machine.last_rule == Rule::stalled) {
         operator_.force(machine);
       } else if (is_stuck && machine.last_rule == Rule::await_etcd_members) {
         abandon(machine, lost);
@@ -606,9 +609,9 @@ class Episodes {
     };
     Machine& converter = *await(Rule::convert);
     await(rng_.pick(std::array{Rule::convert, Rule::prepare, Rule::joined}));
-    operator_.run_for(rng_.skewed_duration({}, seconds(1)));
+    operator_.run_for(rng_.duration({}, std::chrono::milliseconds(1200)));
     rng_.chance(500'000) ? world_.stop(converter) : world_.set_partition(converter, 3);
-    convert_without(converter);
+    convert_without(converter, rng_.chance(500'000));
   }
 
   // The lost machines return when the operator repairs the cluster.
@@ -620,7 +623,7 @@ class Episodes {
     const std::uint64_t damage = rng_.below(7);
     if (damage == 0) {
       const std::vector<Machine*> copies = make_copies();
-      convert_without(*rng_.pick(machines));
+      convert_without(*rng_.pick(machines), true);
       std::ranges::for_each(copies, [&](Machine* copy) { world_.install(*copy, {}); });
     } else if (damage == 1) {
       force_beside(*machines.back(), *machines.front());

@@ -391,8 +391,6 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
       machine.etcd->is_fenced = true;
       return begin_round(machine);
     case Action::convert:
-      convert(machine);
-      break;
     case Action::create:
       if (machine.cluster.text.empty()) {
         create_store(machine, make_cluster_id());
@@ -403,7 +401,7 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
                         own_member(machine, machine.node->disk().storage_id()), hash_key));
       break;
     case Action::prepare:
-      create_store(machine, decision.evidence.cluster);
+      create_store(machine, decision.evidence.cluster, decision.storage_id);
       machine.has_etcd_data = needs_etcd_files(machine);
       break;
     case Action::discard:
@@ -422,22 +420,15 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
   later(machine, network_delay(), [this, &machine, reports] { decide(machine, reports); });
 }
 
-void World::convert(Machine& machine) {
-  delete_store(machine);
-  create_store(machine, make_cluster_id());
-  Member self = own_member(machine, machine.node->disk().storage_id());
-  self.member_id = machine.etcd->member_id;
-  begin_cluster(
-      machine,
-      {.members = {{machine.settings.name, self}}, .hash_key = hash_key, .is_forming = true});
-}
-
-void World::create_store(Machine& machine, const ClusterId& cluster) {
+void World::create_store(Machine& machine, const ClusterId& cluster, StorageId storage_id) {
   require(machine.cluster.text.empty(), "a store is created only in an empty directory", [&] {
     return machine.host;
   });
   machine.cluster = cluster;
-  machine.node->replace_disk(Disk({++last_id_}, {}, machine.node->disk().incarnation()), nullptr);
+  machine.node->replace_disk(Disk(storage_id != StorageId{} ? storage_id : StorageId{++last_id_},
+                                  {},
+                                  machine.node->disk().incarnation()),
+                             nullptr);
 }
 
 void World::begin_cluster(Machine& machine, const Configuration& members) {
@@ -466,7 +457,8 @@ void World::run_replica(Machine& machine) {
 
 void World::announce_address(Machine& machine) {
   const Member* registered = machine.node->configuration().find(machine.settings.name);
-  if (registered != nullptr && machine.formation->is_moving(*registered)) {
+  if (registered != nullptr && registered->storage_id == machine.node->disk().storage_id() &&
+      (machine.formation->is_moving(*registered) || registered->http_address.empty())) {
     const Member self = own_member(machine, registered->storage_id);
     submit(machine,
            kv::JoinRequest{

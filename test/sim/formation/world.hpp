@@ -124,8 +124,7 @@ class World : private NodeObserver {
               const std::function<void(const formation::Report&)>& respond);
   void decide(Machine& machine, const Reports& reports);
   void execute(Machine& machine, const formation::Decision& decision, const Reports& reports);
-  void convert(Machine& machine);
-  void create_store(Machine& machine, const ClusterId& cluster);
+  void create_store(Machine& machine, const ClusterId& cluster, StorageId storage_id = {});
   void begin_cluster(Machine& machine, const Configuration& members);
   void delete_store(Machine& machine);
   void run_replica(Machine& machine);
