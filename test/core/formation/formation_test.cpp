@@ -194,6 +194,8 @@ TEST_CASE("a member does not exit because of one report that omits it") {
                         .is_current = true,
                         .endpoint = {"b:2380"}};
   Formation formation(settings_of("a", "abc"), {.has_seen_cluster = true});
+  REQUIRE(formation.decide({}, {.cluster = {"c"}, .storage_id = {1}, .has_data = true}, {}).rule ==
+          Rule::run);
   CHECK(formation.decide(Instant(1s), leaderless, {omitting}).rule == Rule::suspect);
   CHECK(formation.decide(Instant(2s), leaderless, {}).rule == Rule::stay);
   CHECK(formation.decide(Instant(3s), leaderless, {omitting}).rule == Rule::suspect);

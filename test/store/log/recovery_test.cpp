@@ -118,11 +118,11 @@ TEST_CASE("entries with valid checksums must also form a hash chain") {
 TEST_CASE("a newer format is rejected without being reported as corruption") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");
-  execute_sql(scratch / "data", "PRAGMA user_version = 2");
+  execute_sql(scratch / "data", "PRAGMA user_version=99");
   const Files before = read_files(scratch / "data");
   CHECK(open_error_at(scratch / "data") ==
         (scratch / "data/raft.db") +
-            " has format 2, but this version of graftd supports format 1 only; use the graftd "
+            " has format 99, but this version of graftd supports formats up to 2; use the graftd "
             "version that wrote it");
   CHECK(read_files(scratch / "data") == before);
 }

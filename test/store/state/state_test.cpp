@@ -290,9 +290,9 @@ TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and le
   check_rejected("snapshot row is missing");
   execute_sql(path, "CREATE TABLE more(a)");
   check_rejected("schema is not that of");
-  execute_sql(path, "PRAGMA user_version=2");
+  execute_sql(path, "PRAGMA user_version=99");
   check_rejected(
-      "has format 2, but this version of graftd supports format 1 only; use the graftd version "
+      "has format 99, but this version of graftd supports formats up to 2; use the graftd version "
       "that wrote it");
   write_file_bytes(path + "/state.db", "");
   check_rejected("header");
