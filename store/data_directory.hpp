@@ -105,8 +105,9 @@ constexpr std::string_view format_prefix = "graftd data directory, format ";
 // The end of every message about stored data that fails verification.
 constexpr const char* damage_advice =
     ". Nothing was changed. The node cannot start, because it may have lost acknowledged writes. "
-    "If other members have the data, move this directory aside and add the node to its cluster "
-    "again. Otherwise, `graftd export -salvage` recovers what is intact";
+    "If the other members have a quorum, remove this member, move its data directory aside and add "
+    "it again. Otherwise, export another member; if none is undamaged, `graftd export -salvage` "
+    "recovers what is intact";
 
 // The directory with the files of one node, which is locked against other processes, by an flock
 // on the directory itself, for the lifetime of this object.

@@ -50,7 +50,8 @@ void set_identity(const Settings& settings, node::Options& options) {
   if (!settings.wal_dir.empty()) {
     options.warnings.emplace_back(
         "--wal-dir: graftd only reads etcd's log there, and keeps its own in the data directory; "
-        "empty that directory before you restore a snapshot for etcd");
+        "delete " +
+        settings.wal_dir + " before you restore a snapshot for etcd");
   }
   if (settings.enable_v2) {
     options.warnings.emplace_back("--enable-v2: graftd serves only the v3 API");

@@ -90,7 +90,8 @@ void require_complete_store(const store::DataDirectory& directory, const ExportF
                     "snapshot with etcd, or move that file away if graftd's data is current",
                     directory.path_of(store::etcd::database_file)));
   }
-  if (record.stage == Record::Stage::converting) {
+  if (record.stage == Record::Stage::converting ||
+      (record.relies_on_etcd() && !flags.salvage && !directory.contains("identity"))) {
     throw std::runtime_error(
         fmt::format("graftd has not served from {}; export the other members, and only if it has "
                     "served on none, let etcd start again with `{}`",

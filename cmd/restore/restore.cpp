@@ -127,8 +127,8 @@ void print_text(const RestoreOptions& options,
            "its usual flags (such as -certs, -haddr, -raddr and -peers):\n  graftd node -id "
         << options.id << " " << options.data_directory << "\n";
   } else {
-    std::cout << "Restore the same file on each member in " << options.initial_cluster
-              << ", and start them with their usual flags.\n";
+    std::cout << "Restore the same file on each member with -initial-cluster "
+              << options.initial_cluster << ", and start them with their usual flags.\n";
   }
 }
 

@@ -330,8 +330,8 @@ void Raft::fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::s
     fields.emplace_back(
         "hint",
         "no quorum with intact data remains. Start all voters, and the cluster continues from the "
-        "most advanced log. If it does not, stop all nodes, start the one with the data to keep "
-        "with -force-new-cluster, and add the others again with empty directories");
+        "most advanced log. If it does not, stop all nodes, and start the one with the data to "
+        "keep with -force-new-cluster");
   }
   recorder_.record(
       ctx,

@@ -59,7 +59,8 @@ kv::Error command_error(kv::TxnError error, const kv::StateMachine& store) {
     case kv::TxnError::quota_exceeded:
       return {kv::ErrorCode::quota_exceeded,
               "the store has reached its quota (NOSPACE alarm); nothing was written: " +
-                  quota_advice(store.quota().status())};
+                  quota_advice(store.quota().status()) +
+                  (store.quota().status().is_strict ? "; then run etcdctl alarm disarm" : "")};
     case kv::TxnError::corrupt:
       return {kv::ErrorCode::corrupt,
               "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl "

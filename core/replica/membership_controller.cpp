@@ -152,7 +152,7 @@ void MembershipController::advance_claim(StepContext& ctx,
   if (reservation.empty() || next.contains(join.id)) {
     const std::string reason =
         reservation.empty()
-            ? " was removed or has already been bootstrapped; add it again as a new member"
+            ? " was removed or has already been bootstrapped; its next start says what to do"
             : " already exists; give the new server another name";
     return responder_.respond(
         ctx, pending_id, kv::Error{kv::ErrorCode::conflict, "member " + join.id.text + reason});

@@ -232,7 +232,8 @@ std::optional<HandshakeError> validate_hello(const Hello& hello,
     return HandshakeError{fmt::format(
         "{} belongs to cluster {}, but {} to cluster {}; these are separate clusters: if one was "
         "restored or forced, stop the members of the other; if {} only reuses a member's address, "
-        "give it another one; if it has lost its data, add it again with an empty data directory",
+        "give it another one; if it has lost its data, remove that member, move its data directory "
+        "aside and add it again",
         hello.node.text,
         hello.cluster.text,
         self_identity.node.text,

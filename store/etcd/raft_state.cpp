@@ -318,8 +318,8 @@ RaftState read_raft_state(const std::string& snap_directory,
     }
     if (term == Term{1}) {
       throw StoreError(
-          fmt::format("{} was restored from a backup, but {} has another log; move both aside, and "
-                      "restore again with that --wal-dir",
+          fmt::format("{} was restored from a backup, but {} has another log; move the data "
+                      "directory and that log aside, and restore again with that --wal-dir",
                       snap_directory,
                       wal_directory));
     }

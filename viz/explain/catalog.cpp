@@ -684,12 +684,13 @@ constexpr auto known_guidance = std::to_array<CauseGuidance>({
     {CauseCode::data_corrupt,
      {"A member with damaged data cannot start, or returns wrong results.",
       "Check the disk. If a quorum is healthy, remove the damaged member, move its data directory "
-      "aside and add it again. Otherwise restore a snapshot."}},
+      "aside and add it again. Otherwise restore a snapshot, and lose the writes since the "
+      "backup."}},
     {CauseCode::data_lost,
      {"The member lacks entries that it acknowledged, so it cannot safely vote under its old "
       "identity.",
       "Check that the right volume is mounted and persistent. If the data is gone, remove the "
-      "member and add it again as a new one."}},
+      "member, move its data directory aside and add it again."}},
     {CauseCode::cluster_id_mismatch,
      {"Members with different cluster IDs reject each other's messages.",
       "Compare the cluster IDs in all members' logs to confirm which member is in the minority. "
@@ -717,7 +718,7 @@ constexpr auto known_guidance = std::to_array<CauseGuidance>({
     {CauseCode::member_removed,
      {"A removed member cannot rejoin with its old data.",
       "If the removal was intended, stop the process. Otherwise move its data directory aside and "
-      "add it as a new member."}},
+      "add it again."}},
     {CauseCode::wrong_address,
      {"The member cannot start, or does not receive its peers' messages.",
       "Compare the listen and advertised addresses with the member list and the host's addresses, "

@@ -137,15 +137,14 @@ constexpr Text texts[] = {
      &Facts::always,
      refusal,
      "this data directory was restored from a backup, but the cluster at {address} was not "
-     "restored from that backup; stop all members and restore the same file on each, or start this "
-     "one with an empty directory",
+     "restored from that backup; to keep that cluster's data, {replace}; to lose the writes since "
+     "the backup instead, stop all members and restore the same file on each",
      exit_rejected},
     {Rule::lost_data,
      &Facts::always,
      refusal,
      "member {member_id:x} has already been bootstrapped, but this directory does not have its "
-     "data; run `etcdctl member remove {member_id:x}` and `etcdctl member add`, then start it with "
-     "--initial-cluster-state=existing",
+     "data; check --data-dir, or {replace}",
      exit_rejected},
     {Rule::no_place,
      &Facts::always,
@@ -196,8 +195,8 @@ constexpr Text texts[] = {
      &Facts::always,
      etcd_difference,
      "the committed data of {members} differs, and no majority shows which is right; find that out "
-     "with etcd, and start a member that is right with the names of the others in {abandon}; "
-     "{undo}"},
+     "with etcd, and start a member that is right with the names of the others in {abandon}, and "
+     "also with {force} if that leaves no majority; {undo}"},
     {Rule::abandoned,
      &Facts::always,
      "waiting for the conversion of etcd's data",
@@ -277,7 +276,8 @@ constexpr Text texts[] = {
     {Rule::force_needs_confirmation,
      &Facts::has_evidence,
      "no leader, and the force flag was ignored",
-     "{peer} has writes that this member lacks, so a recovery must begin there"},
+     "{peer} has writes that this member lacks; if the other members are permanently lost, use "
+     "{force} on {peer} instead"},
     {Rule::force_needs_confirmation,
      &Facts::always,
      "no leader, and the force flag was ignored",
@@ -317,8 +317,8 @@ constexpr Text texts[] = {
      &Facts::always,
      "this node is a member of an older cluster but has bootstrapped a new one",
      "{peer} lists this node in cluster {other}, but the new cluster {cluster} has accepted writes "
-     "or has other members; its data stays in {directory}; to rejoin the older cluster, start with "
-     "another, empty directory; to keep both clusters, start once with {force}",
+     "or has other members; to rejoin the older cluster without those writes, {replace}; to keep "
+     "both clusters, start once with {force}",
      exit_rejected},
     {Rule::stalled,
      &Facts::holds_source,
@@ -329,12 +329,13 @@ constexpr Text texts[] = {
      &Facts::always,
      "waiting for a majority of the initial members",
      "cluster {cluster} has served no client yet; start the other members in {list}; if they are "
-     "lost or in another such cluster, stop all nodes and set them up again"},
+     "lost or in another such cluster, stop all nodes, move their directories aside and start them "
+     "again"},
     {Rule::foreign_endpoint,
      &Facts::always,
      "peer address belongs to another cluster",
      "{address} belongs to cluster {other}, {name} to cluster {cluster}, where it stays; to move "
-     "this node there, start it with another, empty directory"},
+     "this node there without its data, {replace}"},
 };
 
 std::ptrdiff_t count_etcd_voters(const std::optional<formation::EtcdLog>& log) {
@@ -430,13 +431,14 @@ Explanation explain(const formation::Decision& decision,
                "start the other members of its cluster or, if they are permanently lost, restart "
                "that node with " +
                    force),
-      fmt::arg("replace",
-               fmt::format("move {} aside{}",
-                           options.data_directory,
-                           options.policy.joins_freely
-                               ? " and start this node with -join"
-                               : ", run `etcdctl member remove` if this member is listed, and add "
-                                 "it again with `etcdctl member add`")));
+      fmt::arg(
+          "replace",
+          fmt::format("move {} aside{}",
+                      options.data_directory,
+                      options.policy.joins_freely
+                          ? " and start this node with -join or its usual -peers"
+                          : ", run `etcdctl member remove` if this member is listed, and add it "
+                            "again with `etcdctl member add` and the settings that it prints")));
   return explanation;
 }
 

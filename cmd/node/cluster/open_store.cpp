@@ -354,11 +354,12 @@ class Opener {
          {"last_index", write.entries.front().index.value - 1},
          {"not_compared", survey_errors},
          {"hint",
-          fmt::format("move the other members' data directories aside and {}; remove {}",
-                      options_.policy.joins_freely
-                          ? "start them with -join " + to_string(options_.http_advertised)
-                          : "add them again with `etcdctl member add`",
-                      options_.name_of(Setting::force_new_cluster))}});
+          fmt::format(
+              "move the other members' data directories aside and {}; remove {}",
+              options_.policy.joins_freely
+                  ? "start them with -join " + to_string(options_.http_advertised)
+                  : "add them again with `etcdctl member add`, starting each before the next",
+              options_.name_of(Setting::force_new_cluster))}});
   }
 
   void create_store(const ClusterId& cluster, StorageId storage_id, const raft::RecoveredLog& log) {

@@ -62,8 +62,8 @@ void set_join(const Flags& flags, Options& options) {
   }
   if (options.force_new_cluster && !options.join.empty()) {
     throw cli::UsageError(
-        "-force-new-cluster and -join cannot be combined: start one node with -force-new-cluster, "
-        "then start the others with -join and empty directories");
+        "-force-new-cluster and -join cannot be combined: remove -join on the one node that you "
+        "force");
   }
   if (options.learner && options.join.empty()) {
     throw cli::UsageError("-learner requires -join: the first node of a cluster must be a voter");
