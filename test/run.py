@@ -117,6 +117,7 @@ def lint_jobs(build):
     commands = {name: [f"scripts/{name}.sh"]
                 for name in ("lint", "lint_test", "check-reliability", "check-reliability_test")}
     commands["docs_links_and_flags"] = ["test/docs/run.py", "--graftd", build / "graftd", "links", "flags"]
+    commands["remedies_table"] = ["test/e2e/remedies/scan.py"]
     commands["run_test"] = ["test/run_test.py"]
     return [Job(name, argv, exclusive=False) for name, argv in commands.items()] + ctest_jobs("lint")(build)
 
@@ -177,6 +178,8 @@ SUITES = [
                   environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",)),
     Suite("restarts", "simulation", "1,000 restarts with random data, and clients that call as soon as a port opens",
           command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000"}), ("e2e",)),
+    Suite("remedies", "simulation", "follows every message that advises to force, move, delete, restore or replace",
+          command("remedies", "test/e2e/run.py", "remedies"), ("e2e",)),
     Suite("hostile", "simulation", "a minute of attacks on three nodes, beside a legitimate client",
           command("hostile", "test/hostile/run.py", timeout_s=600), ("e2e",)),
     Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e",)),

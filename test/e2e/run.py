@@ -3,6 +3,7 @@
 
 Usage: test/e2e/run.py [--graftd PATH] [--list] [--only parallel|serial] [NAME...]    NAME: part of a test's name
 Tests marked @serial run one at a time, after the others have run in parallel.
+If a NAME starts with "remedies", the tests come from remedies/table.py instead.
 """
 
 import argparse
@@ -16,8 +17,10 @@ import unittest
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import harness  # noqa: E402
+import remedies.cases  # noqa: E402
 
 PARALLEL_TESTS = 4
+PARALLEL_REMEDIES = 8  # They mostly wait for timeouts.
 
 
 def all_tests():
@@ -76,7 +79,8 @@ def main():
     options = parser.parse_args()
     if options.graftd:
         os.environ["GRAFTD"] = os.path.abspath(options.graftd)
-    tests = [test for test in all_tests()
+    wants_remedies = any(name.startswith("remedies") for name in options.names)
+    tests = [test for test in (remedies.cases.all_cases() if wants_remedies else all_tests())
              if not options.names or any(name in test.id() for name in options.names)]
     if options.only:
         tests = [test for test in tests if runs_alone(test) == (options.only == "serial")]
@@ -91,7 +95,7 @@ def main():
         return 2
     parallel = [test for test in tests if not runs_alone(test)]
     serial = [test for test in tests if runs_alone(test)]
-    with concurrent.futures.ThreadPoolExecutor(PARALLEL_TESTS) as pool:
+    with concurrent.futures.ThreadPoolExecutor(PARALLEL_REMEDIES if wants_remedies else PARALLEL_TESTS) as pool:
         results = list(pool.map(run_one, parallel))
     results += [run_one(test) for test in serial]
     outcomes = [outcome for outcome, _ in results]

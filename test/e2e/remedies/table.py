@@ -1,0 +1,207 @@
+"""Every message that tells an operator to force, move, delete, restore, export or replace something.
+
+For each alternative of a row, a test brings about the situation, waits for the message, and follows it. The cluster
+must then serve every acknowledged write, also after a restart. scan.py fails if a message has no row.
+"""
+
+from remedies import followers as do, situations as when
+from remedies.deployment import DROP_IN, NODE
+
+
+class Row:
+    """`message` has words that identify a string literal. For a text of several literals, " ... " separates them."""
+
+    def __init__(self, message, situation, *alternatives, only=None):
+        self.message = message
+        self.situation = situation
+        self.alternatives = alternatives
+        self.modes = [only] if only else [NODE, DROP_IN]
+
+
+REMEDIES = [
+    # One member is in trouble, and the others serve.
+    Row("but this directory does not have its data ... if this member is listed", when.wiped_member, do.replace_member,
+        do.put_directory_back, only=DROP_IN),
+    Row("If the data is gone", when.explained(when.wiped_member), do.replace_member, do.put_directory_back,
+        only=DROP_IN),
+    Row("and is exiting; to rejoin ... move {} aside{}", when.removed_member, do.replace_member),
+    Row("or its usual -peers", when.removed_member_with_peers, do.replace_member, only=NODE),
+    Row("If the removal was intended", when.explained(when.removed_member), do.replace_member, do.leave_it_stopped,
+        only=DROP_IN),
+    Row("Start the member again, or remove it", when.in_status(when.stopped_member), do.start_again, do.remove_member,
+        only=DROP_IN),
+    Row("start it, or run `graftd client members remove", when.long_silent_voter, do.start_again, do.run_removal,
+        only=NODE),
+    Row("Remove it if it will not return", when.added_member_never_starts, do.remove_member, only=NODE),
+    Row("or remove that member first", when.address_of_a_lost_member, do.remove_owner_of_address,
+        do.choose_another_address, only=NODE),
+    Row("replace the member that etcdctl alarm list names, then run etcdctl alarm disarm", when.corrupt_alarm,
+        do.replace_alarmed_member),
+    Row("a CORRUPT alarm is active", when.in_response(when.corrupt_alarm), do.replace_alarmed_member, only=NODE),
+    Row("recovers what is intact", when.damaged_log, do.replace_member),
+    Row("recovers what is intact", when.damaged_log_without_a_quorum, do.export_another_member),
+    Row("recovers what is intact", when.damaged_only_member, do.export_this_member),
+    Row("If a quorum is healthy", when.explained(when.damaged_log), do.replace_member,
+        do.restore_all_and_lose_later_writes, only=DROP_IN),
+    Row("or delete this file", when.damaged_incarnations, do.put_directory_back, do.delete_damaged_file, only=NODE),
+    Row("is an old copy from when", when.copy_from_when_it_was_alone, do.replace_member),
+    Row("the cluster lacks writes that are committed", when.majority_rolled_back, do.replace_and_lose_its_writes,
+        do.export_lost_writes),
+    Row("has accepted writes or has other members", when.wiped_founder_took_writes, do.replace_and_lose_its_writes,
+        do.keep_both_clusters),
+    Row("where it stays; to move this node", when.joins_another_cluster, do.replace_member),
+    Row("these are separate clusters", when.restored_alone_at_its_address, do.replace_member, do.stop_other_cluster,
+        do.give_stranger_another_address),
+    Row("Compare the cluster IDs", when.explained(when.restored_alone_at_its_address), do.replace_member, only=DROP_IN),
+
+    # A directory is at another address.
+    Row("only if the member has moved", when.moved_member, do.declare_move),
+    Row("only if the member has moved", when.moved_cluster, do.declare_every_move),
+    Row("to move that member here", when.copied_member, do.move_member_here, do.add_under_another_name),
+    Row("under etcd first", when.moved_etcd_member, do.update_address_on_etcd, only=DROP_IN),
+
+    # The quorum is lost, or a force has gone wrong.
+    Row("{address} has no leader; ... start the other members of its cluster", when.quorum_lost, do.start_again,
+        do.force_named_member),
+    Row("it has no leader or cannot add a member", when.gave_up_joining, do.start_again, do.force_named_member,
+        only=NODE),
+    Row("no quorum with intact data remains", when.no_intact_quorum, do.start_again, do.force_this_member),
+    Row("will not create an empty cluster", when.store_lost, do.start_others_and_replace),
+    Row("will not create an empty cluster", when.only_store_lost, do.restore_backup, do.start_without_data),
+    Row("has served no client yet", when.creator_lost, do.start_again, do.start_over, only=DROP_IN),
+    Row("and its cluster has a leader", when.forced_behind_a_leader, do.remove_flag, do.force_and_lose_writes),
+    Row("use that flag on", when.forced_behind_a_survivor, do.force_named_member, do.force_and_lose_writes),
+    Row("move the other members' data directories aside", when.forced, do.finish_force, only=NODE),
+    Row("starting each before the next", when.forced, do.finish_force, only=DROP_IN),
+    Row("on the one node that you force", when.forced_with_join, do.force_without_join, only=NODE),
+    Row("which has already replaced", when.forced_twice, do.replace_member, do.go_back_to_this_copy),
+    Row("which was forced from", when.returns_after_a_force, do.replace_members_left_behind, do.take_force_back),
+    Row("remove {force} from the configuration", when.force_flag_left_in_place, do.remove_flag),
+    Row("was applied at an earlier start", when.quorum_lost_with_force_flag_in_place, do.confirm_force),
+    Row("use {force} on {peer} instead", when.lagging_with_force_flag_in_place, do.force_named_member),
+    Row("requires the data directory of a former member", when.forced_without_data, do.force_a_former_member),
+
+    # Backups and exports.
+    Row("Otherwise, start the first node with this command", when.restored, do.finish_restore),
+    Row("Restore the same file on each member", when.restored_with_a_member_list, do.finish_restore, only=DROP_IN),
+    Row("to restore several members", when.restored_without_a_name, do.restore_with_names, only=DROP_IN),
+    Row("to restore to fewer members", when.restored_minority, do.start_again, do.restore_to_fewer_members,
+        do.force_this_member, only=DROP_IN),
+    Row("was not restored from that backup", when.restored_into_a_live_cluster, do.replace_member,
+        do.restore_all_and_lose_later_writes),
+    Row("already contains a node's data", when.restored_over_data, do.move_aside_and_restore, do.restore_elsewhere,
+        only=NODE),
+    Row("contains a partial restore", when.interrupted_restore, do.restore_again),
+    Row("ETCD_START_FROM_SNAPSHOT is not supported", when.bitnami_snapshot_variable, do.run_restore, only=DROP_IN),
+    Row("stop all members and export each", when.in_export(when.lagging_member), do.restore_best_export),
+    Row("the remains of an interrupted restore", when.in_export(when.interrupted_restore_of_one_member),
+        do.export_another_member, only=NODE),
+    Row("has not received its cluster's data yet", when.in_export(when.interrupted_join), do.export_another_member,
+        only=NODE),
+    Row("This file may be incomplete", when.in_salvage(when.damaged_state), do.export_another_member,
+        do.restore_on_etcd, only=DROP_IN),
+    Row("is intact; restore a backup", when.in_salvage(when.nothing_intact), do.restore_backup, only=NODE),
+
+    # Space runs out.
+    Row("the alarm clears below 90%", when.full_store, do.delete_keys, do.raise_quota, only=NODE),
+    Row("if the store is full: ... most of it is live data", when.full_store, do.delete_keys, do.raise_quota,
+        only=DROP_IN),
+    Row("if live data fills the store", when.in_response(when.full_store), do.delete_keys, do.raise_quota, only=NODE),
+    Row("most of it is live data", when.in_response(when.full_store), do.delete_keys, do.raise_quota, only=DROP_IN),
+    Row("The NOSPACE alarm makes ... shows where they are", when.in_status(when.full_store), do.delete_keys,
+        do.raise_quota),
+    Row("The alarm then clears by itself", when.explained(when.full_store), do.delete_keys, do.raise_quota, only=NODE),
+    Row("Compact if history fills", when.explained(when.full_store), do.delete_keys, do.raise_quota, only=DROP_IN),
+    Row("delete keys and compact first", when.small_newcomer, do.delete_keys, do.raise_quota),
+    Row("free some space, or delete keys and compact the history", when.full_disk, do.delete_keys, do.free_space),
+    Row("no room for the snapshot", when.snapshot_does_not_fit, do.delete_keys, do.free_space, only=NODE),
+    Row("Free space or enlarge the volume", when.explained(when.full_disk), do.free_space, only=NODE),
+    Row("free some space there, or delete keys", when.in_response(when.full_disk), do.delete_keys, do.free_space,
+        only=NODE),
+
+    # One directory of etcd.
+    Row("it has etcd's data; start", when.etcd_directory_under_node, do.start_as_etcd_member, do.restore_elsewhere,
+        only=NODE),
+    Row("and then remove --enable-v2", when.etcd_with_v2_keys, do.remove_flag, only=DROP_IN),
+    Row("with etcd running, remove its cause", when.etcd_with_an_alarm, do.disarm_on_etcd, only=DROP_IN),
+    Row("so the log is damaged", when.etcd_log_cut_short, do.restore_database, only=DROP_IN),
+    Row("give the --wal-dir that etcd had", when.etcd_log_elsewhere, do.give_wal_directory, do.restore_database,
+        only=DROP_IN),
+    Row("has etcd's log, but there is no", when.etcd_database_missing, do.put_directory_back, do.start_without_data,
+        only=DROP_IN),
+    Row("replace this member there", when.etcd_database_damaged, do.start_etcd_and_replace, only=DROP_IN),
+    Row("has another log; move", when.etcd_restored_beside_its_old_log, do.restore_with_wal_directory, only=DROP_IN),
+    Row("once all members serve and you have a backup", when.converted, do.delete_etcd_files, only=DROP_IN),
+    Row("graftd only reads etcd's log there ... before you restore a snapshot for etcd", when.converted_with_wal_dir,
+        do.delete_log_and_move_back, only=DROP_IN),
+    Row("the data of both etcd and graftd", when.data_of_both, do.move_file_out, do.keep_etcd_data, only=DROP_IN),
+    Row("which may be newer than graftd's data", when.in_export(when.data_of_both), do.move_database_and_export,
+        do.snapshot_with_etcd, only=DROP_IN),
+    Row("was put in the place of etcd's database", when.database_copied_into_an_old_fence, do.move_file_out,
+        do.restore_misplaced_file, only=DROP_IN),
+    Row("it has two databases of etcd", when.database_copied_over_the_fence, do.run_command, only=DROP_IN),
+    Row("it has two databases of etcd", when.etcd_ran_on_a_copied_database, do.move_file_out, only=DROP_IN),
+    Row("take backups with", when.fence_taken_for_a_backup, do.save_snapshot, do.export_this_member, only=DROP_IN),
+
+    # The members of etcd do not agree on a conversion.
+    Row("to convert with the other voters", when.in_check(when.running_etcd_lacks_a_voter),
+        do.replace_named_member_on_etcd, do.swap_and_abandon, only=DROP_IN),
+    Row("to convert with the other voters", when.in_check(when.running_etcd_has_an_odd_member),
+        do.replace_named_member_on_etcd, do.swap_and_abandon, only=DROP_IN),
+    Row("choose the member to keep", when.in_check(when.two_running_etcd_members_differ),
+        do.replace_named_member_on_etcd, only=DROP_IN),
+    Row("without voters that are lost", when.swap_with_a_dead_voter, do.start_again, do.abandon_members,
+        do.go_back_to_etcd, only=DROP_IN),
+    Row("without voters that are lost ... mv -T", when.converter_lost_early, do.start_again, do.abandon_members,
+        do.go_back_to_etcd, only=DROP_IN),
+    Row("graftd has not served from", when.in_export(when.converter_lost_early), do.go_back_to_etcd, only=DROP_IN),
+    Row("graftd has not served from", when.in_export(when.member_lost_during_the_conversion), do.export_another_member,
+        only=DROP_IN),
+    Row("is still forming, and this member has its data", when.converter_lost_late, do.start_again,
+        do.force_this_member, only=DROP_IN),
+    Row("only if no majority is left", when.swap_without_a_majority, do.start_again, do.force_named_member,
+        do.go_back_to_etcd, only=DROP_IN),
+    Row("use that flag on", when.swap_forced_on_a_lagging_member, do.force_named_member, do.force_and_lose_writes,
+        only=DROP_IN),
+    Row("still runs etcd, and may have writes", when.swap_forced_beside_etcd, do.swap_the_other_and_force,
+        do.stop_etcd_and_force, do.force_and_lose_writes, only=DROP_IN),
+    Row("differs from that of the majority", when.odd_etcd_member, do.abandon_members, only=DROP_IN),
+    Row("no majority shows which is right", when.two_etcd_members_differ, do.abandon_all_others, only=DROP_IN),
+    Row("if that cluster is the right one", when.etcd_member_left_behind, do.replace_member, do.go_back_to_this_copy,
+        only=DROP_IN),
+    Row("would make a second one", when.swap_forced_twice, do.remove_flag_and_replace, do.go_back_to_this_copy,
+        only=DROP_IN),
+    Row("has etcd's data and this node has none", when.etcd_member_without_its_volume, do.put_directory_back,
+        do.remove_on_etcd, only=DROP_IN),
+    Row("a mixture of restored and live ones", when.etcd_partly_restored, do.restore_backup, do.put_directory_back,
+        only=DROP_IN),
+]
+
+# Literals that have the words of advice but are none, by reason. An entry is the start of a path, or "PATH: WORDS".
+NOT_REMEDIES = {
+    "Help and usage errors describe a command, and no trouble.": [
+        "cmd/bench/options.cpp", "cmd/client/login.cpp", "cmd/client/subcommands.cpp", "cmd/client/users.cpp",
+        "cmd/etcd/flags.cpp", "cmd/node/options/flags.cpp", "net/rest/openapi.cpp", "net/rest/transaction.cpp",
+        "cmd/client: members takes list", "cmd/client: pass -to 1", "cmd/restore: inspect or restore a backup",
+        "cmd/restore: store.backup", "cmd/restore: Applies the node's whole log", "cmd/restore: choose another file",
+        "store/etcd: see `graftd export --help`"],
+    "The advice is about a setting, a header or a certificate, and touches no data, directory or member.": [
+        "cmd/cert/", "net/tls/", "cmd/node/options/certificates.cpp", "cmd/etcd/config_file.cpp",
+        "cmd/etcd/settings.cpp", "cmd/etcd: remove these flags", "cmd/etcd: remove the variable",
+        "cmd/node: can impersonate this node", "cmd/node: from -listen-client", "cmd/node: -insecure accepts",
+        "cmd/node/preflight.cpp: replace the file", "net/grpc: the Origin header"],
+    "A test tool speaks of its own faults and keys.": [
+        "cmd/chaos/", "cmd/sim/", "cmd/modelcheck/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
+    "The caller is asked to make its own request smaller.": ["core/replica/admission_control.cpp: delete some of them"],
+    "The text concerns only Consul, Nomad, Vault or etcd.": [
+        "viz/explain/catalog.cpp: |", "viz/explain: If it was reinstalled"],
+    "The word is part of a statement or a name, and not of an instruction.": [
+        "cmd/client: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
+        "cmd/node: has replaced th", "cmd/node: names this member, so", "cmd/node: the day of the move",
+        "cmd/node: the force flag", "cmd/node: this node will replace member", "cmd/nodelog: member rejoined",
+        "cmd/restore: an export needs room", "cmd/restore: graftd restore: warning:",
+        "core/formation: on a partial restore", "core/kv: remove member", "core/kv: since a restore",
+        "core/replica: a put or a delete", "net/service: does not move", "store/etcd: cannot replace",
+        "store/log: delete it)", "store/state: check after the restore", "viz/explain: restarted with an empty",
+        "viz/explain: the restore ends", "viz/explain: took long to restore"],
+}
