@@ -180,6 +180,9 @@ Decision Formation::force_conversion(const View& view, const Reports& reports) c
   const auto end_of_log = [](const Report* other) {
     return std::tie(other->etcd->last_term, other->etcd->last_index);
   };
+  const auto is_abandoned = [&](const Report* other) {
+    return std::ranges::count(settings_.abandoned, other->node.text) > 0;
+  };
   const Report self = report(view);
   std::vector<const Report*> better;
   for (const Report& other : reports) {
@@ -189,14 +192,13 @@ Decision Formation::force_conversion(const View& view, const Reports& reports) c
     if (other.last_index != Index{}) {
       return {Rule::other_source, other};
     }
-    if (other.etcd &&
-        (end_of_log(&other) > end_of_log(&self) || either_lists(&Report::differing, self, other))) {
+    if (either_lists(&Report::differing, self, other) && !is_abandoned(&other)) {
+      return {Rule::differing_members, {}, 0, {self.node.text, other.node.text}};
+    }
+    if (other.etcd && end_of_log(&other) > end_of_log(&self)) {
       better.push_back(&other);
     }
   }
-  const auto is_abandoned = [&](const Report* other) {
-    return std::ranges::count(settings_.abandoned, other->node.text) > 0;
-  };
   if (std::ranges::all_of(better, is_abandoned)) {
     better.clear();
   }

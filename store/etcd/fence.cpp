@@ -48,8 +48,15 @@ bool has_old_fence(const std::string& member_directory) {
   return files::is_directory(files::path(member_directory) / database_file, ignored);
 }
 
+// A snapshot is a database, whose size is a multiple of 512, followed by its SHA-256. It does not
+// belong to the log beside it.
 std::string find_file_in_fence(const std::string& member_directory) {
+  const files::path member = member_directory;
   std::error_code ignored;
+  if (files::exists(member / "wal" / note_file, ignored) &&
+      files::file_size(member / database_file, ignored) % 512 == 32) {
+    return member / database_file;
+  }
   for (const auto& file :
        files::directory_iterator(files::path(member_directory) / database_file, ignored)) {
     if (file.path().filename() != note_file) {

@@ -24,8 +24,8 @@ bool has_old_fence(const std::string& member_directory);
 // Returns true if a fence of either format is up in `member_directory`.
 bool has_fence(const std::string& member_directory);
 
-// Returns the path of a file that a `cp` or `mv` to etcd's database has put into an old fence, or
-// an empty string.
+// Returns the path of a snapshot that has replaced the fence, or of a file that a `cp` or `mv` to
+// etcd's database has put into an old fence, or an empty string.
 std::string find_file_in_fence(const std::string& member_directory);
 
 // Returns true if `member_directory` has a database on which etcd would start.

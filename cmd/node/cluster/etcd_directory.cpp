@@ -225,7 +225,7 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
            fmt::format(
                "it has the data of both etcd and graftd, and only you know which is current; for "
                "graftd's, move {} out of it; for etcd's, move out everything in {} except `snap` "
-               "and `wal`",
+               "and `wal`, and lose graftd's writes",
                database,
                member));
   }

@@ -49,7 +49,8 @@ constexpr std::string_view refusal = "cannot start";
 constexpr std::string_view removal = "this node was removed from the cluster";
 constexpr std::string_view already_forced =
     "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this directory "
-    "is out of date; {replace}, or stop that cluster to go back to this copy";
+    "is out of date; {replace}, or stop that cluster to go back to this copy and lose the later "
+    "writes";
 constexpr std::string_view lost_store =
     "{directory} belonged to a cluster but does not have its data, so this node will not create an "
     "empty cluster; start the other members and {replace}; if none has the data, move the "
@@ -141,10 +142,16 @@ constexpr Text texts[] = {
      "the backup instead, stop all members and restore the same file on each",
      exit_rejected},
     {Rule::lost_data,
-     &Facts::always,
+     &Facts::has_peer_leader,
      refusal,
      "member {member_id:x} has already been bootstrapped, but this directory does not have its "
      "data; check --data-dir, or {replace}",
+     exit_rejected},
+    {Rule::lost_data,
+     &Facts::always,
+     refusal,
+     "member {member_id:x} has already been bootstrapped, and cannot be replaced while {address} "
+     "has no leader, so check --data-dir; {no_leader}",
      exit_rejected},
     {Rule::no_place,
      &Facts::always,
@@ -238,14 +245,15 @@ constexpr Text texts[] = {
      &Facts::wants_force,
      refusal,
      "{peer} at {address} already runs cluster {other} on the data of this etcd cluster, so "
-     "{force} would make a second one; remove that flag, or stop that cluster",
+     "{force} would make a second one; remove that flag; if that cluster has lost its quorum, use "
+     "it on {peer} instead; only to lose its writes, stop that cluster",
      exit_rejected},
     {Rule::other_source,
      &Facts::always,
      refusal,
      "{directory} has etcd's data, but {peer} at {address} runs cluster {other}, which was not "
      "converted from it, or has no place for this member; if that cluster is the right one, "
-     "{replace}; otherwise stop that cluster",
+     "{replace}; otherwise stop that cluster, and lose its writes",
      exit_rejected},
     {Rule::nothing_to_force,
      &Facts::always,
@@ -256,7 +264,7 @@ constexpr Text texts[] = {
     {Rule::await_log,
      &Facts::always,
      "waiting for the cluster",
-     "{address} is starting, and may have writes that this member lacks; see its log"},
+     "{address} is starting too, and may have to go first; see its log"},
     {Rule::better_log,
      &Facts::has_peer_leader,
      refusal,

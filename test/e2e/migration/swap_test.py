@@ -219,7 +219,7 @@ class OneMember(unittest.TestCase):
         backup = self.cluster.run(GRAFTD).save()
         self.cluster.stop()
         shutil.copy(backup, self.member.database)
-        self.assertIn("the data of both etcd and graftd", self.member.refusal())
+        self.assertIn("was put in the place of etcd's database", self.member.refusal())
         self.assertEqual(self.member.database.with_suffix(".etcd").read_bytes(), original)
 
     def test_a_directory_that_has_lost_its_store_creates_no_cluster(self):

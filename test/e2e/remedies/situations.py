@@ -106,6 +106,12 @@ def boot_until_it_opens(member, name, *flags):
 
 # One member is in trouble, and the others serve.
 
+def wiped_member_without_a_quorum(cluster):
+    _, stopped, member = cluster.form()
+    stopped.halt()
+    return Advice(member.wipe().boot())
+
+
 def wiped_member(cluster):
     member = cluster.form()[2]
     shutil.move(member.halt().directory, member.kept_copy)
@@ -644,6 +650,12 @@ def database_copied_into_an_old_fence(cluster):
     return Advice(member.boot())
 
 
+def backup_copied_over_the_fence(cluster):
+    member = converted(cluster).member.halt()
+    shutil.copy(cluster.backup, member.database)
+    return Advice(member.boot())
+
+
 def database_copied_over_the_fence(cluster):
     """The conversion was interrupted, so graftd has no store."""
     member = stopped_etcd(cluster)
@@ -783,6 +795,19 @@ def etcd_member_left_behind(cluster, *flags):
     cluster.stop()
     first.boot(cluster.force_flag).header()
     return Advice(second.boot(*flags))
+
+
+def swap_forced_on_a_differing_member(cluster):
+    return Advice(odd_etcd_member(cluster, 2).member.boot(cluster.force_flag))
+
+
+def swap_forced_after_the_quorum_was_lost(cluster):
+    late, survivor, lost = cluster.form_etcd()
+    cluster.stop()
+    lost.boot()
+    survivor.boot(f"GRAFTD_ABANDON_MEMBERS={late.name}").write()
+    cluster.give_up(lost)
+    return Advice(late.boot(cluster.force_flag))
 
 
 def swap_forced_twice(cluster):
