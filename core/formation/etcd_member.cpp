@@ -252,9 +252,15 @@ void Formation::compare_data(const EtcdLog& own, const Reports& reports) {
     const EtcdLog& log = *other.etcd;
     const bool ends_alike = log.last_term == own.last_term && log.last_index == own.last_index &&
                             log.leases_and_users != Digest{} && own.leases_and_users != Digest{};
+    // etcd stores its commit index lazily. But the checkpoint is committed, and two logs that end
+    // in one term agree as far as both go (thesis §3.5).
+    const bool is_committed =
+        log.last_term == own.last_term ||
+        log.checkpoint.index <= std::max(own.commit_index, own.checkpoint.index);
     if (ends_alike && log.leases_and_users != own.leases_and_users) {
       differing_.push_back(other.node.text);
-    } else if (const std::optional<bool> matches = own.history->matches(log.checkpoint)) {
+    } else if (const std::optional<bool> matches =
+                   is_committed ? own.history->matches(log.checkpoint) : std::nullopt) {
       (*matches ? matching_ : differing_).push_back(other.node.text);
     }
   }

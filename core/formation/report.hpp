@@ -25,7 +25,7 @@ struct EtcdCheckpoint {
   Digest digest{};
 };
 
-// The committed states that one etcd member can reconstruct: earlier ones than its database from
+// The states that one etcd member can reconstruct: earlier ones than its database from
 // the history of its keys, and later ones from its log.
 struct EtcdHistory {
   // The revision from each index on, beginning with the member's own checkpoint.
@@ -35,7 +35,8 @@ struct EtcdHistory {
   std::vector<Digest> digests{};  // Of the keys at each revision from `first_revision` on.
 
   // Returns whether the checkpoint of another member fits this history, or nullopt if it is too far
-  // ahead or behind to tell.
+  // ahead or behind to tell. Requires: this member's log is committed as far as it leads to
+  // `other`.
   std::optional<bool> matches(const EtcdCheckpoint& other) const;
 };
 

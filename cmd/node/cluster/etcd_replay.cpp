@@ -256,7 +256,7 @@ std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,
     add_digests(store, *history);
     history->revisions[{entry.index()}] = store.revisions().current;
   }
-  history->last_index = std::max(history->last_index, log.commit_index);
+  history->last_index = log.last_index;
   log.leases_and_users = digest_of_leases_and_users(store, database.users.state);
   return "";
 }

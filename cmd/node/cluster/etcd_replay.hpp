@@ -13,7 +13,7 @@ namespace graftd::node {
 // Applies `tail`, the requests in etcd's log that its `db` lacks, to `store`, which was loaded from
 // that `db`. The log also has the requests that etcd denied, so each is authorized as etcd does it.
 // No size limit or quota applies. `election_timeout` determines etcd's shortest TTL. Adds to
-// `log`, which must have its commit index, the digests that the members compare.
+// `log`, which must have its last index, the digests that the members compare.
 //
 // Returns an empty string, or else why the result may differ from etcd's; `store` is then useless.
 std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,

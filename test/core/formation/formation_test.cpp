@@ -95,7 +95,7 @@ TEST_CASE("the checkpoint of an etcd member is compared with earlier and later s
   CHECK(history.matches({{20}, {2}, {20}}) == false);   // The same, although it is compacted.
   CHECK(history.matches({{19}, {99}, {70}}) == false);  // A later revision at an earlier index.
   CHECK(history.matches({{10}, {4}, {40}}) == std::nullopt);  // Compacted.
-  CHECK(history.matches({{24}, {8}, {81}}) == std::nullopt);  // Not known to be committed.
+  CHECK(history.matches({{24}, {8}, {81}}) == std::nullopt);  // Beyond the log.
 }
 
 TEST_CASE("a name replaces a registered IP address only after a peer has reached it") {

@@ -341,21 +341,15 @@ def only_store_lost(cluster):
     return store_lost(cluster, 1)
 
 
-def lose_creator_while_forming(cluster, creator, survivor, *others):
-    """Of five members, only the survivor joins before the creator stops."""
-    for member in others:
-        boot_until_it_opens(member, "raft.db")
-    creator.boot()
-    voters = ",".join(sorted([creator.name, survivor.name]))
-    survivor.boot().wait_log(f'"voters":"{voters}"')
-    for member in others:
-        member.wait_exit()
-    creator.kill()
-    return Advice(survivor)
-
-
 def creator_lost(cluster):
-    return lose_creator_while_forming(cluster, *cluster.plan(5)[:3])
+    """Of five members, only the second joins before the creator stops."""
+    creator, second, third, *_ = cluster.plan(5)
+    boot_until_it_opens(third, "raft.db")
+    creator.boot()
+    second.boot().wait_log(f'"voters":"{creator},{second}"')
+    third.wait_exit()
+    creator.kill()
+    return Advice(second)
 
 
 def forced_behind_a_leader(cluster):
@@ -774,10 +768,13 @@ def converter_lost_early(cluster):
     return Advice(others[0])
 
 
-def converter_lost_late(cluster):
-    members = by_rank(cluster.form_etcd(5))
+def only_the_converter_remains(cluster):
+    converter, *others = by_rank(cluster.form_etcd())
     cluster.stop()
-    return lose_creator_while_forming(cluster, *members)
+    converter.boot()
+    for member in [boot_until_it_opens(other, "raft.db") for other in others]:
+        member.wait_exit()
+    return Advice(converter)
 
 
 def member_lost_during_the_conversion(cluster):

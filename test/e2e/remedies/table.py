@@ -160,7 +160,7 @@ REMEDIES = [
     Row("graftd has not served from", when.in_export(when.converter_lost_early), do.go_back_to_etcd, only=DROP_IN),
     Row("graftd has not served from", when.in_export(when.member_lost_during_the_conversion), do.export_another_member,
         only=DROP_IN),
-    Row("is still forming, and this member has its data", when.converter_lost_late, do.start_again,
+    Row("is still forming, and this member has its data", when.only_the_converter_remains, do.start_again,
         do.force_this_member, only=DROP_IN),
     Row("only if no majority is left", when.swap_without_a_majority, do.start_again, do.force_named_member,
         do.go_back_to_etcd, only=DROP_IN),
