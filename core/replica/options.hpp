@@ -30,7 +30,7 @@ struct Options : raft::Options {
   std::uint64_t unsaved_bytes_max = 64 << 20;
   // Bytes of the data directory's file system that are reserved for votes, for entries that other
   // members commit, and for deletes and compactions. With less free space, a leader transfers
-  // leadership and rejects new data with `no_space` until twice this much is free. 0 disables the
+  // leadership and rejects new data with `no_space` until an eighth more is free. 0 disables the
   // reserve.
   std::uint64_t disk_reserve = 64 << 20;
 

@@ -94,6 +94,20 @@ Field byte_limit(std::uint64_t& target, std::uint64_t max) {
                                    : fmt::format("{}, {} KiB", target, target >> 10)};
 }
 
+// Space is freed only after the unsaved entries have been saved, so they must fit in the reserve.
+Field disk_reserve(replica::Options& replica) {
+  Field field = byte_limit(replica.disk_reserve, 1024 * gibibyte);
+  field.store = [&replica, store = field.store](const Value& value) {
+    store(value);
+    if (replica.disk_reserve < replica::Options().disk_reserve) {
+      const std::uint64_t backlog = std::max<std::uint64_t>(replica.disk_reserve / 4, 1 << 20);
+      replica.unsaved_bytes_max = std::min(replica.unsaved_bytes_max, backlog);
+      replica.snapshot_bytes_max = std::min(replica.snapshot_bytes_max, backlog / 8);
+    }
+  };
+  return field;
+}
+
 // ---- Parsers of single settings ----
 
 Duration parse_login_ttl(const std::string& name, const std::string& text) {
@@ -622,7 +636,7 @@ std::vector<Row> limit_rows(Flags& /*flags*/, Options& options) {
        by_variable,
        Setting::trailing_logs},
       {"disk-reserve",
-       byte_limit(replica.disk_reserve, 1024 * gibibyte),
+       disk_reserve(replica),
        "reject writes when free disk space falls below this size"},
       {"append-entries-max", limit(replica.append_entries_max, 100'000), unstable},
       {"append-bytes-max", byte_limit(replica.append_bytes_max, gibibyte), unstable},

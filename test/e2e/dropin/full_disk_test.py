@@ -1,4 +1,4 @@
-"""Tests the standard cure for a volume that clients have filled, with the default limits."""
+"""Tests the standard cure for a volume that clients have filled."""
 
 import concurrent.futures
 import itertools
@@ -51,8 +51,10 @@ class FullDisk(unittest.TestCase):
             wait_until("free space", lambda: request(port, "GET", "/v1/status").json()["disk_space"] == "enough")
         wait_until("a write", lambda: request(ports[0], "PUT", "/v1/kv/probe", "v").status == 200)
 
-    def cure_with_etcdctl(self, size, mebibytes, value_bytes, prefix="", writers=1, restarts=False):
+    def cure_with_etcdctl(self, size, mebibytes, value_bytes, prefix="", writers=1, restarts=False, reserve="64MiB"):
         cluster = self.enterContext(EtcdCluster(size))
+        for member in cluster.members:
+            member.environment["GRAFTD_DISK_RESERVE"] = reserve
         disks = [self.enterContext(SmallDisk(member.directory, mebibytes * MIB)) for member in cluster.members]
         member, ports = cluster.start().members[0], [member.client_port for member in cluster.members]
         keys = self.fill_for_good(ports, disks, value_bytes, writers)
@@ -77,6 +79,9 @@ class FullDisk(unittest.TestCase):
 
     def test_deleting_a_quarter_of_each_block_suffices(self):
         self.cure_with_etcdctl(1, 128, 5000, prefix="1/")
+
+    def test_a_small_reserve(self):
+        self.cure_with_etcdctl(1, 32, 200_000, writers=2, reserve="8MiB")
 
     def test_three_members(self):
         self.cure_with_etcdctl(3, 90, 50_000)
