@@ -28,11 +28,14 @@ void Formation::update_registration(const View& view,
   registration_ = {index,
                    configuration.find(settings_.name)->peer_addresses(),
                    configuration.members.size() + configuration.unstarted.size() == 1};
-  if (!is_committed || registration_.addresses.front() == old_address_) {
+  if (registration_.addresses.front() == old_address_) {
     return;
   }
-  old_address_.reset();
-  if (view.is_running && !was_current_ && was_registered && !is_registered(expected)) {
+  if (is_committed) {
+    old_address_.reset();
+  }
+  const bool is_witness = was_current_ || (view.has_leader && view.has_recovered && !is_committed);
+  if (view.is_running && !is_witness && was_registered && !is_registered(expected)) {
     is_in_place_ = false;
   }
 }

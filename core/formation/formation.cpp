@@ -138,7 +138,7 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
   decision = confirm(now, decision);
   apply(now, view, decision);
   last_rule_ = decision.rule;
-  was_current_ = view.is_current;
+  was_current_ = view.is_current && view.has_recovered;
   return decision;
 }
 

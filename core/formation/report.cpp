@@ -134,6 +134,7 @@ View view_of(const raft::Identity& identity, const replica::Replica& replica, In
       .is_committed = replica.configuration_is_committed(),
       .has_leader = has_leader,
       .is_current = has_leader && status.caught_up,
+      .has_recovered = !status.is_recovering,
       .is_leader = status.role == RaftRole::leader,
       .disputed_entry = status.diverged ? replica.position_at(status.commit_index) : std::nullopt};
 }

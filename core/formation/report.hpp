@@ -75,9 +75,10 @@ struct View {
 
   // The other fields are set only while the replica runs.
   bool is_running = false;
-  bool is_committed = false;  // The configuration is known to be committed.
-  bool has_leader = false;    // The node leads, or has heard from a leader within a second.
-  bool is_current = false;    // It has also caught up.
+  bool is_committed = false;   // The configuration is known to be committed.
+  bool has_leader = false;     // The node leads, or has heard from a leader within a second.
+  bool is_current = false;     // It has also caught up.
+  bool has_recovered = false;  // It has applied an entry of a current term since its start.
   bool is_leader = false;
   // The last committed entry, if a leader seems to lack it. A forged message can cause that.
   std::optional<Position> disputed_entry{};

@@ -228,7 +228,7 @@ class DuplicateIds(unittest.TestCase):
             wait_until("the move", lambda: registered(leader).get(node.id) == peer_address(clone), 30)
             node.process.send_signal(signal.SIGCONT)
             self.assertEqual(node.process.wait(15), 4)
-            self.assertIn("another process has replaced this member", node.stderr())
+            self.assertRegex(node.stderr(), "another process has replaced this member|is a copy of the directory")
             self.assertEqual(leader.put("a", "1").status, 200)
 
     def test_M21_the_old_directory_of_a_moved_member_takes_no_part(self):

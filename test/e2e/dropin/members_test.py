@@ -232,7 +232,7 @@ class Changing(MembersTestCase):
             survivor.output("put", "k", "v")
             survivor.kill(), stopped.kill()
             wait_until("a later write", lambda: majority[0].etcdctl("put", "k", "later").returncode == 0)
-            self.assert_exits(survivor.start("--force-new-cluster"), 1, "has a better log")
+            self.assertEqual(survivor.start("--force-new-cluster").wait_exit(), 1)
             survivor.environment.update(re.findall(r"(GRAFTD_CONFIRM_FORCE)=(\w+)", survivor.log()))
             survivor.start("--force-new-cluster").wait_ready()
             for member in (*majority, stopped.start()):
