@@ -342,8 +342,7 @@ kv::MembersResponse MembershipController::member_list(Instant now, bool committe
     kv::MemberStatus status{.id = id, .member = member, .is_leader = leader == id};
     if (id == identity_.node) {
       status.reachable = true;
-      if (!identity_.raft_address.empty()) {
-        status.member.raft_address = identity_.raft_address;
+      if (!identity_.http_address.empty()) {
         status.member.http_address = identity_.http_address;
       }
       status.match_index = raft_.log().last_index();

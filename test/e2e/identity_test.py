@@ -70,7 +70,8 @@ class AddressChanges(unittest.TestCase):
             node.terminate()
             node.raft_host = "localhost"
             node.start()
-            wait_until("the name", lambda: registered(other).get(node.id) == f"localhost:{node.raft_port}")
+            for member in (other, node):
+                wait_until("the name", lambda: registered(member).get(node.id) == f"localhost:{node.raft_port}")
 
     @staticmethod
     def change_addresses(nodes, rng):
