@@ -163,6 +163,9 @@ Decision Formation::decide_as_etcd_member(Instant now, const View& view, const R
   }
   register_etcd_member(own, etcd_members_);
   register_etcd_member(own, cluster.configuration.unstarted);
+  if (const NodeId* name = cluster.configuration.find_name(own.member_id)) {
+    registration_.addresses = cluster.configuration.find(*name)->peer_addresses();
+  }
   candidate_.clear();
   // If this node were fenced, its data could enter a second conversion.
   if (abandoned.contains(settings_.name.text) && !cluster.is_established) {

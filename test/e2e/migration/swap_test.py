@@ -8,7 +8,7 @@ import signal
 import subprocess
 import unittest
 
-from harness import Cluster, run_graftd, wait_until
+from harness import Cluster, Ports, run_graftd, wait_until
 from migration.swap_cluster import ETCD, GRAFTD, SwapCluster, Writers, fingerprint
 
 
@@ -99,6 +99,16 @@ class ThreeMembers(unittest.TestCase):
         self.second.kill()
         self.cluster.run(GRAFTD, self.third)
         self.cluster.assert_one_cluster(keys, self.first, self.third)
+
+    def test_an_abandoned_voter_returns_at_a_peer_url_that_its_own_log_lacks(self):
+        member_id, keys = self.third.header()["member_id"], self.first.keys()
+        self.cluster.stop()
+        self.first.environment["GRAFTD_ABANDON_MEMBERS"] = "m2"
+        self.cluster.run(GRAFTD, self.first, self.second)
+        self.third.peer_url = f"http://127.0.0.1:{Ports.allocate()}"
+        self.first.call("cluster/member/update", ID=member_id, peerURLs=[self.third.peer_url])
+        self.cluster.run(GRAFTD, self.third)
+        self.cluster.assert_one_cluster(keys)
 
     def lose_converter(self, moment):
         """Kills the converter as soon as any member has logged `moment`."""
