@@ -42,15 +42,6 @@ Api parse_api(const std::string& flag, const std::string& text) {
 
 }  // namespace
 
-void declare_duration_flag(cli::Command& command, Options& options) {
-  command
-      .option("duration",
-              options.duration,
-              "how long to measure (default 10s)",
-              duration_parser(std::chrono::milliseconds(1)))
-      ->type_name("TIME");
-}
-
 void declare_flags(cli::Command& command, Options& options) {
   command.option("connections",
                  options.connections,
@@ -63,7 +54,12 @@ void declare_flags(cli::Command& command, Options& options) {
                  "With 0 (default), each connection sends after the previous response",
                  0,
                  rate_max);
-  declare_duration_flag(command, options);
+  command
+      .option("duration",
+              options.duration,
+              "how long to measure (default 10s)",
+              duration_parser(std::chrono::milliseconds(1)))
+      ->type_name("TIME");
   command
       .option("warm-up",
               options.warm_up,

@@ -48,8 +48,4 @@ struct Options {
 // `options`, which must outlive the parse.
 void declare_flags(cli::Command& command, Options& options);
 
-// Declares only the -duration flag on `command`, stored in options.duration. `client check` shares
-// this flag with `client bench`.
-void declare_duration_flag(cli::Command& command, Options& options);
-
 }  // namespace graftd::bench

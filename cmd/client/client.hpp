@@ -20,8 +20,6 @@
 //   status.cpp              status, with vizor's latest incident (incident.hpp)
 //   login.cpp, users.cpp    login, logout, user, role, token
 //   snapshot.cpp            snapshot save, snapshot inspect
-//   check_linearizable.cpp  check linearizable
-//   etcd_check.cpp          check etcd, implemented in cmd/modelcheck
 //   bench.cpp               bench, implemented in cmd/bench
 //   subprocess.hpp          runs the user's program for watch, lock and elect
 //   supervised_process.hpp  stops that program before the lease of a lock expires

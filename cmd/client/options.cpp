@@ -131,7 +131,7 @@ bool is_one_of(const cli::Command& command, std::initializer_list<std::string_vi
 
 // Declares the flags that select what `command` reads or writes.
 void declare_key_flags(cli::Command& command, Options& options) {
-  if (is_one_of(command, {"get", "bench", "members", "ls", "check", "history", "du"})) {
+  if (is_one_of(command, {"get", "bench", "members", "ls", "history", "du"})) {
     command.flag("local", options.local, "read the node's local state, which may be stale");
   }
   if (is_one_of(command, {"status"})) {
@@ -232,19 +232,6 @@ void declare_other_flags(cli::Command& command, Flags& flags) {
   if (is_one_of(command, {"token"})) {
     command.option("role", options.roles, "also create the user, with these roles")
         ->type_name("ROLE,...");
-  }
-  if (is_one_of(command, {"check"})) {
-    command.flag("compact",
-                 options.compact,
-                 "check etcd: also compact, which affects all keys of the store");
-    command
-        .option("quota",
-                options.quota_bytes,
-                "check etcd: also fill the store to this quota, which fails other clients' writes",
-                1 << 20,
-                1 << 30)
-        ->type_name("BYTES");
-    bench::declare_duration_flag(command, options.bench);
   }
   if (is_one_of(command, {"put", "get", "del", "bench"})) {
     command

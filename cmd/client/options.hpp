@@ -42,12 +42,10 @@ struct Options {
   std::string if_revision;      // put, del: the mod revision that the key must have, or empty.
   bool if_absent = false;       // put: write only if the key does not exist.
   std::optional<Duration> repeat_interval;  // -w: the interval; nullopt to run once.
-  bool compact = false;                     // check etcd: the workload may compact the store.
-  std::uint64_t quota_bytes = 0;       // check etcd: the store's quota, or 0 not to fill the store.
-  std::string roles;                   // token new -role: comma-separated role names.
-  std::string vizor_url;               // The vizor to report operations to, or empty.
-  bench::Options bench;                // The flags of bench; check uses only the duration.
-  std::vector<std::string> arguments;  // Subcommand names (not aliases), then operands.
+  std::string roles;                        // token new -role: comma-separated role names.
+  std::string vizor_url;                    // The vizor to report operations to, or empty.
+  bench::Options bench;                     // The flags of bench.
+  std::vector<std::string> arguments;       // Subcommand names (not aliases), then operands.
   cli::CredentialFlags credentials{};
 };
 

@@ -172,23 +172,6 @@ cli::CommandSpec snapshot_spec() {
                     .summary = "verify a backup and print a summary"}}};
 }
 
-cli::CommandSpec check_spec() {
-  return {
-      .name = "check",
-      .operands = "linearizable|etcd",
-      .summary = "run concurrent clients and check that all responses are consistent",
-      .description =
-          "`check linearizable` runs reads, writes and compare-and-swaps through the HTTP API and "
-          "checks that the history is linearizable; with -local it reads stale values "
-          "on purpose. `check etcd` compares the reads, transactions, leases and watches of any "
-          "etcd-compatible store with a model of etcd's gRPC API. Both use temporary keys, and "
-          "both must pass while members are killed or partitioned. A violation is printed, and the "
-          "exit code is 1.",
-      .examples =
-          "graftd client check linearizable -duration 60s\n"
-          "graftd client -endpoints 10.0.0.1:2379,10.0.0.2:2379 check etcd -compact"};
-}
-
 cli::CommandSpec compact_spec() {
   return {.name = "compact",
           .aliases = {"compaction"},
@@ -295,7 +278,6 @@ std::vector<Subcommand> make_subcommands() {
       {lease_spec(), run_lease, true},
       {txn_spec(), run_txn},
       {compact_spec(), run_compact},
-      {check_spec(), run_check},
       {snapshot_spec(), run_snapshot},
       {{.name = "status",
         .aliases = {"health"},

@@ -85,14 +85,6 @@ int run_snapshot(Context& context);
 // Runs `graftd client bench`, which measures throughput and latency. Returns 0 if all requests
 // succeeded, 1 if some failed, and 3 if none succeeded.
 int run_bench(Context& context);
-// Runs `graftd client check linearizable`, which checks the responses to concurrent clients for
-// linearizability; passes `check etcd` on to run_check_etcd(). Returns 0 if the check passes, 1 if
-// it fails or is undecided, and 3 if no endpoint responded.
-int run_check(Context& context);
-// Runs `graftd client check etcd`, which compares a store's responses with a model of etcd's gRPC
-// API (cmd/modelcheck). Returns 0 if they match, 1 on a violation, and 3 if the run is
-// inconclusive.
-int run_check_etcd(Context& context);
 
 // ---- Shared helpers ----
 
