@@ -13,7 +13,7 @@ endif()
 
 # These modules parse command lines and print results, and are compiled with -O1. -O2 would take 50%
 # longer to compile and give no noticeable speedup.
-set(graftd_cold cmd/restore cmd/cert cmd/chaos cmd/cli cmd/client cmd/modelcheck
+set(graftd_cold cmd/restore cmd/cert cmd/chaos cmd/cli cmd/client
                 cmd/etcd cmd/help cmd/lessons cmd/vizor)
 set(graftd_cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -35,7 +35,6 @@ set(external_graftd_net_etcd graftd_messages)
 set(external_graftd_cmd_etcd ${YAML_CPP_LIBRARY})
 set(external_graftd_cmd_help graftd_openssl graftd_sqlite3 ZLIB::ZLIB protobuf::libprotobuf
                              graftd_nghttp2 ${SHARED_crypt} ${YAML_CPP_LIBRARY} ${CMAKE_DL_LIBS})
-set(external_graftd_cmd_modelcheck graftd_messages graftd_nghttp2)
 
 # graftd_library(NAME DIRECTORY [DEPENDENCY...])
 # Defines the library NAME from the sources in DIRECTORY. Subdirectories are included for a module,

@@ -93,13 +93,13 @@ graftd_test_module(cmd/nodelog)
 graftd_test_module(cmd/help)
 graftd_test_module(cmd/node net/http/fixture.cpp)
 graftd_test_module(cmd/bench net/http/fixture.cpp LIBRARIES graftd_cmd_client)
-graftd_test_module(cmd/modelcheck)
 graftd_test_module(cmd/client)
 graftd_test_module(cmd/chaos)
 graftd_test_module(cmd/lessons)
 graftd_test_module(cmd/vizor store/scratch.cpp LIBRARIES graftd_store)
 
 add_subdirectory(sim)
+add_subdirectory(modelcheck)
 add_subdirectory(scenarios)
 
 # Fail if a test file belongs to no program, because its tests would silently never run.

@@ -1,6 +1,6 @@
-#include "cmd/modelcheck/session.hpp"
+#include "test/modelcheck/session.hpp"
 
-#include "cmd/modelcheck/model.hpp"
+#include "test/modelcheck/model.hpp"
 
 #include <thread>
 #include <type_traits>
@@ -13,7 +13,7 @@ constexpr Duration call_timeout = std::chrono::seconds(2);
 constexpr Duration pause_after_failure = std::chrono::milliseconds(20);
 constexpr std::size_t error_messages_max = 50;
 
-GrpcClient::Deadline deadline_in(Duration timeout) {
+grpc::Client::Deadline deadline_in(Duration timeout) {
   return std::chrono::steady_clock::now() + timeout;
 }
 
@@ -54,7 +54,7 @@ std::string Session::endpoint_name() const {
   return to_string(run_.options.endpoints[endpoint_ % run_.options.endpoints.size()]);
 }
 
-GrpcClient& Session::connection() {
+grpc::Client& Session::connection() {
   if (!client_) {
     const WorkloadOptions& options = run_.options;
     client_.emplace(options.endpoints[endpoint_ % options.endpoints.size()],
@@ -94,7 +94,7 @@ void Session::invoke(Call& call,
                      Response& response) {
   call.endpoint = endpoint_name();
   call.sent = run_.now();
-  GrpcClient::StreamId id = 0;
+  grpc::Client::StreamId id = 0;
   std::string error;
   try {
     id = connection().open(std::string("/etcdserverpb.") + method);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/modelcheck/history.hpp"
+#include "test/modelcheck/history.hpp"
 
 #include <map>
 #include <string>

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "cmd/modelcheck/history.hpp"
-#include "cmd/modelcheck/model.hpp"
-#include "cmd/modelcheck/report.hpp"
-#include "cmd/modelcheck/watch_log.hpp"
+#include "test/modelcheck/history.hpp"
+#include "test/modelcheck/model.hpp"
+#include "test/modelcheck/report.hpp"
+#include "test/modelcheck/watch_log.hpp"
 
 #include <map>
 #include <string>

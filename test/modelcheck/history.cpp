@@ -1,4 +1,4 @@
-#include "cmd/modelcheck/history.hpp"
+#include "test/modelcheck/history.hpp"
 
 #include <fmt/core.h>
 

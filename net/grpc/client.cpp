@@ -1,11 +1,11 @@
-#include "cmd/modelcheck/grpc_client.hpp"
+#include "net/grpc/client.hpp"
 
 #include <algorithm>
 #include <nghttp2/nghttp2.h>
 #include <utility>
 #include <vector>
 
-namespace graftd::modelcheck {
+namespace graftd::grpc {
 namespace {
 
 // A message is preceded by a compression flag and a 32-bit big-endian length.
@@ -51,10 +51,10 @@ std::optional<std::string> extract_message(std::string& incoming) {
 
 }  // namespace
 
-struct GrpcClient::Callbacks {
+struct Client::Callbacks {
   // Returns null for a stream that the caller has closed.
   static Stream* find(void* client, StreamId id) {
-    auto& streams = static_cast<GrpcClient*>(client)->streams_;
+    auto& streams = static_cast<Client*>(client)->streams_;
     const auto found = streams.find(id);
     return found == streams.end() ? nullptr : &found->second;
   }
@@ -128,10 +128,10 @@ struct GrpcClient::Callbacks {
   }
 };
 
-GrpcClient::GrpcClient(const HostPort& server,
-                       const std::shared_ptr<tls::Certificates>& certificates,
-                       std::string token,
-                       Deadline deadline)
+Client::Client(const HostPort& server,
+               const std::shared_ptr<tls::Certificates>& certificates,
+               std::string token,
+               Deadline deadline)
     : socket_(server, certificates, "h2", deadline),
       scheme_(certificates == nullptr ? "http" : "https"),
       authority_(to_string(server)),
@@ -153,7 +153,7 @@ GrpcClient::GrpcClient(const HostPort& server,
       nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, window_bytes));
 }
 
-GrpcClient::StreamId GrpcClient::open(const std::string& method) {
+Client::StreamId Client::open(const std::string& method) {
   std::vector<nghttp2_nv> fields = {header_field(":method", "POST"),
                                     header_field(":scheme", scheme_),
                                     header_field(":authority", authority_),
@@ -171,7 +171,7 @@ GrpcClient::StreamId GrpcClient::open(const std::string& method) {
   return id;
 }
 
-void GrpcClient::send(StreamId id, std::string_view message, bool is_last) {
+void Client::send(StreamId id, std::string_view message, bool is_last) {
   Stream& stream = streams_.at(id);
   stream.outgoing += '\0';
   for (int shift = 24; shift >= 0; shift -= 8) {
@@ -183,14 +183,14 @@ void GrpcClient::send(StreamId id, std::string_view message, bool is_last) {
   flush();
 }
 
-std::optional<std::string> GrpcClient::receive(StreamId id, Deadline deadline) {
+std::optional<std::string> Client::receive(StreamId id, Deadline deadline) {
   Stream& stream = streams_.at(id);
   for (;;) {
     if (std::optional<std::string> message = extract_message(stream.incoming)) {
       return message;
     }
     if (stream.has_ended) {
-      throw GrpcError(stream.status);
+      throw CallError(stream.status);
     }
     const std::string bytes = socket_.receive(deadline);
     if (bytes.empty()) {
@@ -202,14 +202,14 @@ std::optional<std::string> GrpcClient::receive(StreamId id, Deadline deadline) {
   }
 }
 
-void GrpcClient::close(StreamId id) {
+void Client::close(StreamId id) {
   if (!streams_.at(id).is_half_closed) {
     nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
   }
   streams_.erase(id);
 }
 
-void GrpcClient::flush() {
+void Client::flush() {
   std::string bytes;
   for (;;) {
     const std::uint8_t* chunk = nullptr;
@@ -222,4 +222,4 @@ void GrpcClient::flush() {
   }
 }
 
-}  // namespace graftd::modelcheck
+}  // namespace graftd::grpc

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/modelcheck/session.hpp"
+#include "test/modelcheck/session.hpp"
 
 #include <cstddef>
 

@@ -13,18 +13,18 @@
 
 struct nghttp2_session;
 
-namespace graftd::modelcheck {
+namespace graftd::grpc {
 
-// Thrown by GrpcClient when the server has ended a call. what() is the gRPC status message, or else
+// Thrown by Client when the server has ended a call. what() is the gRPC status message, or else
 // the gRPC status code, HTTP status or HTTP/2 error.
-struct GrpcError : std::runtime_error {
+struct CallError : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
 // A minimal blocking gRPC client on one HTTP/2 connection, without compression or retries. Not
 // thread-safe. Functions throw std::runtime_error when the connection fails; the object is unusable
-// afterwards, unless the exception is a GrpcError.
-class GrpcClient {
+// afterwards, unless the exception is a CallError.
+class Client {
  public:
   using Deadline = tls::ClientSocket::Deadline;
   // The HTTP/2 stream ID, which identifies one call on the connection.
@@ -32,10 +32,10 @@ class GrpcClient {
 
   // Connects to `server` by `deadline`, with TLS if `certificates` is not null. A non-empty `token`
   // is sent with each call in the "token" metadata, as etcd's clients send it.
-  GrpcClient(const HostPort& server,
-             const std::shared_ptr<tls::Certificates>& certificates,
-             std::string token,
-             Deadline deadline);
+  Client(const HostPort& server,
+         const std::shared_ptr<tls::Certificates>& certificates,
+         std::string token,
+         Deadline deadline);
 
   // Starts a call and returns its stream, which the caller must release with close(). `method` is a
   // path such as "/etcdserverpb.KV/Range". The request headers are not sent until the next send().
@@ -46,7 +46,7 @@ class GrpcClient {
   void send(StreamId id, std::string_view message, bool is_last);
 
   // Waits for the next serialized message on the open stream `id`. Returns nullopt if none arrives
-  // by `deadline`. Throws GrpcError if the call has ended and has no more messages.
+  // by `deadline`. Throws CallError if the call has ended and has no more messages.
   std::optional<std::string> receive(StreamId id, Deadline deadline);
 
   // Releases the stream `id`, and cancels the call if the client's side is still open. `id` is
@@ -75,4 +75,4 @@ class GrpcClient {
   std::unique_ptr<nghttp2_session, void (*)(nghttp2_session*)> session_;
 };
 
-}  // namespace graftd::modelcheck
+}  // namespace graftd::grpc

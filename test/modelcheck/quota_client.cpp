@@ -1,6 +1,6 @@
 // The quota client of the workload (see clients.hpp).
-#include "cmd/modelcheck/clients.hpp"
-#include "cmd/modelcheck/model.hpp"
+#include "test/modelcheck/clients.hpp"
+#include "test/modelcheck/model.hpp"
 
 #include <algorithm>
 #include <string>

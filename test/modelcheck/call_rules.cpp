@@ -1,5 +1,5 @@
 // The rules for response headers, reads, compactions and lease revocations.
-#include "cmd/modelcheck/checker.hpp"
+#include "test/modelcheck/checker.hpp"
 
 #include <fmt/core.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "cmd/modelcheck/history.hpp"
 #include "core/random.hpp"
+#include "test/modelcheck/history.hpp"
 
 #include <cstdint>
 #include <map>

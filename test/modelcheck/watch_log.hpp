@@ -1,7 +1,7 @@
 #pragma once
 
-#include "cmd/modelcheck/history.hpp"
-#include "cmd/modelcheck/report.hpp"
+#include "test/modelcheck/history.hpp"
+#include "test/modelcheck/report.hpp"
 
 #include <cstdint>
 #include <string>

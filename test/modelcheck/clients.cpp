@@ -1,8 +1,8 @@
 // The KV, lease and compaction clients. The watch client and the quota client have their own files.
-#include "cmd/modelcheck/clients.hpp"
+#include "test/modelcheck/clients.hpp"
 
-#include "cmd/modelcheck/model.hpp"
-#include "cmd/modelcheck/requests.hpp"
+#include "test/modelcheck/model.hpp"
+#include "test/modelcheck/requests.hpp"
 
 #include <fmt/core.h>
 

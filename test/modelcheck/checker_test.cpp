@@ -1,6 +1,6 @@
-#include "cmd/modelcheck/checker.hpp"
+#include "test/modelcheck/checker.hpp"
 
-#include "test/cmd/modelcheck/fixture.hpp"
+#include "test/modelcheck/fixture.hpp"
 
 #include <doctest/doctest.h>
 

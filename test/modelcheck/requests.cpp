@@ -1,6 +1,6 @@
-#include "cmd/modelcheck/requests.hpp"
+#include "test/modelcheck/requests.hpp"
 
-#include "cmd/modelcheck/model.hpp"
+#include "test/modelcheck/model.hpp"
 
 #include <fmt/core.h>
 

@@ -30,10 +30,10 @@
 // store.
 #pragma once
 
-#include "cmd/modelcheck/history.hpp"
-#include "cmd/modelcheck/report.hpp"
-#include "cmd/modelcheck/timeline.hpp"
-#include "cmd/modelcheck/watch_log.hpp"
+#include "test/modelcheck/history.hpp"
+#include "test/modelcheck/report.hpp"
+#include "test/modelcheck/timeline.hpp"
+#include "test/modelcheck/watch_log.hpp"
 
 #include <vector>
 

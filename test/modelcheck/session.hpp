@@ -1,8 +1,8 @@
 #pragma once
 
-#include "cmd/modelcheck/grpc_client.hpp"
-#include "cmd/modelcheck/history.hpp"
-#include "cmd/modelcheck/workload.hpp"
+#include "net/grpc/client.hpp"
+#include "test/modelcheck/history.hpp"
+#include "test/modelcheck/workload.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -109,7 +109,7 @@ class Session {
 
  private:
   std::string endpoint_name() const;
-  GrpcClient& connection();
+  grpc::Client& connection();
   void count_error(const std::string& message);
   // Counts the error, closes the connection, selects the next endpoint and pauses briefly.
   void fail(const std::string& message);
@@ -125,8 +125,8 @@ class Session {
 
   Run& run_;
   std::size_t endpoint_;
-  std::optional<GrpcClient> client_;
-  std::optional<GrpcClient::StreamId> watch_;
+  std::optional<grpc::Client> client_;
+  std::optional<grpc::Client::StreamId> watch_;
   WatchStream stream_;  // The record of the open watch stream.
 };
 

@@ -1,4 +1,4 @@
-#include "cmd/modelcheck/timeline.hpp"
+#include "test/modelcheck/timeline.hpp"
 
 #include <fmt/core.h>
 

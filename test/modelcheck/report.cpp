@@ -1,4 +1,4 @@
-#include "cmd/modelcheck/report.hpp"
+#include "test/modelcheck/report.hpp"
 
 #include "core/json_writer.hpp"
 

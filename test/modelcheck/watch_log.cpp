@@ -1,6 +1,6 @@
-#include "cmd/modelcheck/watch_log.hpp"
+#include "test/modelcheck/watch_log.hpp"
 
-#include "cmd/modelcheck/model.hpp"
+#include "test/modelcheck/model.hpp"
 
 #include <fmt/core.h>
 

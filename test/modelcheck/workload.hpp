@@ -15,9 +15,9 @@
 // with small slice sizes, as the end-to-end tests do.
 #pragma once
 
-#include "cmd/modelcheck/report.hpp"
 #include "core/host_port.hpp"
 #include "core/types.hpp"
+#include "test/modelcheck/report.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,4 +1,4 @@
-#include "cmd/modelcheck/checker.hpp"
+#include "test/modelcheck/checker.hpp"
 
 #include <fmt/core.h>
 

@@ -1,5 +1,5 @@
 // The rules for NOSPACE errors. timeline.cpp checks that a rejected request has no effect.
-#include "cmd/modelcheck/checker.hpp"
+#include "test/modelcheck/checker.hpp"
 
 #include <fmt/core.h>
 

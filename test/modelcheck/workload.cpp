@@ -1,9 +1,9 @@
-#include "cmd/modelcheck/workload.hpp"
+#include "test/modelcheck/workload.hpp"
 
-#include "cmd/modelcheck/checker.hpp"
-#include "cmd/modelcheck/clients.hpp"
-#include "cmd/modelcheck/requests.hpp"
 #include "core/json_writer.hpp"
+#include "test/modelcheck/checker.hpp"
+#include "test/modelcheck/clients.hpp"
+#include "test/modelcheck/requests.hpp"
 
 #include <thread>
 

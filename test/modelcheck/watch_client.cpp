@@ -1,6 +1,6 @@
-#include "cmd/modelcheck/clients.hpp"
-#include "cmd/modelcheck/model.hpp"
-#include "cmd/modelcheck/requests.hpp"
+#include "test/modelcheck/clients.hpp"
+#include "test/modelcheck/model.hpp"
+#include "test/modelcheck/requests.hpp"
 
 #include <algorithm>
 #include <map>

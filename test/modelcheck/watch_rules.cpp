@@ -1,5 +1,5 @@
 // The rules for watches.
-#include "cmd/modelcheck/checker.hpp"
+#include "test/modelcheck/checker.hpp"
 
 #include <fmt/core.h>
 

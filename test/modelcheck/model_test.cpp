@@ -1,6 +1,6 @@
-#include "cmd/modelcheck/model.hpp"
+#include "test/modelcheck/model.hpp"
 
-#include "test/cmd/modelcheck/fixture.hpp"
+#include "test/modelcheck/fixture.hpp"
 
 #include <doctest/doctest.h>
 

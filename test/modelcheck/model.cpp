@@ -1,4 +1,4 @@
-#include "cmd/modelcheck/model.hpp"
+#include "test/modelcheck/model.hpp"
 
 #include <algorithm>
 #include <compare>
