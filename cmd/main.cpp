@@ -97,7 +97,7 @@ int run(const std::string& executable, const Arguments& arguments) {
   }
   client::add_client_command(graftd);
   lessons::add_lessons_command(vizor::add_vizor_command(graftd));
-  chaos::add_sim_command(chaos::add_chaos_command(graftd));
+  chaos::add_chaos_command(graftd);
   restore::add_restore_command(graftd);
   restore::add_export_command(graftd);
   restore::add_etcdutl_command(graftd);

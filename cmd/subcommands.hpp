@@ -55,11 +55,8 @@ void add_lessons_command(cli::Command& vizor);
 }  // namespace graftd::lessons
 
 namespace graftd::chaos {
-// Adds `graftd chaos`, which injects faults, to the root command. Returns the new command, to which
-// main() adds `sim`.
-cli::Command& add_chaos_command(cli::Command& graftd);
-// Adds `sim`, which runs the deterministic cluster simulator, to the `graftd chaos` command.
-void add_sim_command(cli::Command& chaos);
+// Adds `graftd chaos`, which injects faults, to the root command.
+void add_chaos_command(cli::Command& graftd);
 }  // namespace graftd::chaos
 
 namespace graftd::help {

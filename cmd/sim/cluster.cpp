@@ -1,6 +1,5 @@
 #include "cmd/sim/cluster.hpp"
 
-#include "cmd/sim/forged_messages.hpp"
 #include "cmd/sim/network.hpp"
 #include "cmd/sim/output/describe.hpp"
 #include "cmd/sim/violation.hpp"
@@ -300,26 +299,6 @@ void Cluster::deliver(const Packet& packet) {
     trace("> " + describe(*message));
   }
   to.step(raft::ReceivedMessage{std::move(*message), packet.from_storage_id});
-}
-
-void Cluster::deliver_forged_message(std::size_t node_index, std::size_t claimed_sender) {
-  Node& to = *nodes[node_index];
-  if (!to.running()) {
-    return;
-  }
-  const raft::HardState& state = to.disk().hard_state();
-  raft::Message message =
-      forge_message(rng, nodes[claimed_sender]->id(), to.id(), state.term, to.disk().last_index());
-  const StorageId storage_id{~std::uint64_t{0}};
-  const Endpoints endpoints{.from = message.from,
-                            .from_storage_id = storage_id,
-                            .to_storage_id = to.disk().storage_id(),
-                            .expected_storage_id = {}};
-  if (accepts_message(endpoints, to.configuration(), message.body)) {
-    coverage.add(Counter::forged_messages);
-    trace("> forged: " + describe(message));
-    to.step(raft::ReceivedMessage{std::move(message), storage_id});
-  }
 }
 
 void Cluster::on_response(Node& node, replica::ClientResponse response) {

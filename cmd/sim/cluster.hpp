@@ -2,10 +2,10 @@
 
 #include "cmd/sim/check/checker.hpp"
 #include "cmd/sim/check/trace_hash.hpp"
-#include "cmd/sim/clients.hpp"
 #include "cmd/sim/network.hpp"
 #include "cmd/sim/output/event_lines.hpp"
 #include "cmd/sim/plan.hpp"
+#include "cmd/sim/request_tracker.hpp"
 
 #include <functional>
 #include <map>
@@ -75,10 +75,6 @@ class Cluster final : public NodeObserver {
 
   // Returns a random running node, which may be paused, or null if all nodes are down.
   Node* random_running_node();
-  // Delivers one random forged message to node `node_index` under the ID of node `claimed_sender`,
-  // but with a wrong storage ID (the ID of the sender's data directory). Does nothing if the
-  // receiver is down or accepts_message() rejects the message.
-  void deliver_forged_message(std::size_t node_index, std::size_t claimed_sender);
   // Returns the request that adds the node to the cluster with its current addresses and storage
   // ID.
   kv::JoinRequest make_join_request(std::size_t node_index) const;

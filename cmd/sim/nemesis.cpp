@@ -1,5 +1,8 @@
 #include "cmd/sim/nemesis.hpp"
 
+#include "cmd/sim/forged_messages.hpp"
+#include "cmd/sim/output/describe.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -348,7 +351,30 @@ void Nemesis::forge_messages() {
        --remaining) {
     cluster_.scheduler.after(
         cluster_.rng.duration(Duration(1), milliseconds(100)),
-        [this, to, claimed_sender] { cluster_.deliver_forged_message(to, claimed_sender); });
+        [this, to, claimed_sender] { deliver_forged_message(to, claimed_sender); });
+  }
+}
+
+void Nemesis::deliver_forged_message(std::size_t node_index, std::size_t claimed_sender) {
+  Node& to = *cluster_.nodes[node_index];
+  if (!to.running()) {
+    return;
+  }
+  const raft::HardState& state = to.disk().hard_state();
+  raft::Message message = forge_message(cluster_.rng,
+                                        cluster_.nodes[claimed_sender]->id(),
+                                        to.id(),
+                                        state.term,
+                                        to.disk().last_index());
+  const StorageId storage_id{~std::uint64_t{0}};
+  const Endpoints endpoints{.from = message.from,
+                            .from_storage_id = storage_id,
+                            .to_storage_id = to.disk().storage_id(),
+                            .expected_storage_id = {}};
+  if (accepts_message(endpoints, to.configuration(), message.body)) {
+    cluster_.coverage.add(Counter::forged_messages);
+    cluster_.trace("> forged: " + describe(message));
+    to.step(raft::ReceivedMessage{std::move(message), storage_id});
   }
 }
 

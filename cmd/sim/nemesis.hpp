@@ -63,6 +63,10 @@ class Nemesis {
   void change_clock(bool changes_rate);
   void flap_link();
   void forge_messages();
+  // Delivers one random forged message to node `node_index` under the ID of node `claimed_sender`,
+  // but with a wrong storage ID (the ID of the sender's data directory). Does nothing if the
+  // receiver is down or accepts_message() rejects the message.
+  void deliver_forged_message(std::size_t node_index, std::size_t claimed_sender);
   void storm();
   void restart_later(std::size_t node_index);
 

@@ -7,7 +7,7 @@
 #include "cmd/sim/coverage.hpp"
 #include "cmd/sim/disk.hpp"
 #include "cmd/sim/output/event_lines.hpp"
-#include "cmd/sim/plan.hpp"
+#include "cmd/sim/random_plan.hpp"
 
 #include <cstdint>
 #include <functional>

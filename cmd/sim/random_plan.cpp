@@ -1,4 +1,4 @@
-#include "cmd/sim/plan.hpp"
+#include "cmd/sim/random_plan.hpp"
 
 #include <algorithm>
 
