@@ -14,7 +14,7 @@
 
 // The interactive Raft lessons of `graftd vizor lessons` (docs/guides/raft-lessons.md). They let a
 // user stop, partition and write to a cluster and watch the result in vizor's web UI, without any
-// real nodes, network or files. The cluster is simulated in this process by cmd/sim, so it runs the
+// real nodes, network or files. The cluster is simulated in this process by viz/sim, so it runs the
 // production Raft code, with messages and timeouts slowed down enough to watch.
 //
 //   SmallCluster        the simulated cluster and the faults that a user can apply to it

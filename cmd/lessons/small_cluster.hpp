@@ -1,7 +1,7 @@
 #pragma once
 
-#include "cmd/sim/cluster.hpp"
-#include "cmd/sim/output/event_lines.hpp"
+#include "viz/sim/cluster.hpp"
+#include "viz/sim/event_lines.hpp"
 
 #include <array>
 #include <cstddef>

@@ -2,10 +2,10 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/lessons/lesson_server.hpp"
-#include "cmd/sim/violation.hpp"
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/vizor_log.hpp"
 #include "viz/server/server.hpp"
+#include "viz/sim/violation.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>

@@ -72,7 +72,7 @@ namespace graftd::replica {
 
 // One member of the key-value store as a deterministic state machine: Raft, the store and the
 // pending requests. A Replica does no I/O, never blocks and reads no clock. The owner (cmd/node, or
-// the simulator in cmd/sim) supplies the inputs and executes the effects, normally through a Loop.
+// the simulator in viz/sim) supplies the inputs and executes the effects, normally through a Loop.
 // Not thread-safe.
 class Replica {
  public:

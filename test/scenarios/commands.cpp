@@ -1,6 +1,6 @@
 #include "test/scenarios/commands.hpp"
 
-#include "cmd/sim/output/describe.hpp"
+#include "viz/sim/describe.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,7 +1,7 @@
 #include "test/scenarios/scenario_cluster.hpp"
 
-#include "cmd/sim/network.hpp"
-#include "cmd/sim/output/describe.hpp"
+#include "viz/sim/describe.hpp"
+#include "viz/sim/network.hpp"
 
 #include <utility>
 

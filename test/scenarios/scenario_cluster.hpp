@@ -1,8 +1,8 @@
 #pragma once
 
-#include "cmd/sim/disk.hpp"
 #include "core/replica/replica.hpp"
 #include "core/replica/replica_loop.hpp"
+#include "viz/sim/disk.hpp"
 
 #include <list>
 #include <map>

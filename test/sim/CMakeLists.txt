@@ -1,25 +1,31 @@
-# The programs that run the simulator (cmd/sim) over many seeds, and the simulator's own tests.
+# The programs that run the simulator (viz/sim) over many seeds, and the simulator's own tests.
+
+# The search for bugs: random plans, faults, workloads and the checks of their histories.
+file(GLOB sources CONFIGURE_DEPENDS search/*.cpp)
+graftd_unity(sources graftd_sim_search)
+add_library(graftd_sim_search STATIC ${sources})
+target_link_libraries(graftd_sim_search PRIVATE graftd_settings PUBLIC graftd_viz_sim graftd_viz_check)
 
 # The real SQLite store on a simulated disk. This library precedes graftd_store when linking, because
 # it replaces the function that exits the process after a failed write.
-file(GLOB sources CONFIGURE_DEPENDS store/*.cpp workers.cpp)
+file(GLOB sources CONFIGURE_DEPENDS store/*.cpp)
 list(FILTER sources EXCLUDE REGEX "_test\\.cpp$")
 graftd_unity(sources graftd_sim_storage)
 add_library(graftd_sim_storage STATIC ${sources})
 target_link_libraries(
   graftd_sim_storage
   PRIVATE graftd_settings graftd_sqlite3
-  PUBLIC graftd_cmd_sim graftd_store)
+  PUBLIC graftd_sim_search graftd_store)
 
 # Compares vizor's incident timeline of a simulated run with the faults that were injected.
-file(GLOB sources CONFIGURE_DEPENDS timeline/*.cpp workers.cpp)
+file(GLOB sources CONFIGURE_DEPENDS timeline/*.cpp)
 list(FILTER sources EXCLUDE REGEX "_test\\.cpp$|/main\\.cpp$")
 graftd_unity(sources graftd_sim_timeline)
 add_library(graftd_sim_timeline STATIC ${sources})
 target_link_libraries(
   graftd_sim_timeline
   PRIVATE graftd_settings
-  PUBLIC graftd_cmd_sim graftd_viz_timeline)
+  PUBLIC graftd_sim_search graftd_viz_timeline)
 add_executable(graftd_timeline_sim timeline/main.cpp)
 target_link_libraries(graftd_timeline_sim PRIVATE graftd_settings graftd_sim_timeline CLI11::CLI11)
 set_target_properties(graftd_timeline_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
@@ -35,7 +41,7 @@ if(GRAFTD_TCMALLOC AND NOT GRAFTD_SANITIZE)
   target_link_libraries(graftd_sim PRIVATE ${GRAFTD_TCMALLOC})
 endif()
 
-foreach(target graftd_sim_storage graftd_sim_timeline)
+foreach(target graftd_sim_search graftd_sim_storage graftd_sim_timeline)
   graftd_precompile(${target} json)
 endforeach()
 foreach(target graftd_timeline_sim graftd_sim)

@@ -1,4 +1,4 @@
-#include "cmd/sim/simulation.hpp"
+#include "test/sim/search/simulation.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
-#include "cmd/sim/simulation.hpp"
 #include "test/sim/formation/simulation.hpp"
+#include "test/sim/search/simulation.hpp"
+#include "test/sim/search/workers.hpp"
 #include "test/sim/store/real_storage.hpp"
 #include "test/sim/unequal_links.hpp"
-#include "test/sim/workers.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -15,7 +15,7 @@
 #include <map>
 #include <string>
 
-// graftd_sim runs the deterministic simulator (cmd/sim) for one seed or a range of seeds.
+// graftd_sim runs the deterministic simulator (viz/sim) for one seed or a range of seeds.
 //
 // A seed determines a whole run: the cluster size, the options, the clients and the injected
 // faults. A run fails if it violates an invariant, or if the cluster does not recover after the

@@ -1,4 +1,4 @@
-#include "cmd/sim/cluster.hpp"
+#include "viz/sim/cluster.hpp"
 
 #include <doctest/doctest.h>
 

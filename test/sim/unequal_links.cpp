@@ -1,6 +1,6 @@
 #include "test/sim/unequal_links.hpp"
 
-#include "cmd/sim/violation.hpp"
+#include "viz/sim/violation.hpp"
 
 #include <algorithm>
 

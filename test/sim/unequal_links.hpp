@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/sim/simulation.hpp"
+#include "test/sim/search/simulation.hpp"
 
 namespace graftd::sim {
 

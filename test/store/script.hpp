@@ -1,8 +1,8 @@
 #pragma once
 
-#include "cmd/sim/disk.hpp"
 #include "store/state/state.hpp"
 #include "test/store/scratch.hpp"
+#include "viz/sim/disk.hpp"
 
 #include <optional>
 #include <string>

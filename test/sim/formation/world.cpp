@@ -1,8 +1,8 @@
 #include "test/sim/formation/world.hpp"
 
-#include "cmd/sim/network.hpp"
-#include "cmd/sim/violation.hpp"
 #include "core/replica/payloads.hpp"
+#include "viz/sim/network.hpp"
+#include "viz/sim/violation.hpp"
 
 #include <fmt/format.h>
 

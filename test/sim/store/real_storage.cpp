@@ -1,12 +1,12 @@
 #include "test/sim/store/real_storage.hpp"
 
-#include "cmd/sim/random.hpp"
-#include "cmd/sim/violation.hpp"
 #include "store/data_directory.hpp"
 #include "store/failed_write.hpp"
 #include "store/state/state.hpp"
 #include "test/sim/store/memory_disk.hpp"
 #include "test/sim/store/memory_vfs.hpp"
+#include "viz/sim/random.hpp"
+#include "viz/sim/violation.hpp"
 
 #include <optional>
 #include <string>

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "cmd/sim/disk.hpp"
+#include "viz/sim/disk.hpp"
 
 // Runs graftd's real SQLite stores (store/) inside the simulator (graftd_sim --storage real).
 //
-// By default, the simulator stores a server's state in an abstract model (cmd/sim/disk.hpp), which
+// By default, the simulator stores a server's state in an abstract model (viz/sim/disk.hpp), which
 // cannot reveal bugs in the storage code. With this module, every write also goes through the
 // production stores, and the state that they recover after a crash is compared with the model.
 //

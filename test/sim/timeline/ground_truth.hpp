@@ -1,8 +1,8 @@
 #pragma once
 
-#include "cmd/sim/administrator.hpp"
-#include "cmd/sim/cluster.hpp"
+#include "test/sim/search/administrator.hpp"
 #include "test/sim/timeline/leader_faults.hpp"
+#include "viz/sim/cluster.hpp"
 
 #include <array>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/sim/cluster.hpp"
+#include "viz/sim/cluster.hpp"
 
 #include <optional>
 #include <vector>

@@ -1,7 +1,7 @@
 // graftd_timeline_sim compares vizor's incident timeline of simulated runs with the faults that
 // were injected. See timeline_run.hpp for an overview.
+#include "test/sim/search/workers.hpp"
 #include "test/sim/timeline/timeline_run.hpp"
-#include "test/sim/workers.hpp"
 
 #include <CLI/CLI.hpp>
 

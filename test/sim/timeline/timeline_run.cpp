@@ -1,11 +1,11 @@
 #include "test/sim/timeline/timeline_run.hpp"
 
-#include "cmd/sim/nemesis.hpp"
-#include "cmd/sim/simulation.hpp"
-#include "cmd/sim/violation.hpp"
+#include "test/sim/search/nemesis.hpp"
+#include "test/sim/search/simulation.hpp"
 #include "test/sim/timeline/ground_truth.hpp"
 #include "test/sim/timeline/links.hpp"
 #include "viz/json_value.hpp"
+#include "viz/sim/violation.hpp"
 #include "viz/timeline/timeline_builder.hpp"
 
 #include <boost/json/monotonic_resource.hpp>

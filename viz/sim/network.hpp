@@ -1,0 +1,174 @@
+#pragma once
+
+#include "core/configuration.hpp"
+#include "core/raft/message.hpp"
+#include "core/replica/replica.hpp"
+#include "viz/sim/disk.hpp"
+#include "viz/sim/plan.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace graftd::sim {
+
+// An encoded Raft message in transit, with the identities that the handshake would establish on a
+// real peer connection. `from` and `to` are node indexes.
+struct Packet {
+  std::size_t from = 0;
+  std::size_t to = 0;
+  StorageId from_storage_id;
+  StorageId expected_storage_id;  // The sender's configuration has this for `to`; 0 if unknown.
+  std::string bytes;
+};
+
+// The distance and bandwidth of a link, in addition to the NetworkPlan.
+struct LinkShape {
+  Duration delay{};
+  std::uint64_t bytes_per_second = 0;  // 0 means unlimited.
+};
+
+// The simulated network, with one directed link per ordered pair of nodes. The network drops,
+// duplicates, delays and reorders packets according to a NetworkPlan, and each link can be cut
+// separately. Nodes are identified by their index.
+class Network {
+ public:
+  // Creates the links between `servers` nodes. `deliver` is called from the scheduler for each
+  // packet that arrives, and `arriving` while a slow link is transmitting one. `scheduler` and
+  // `rng` must outlive this object.
+  Network(std::size_t servers,
+          const NetworkPlan& plan,
+          Scheduler& scheduler,
+          Rng& rng,
+          std::function<void(const Packet&)> deliver,
+          std::function<void(std::size_t from, std::size_t to)> arriving);
+
+  // Schedules the delivery of `packet` after a random delay, unless it is randomly dropped; it may
+  // also be duplicated. A packet is discarded if its link is cut at the time of arrival.
+  void send(Packet packet);
+
+  // Cuts the link from node `from` to node `to`, in that direction only. Cuts nest: the link works
+  // again when each cut() has been matched by a heal().
+  void cut(std::size_t from, std::size_t to) { ++link_between(from, to).cuts; }
+
+  // Undoes one earlier cut() of the link from node `from` to node `to`.
+  void heal(std::size_t from, std::size_t to) { --link_between(from, to).cuts; }
+
+  // Returns true if packets from node `from` to node `to` are currently discarded.
+  bool is_cut(std::size_t from, std::size_t to) const {
+    return links_[from * servers_ + to].cuts > 0;
+  }
+
+  // Gives `shape` to all links to and from `node`. Packets that are in transit are not affected.
+  void shape_links(std::size_t node, LinkShape shape);
+
+  // Returns the size of all packets that node `from` has sent to node `to`.
+  std::uint64_t sent_bytes(std::size_t from, std::size_t to) const {
+    return links_[from * servers_ + to].sent_bytes;
+  }
+
+  // Applies the loss, duplication and delay in `conditions` to all links instead of the
+  // constructor's plan, until end_storm() is called.
+  void begin_storm(const NetworkPlan& conditions) { conditions_ = conditions; }
+
+  // Restores the plan's network conditions after begin_storm().
+  void end_storm() { conditions_ = plan_; }
+
+  // Undoes begin_storm() and stops dropping, duplicating and excessively delaying packets. Does not
+  // heal cut links.
+  void stop_faults();
+
+  // Packet counts since the network was created.
+  struct Stats {
+    std::uint64_t sent = 0;
+    std::uint64_t lost = 0;  // Dropped at random.
+    std::uint64_t duplicated = 0;
+    std::uint64_t delayed = 0;      // Given the long delay of NetworkPlan::late_ppm.
+    std::uint64_t partitioned = 0;  // Discarded because the link was cut.
+  };
+
+  // Returns the packet counts since the network was created.
+  const Stats& stats() const { return stats_; }
+
+ private:
+  struct Link {
+    int cuts = 0;
+    Duration last_arrival{};  // Keeps packets in order if NetworkPlan::in_order is set.
+    LinkShape shape;
+    Duration busy_until{};  // When a link with limited bandwidth has delivered its last packet.
+    std::uint64_t sent_bytes = 0;
+  };
+
+  Link& link_between(std::size_t from, std::size_t to) { return links_[from * servers_ + to]; }
+
+  void deliver_later(Packet packet);
+  Duration random_delay(Link& link);
+  // Queues `packet`, whose first byte needs `delay`, on its link. Returns the delay of its last
+  // byte.
+  Duration transmit(const Packet& packet, Duration delay);
+
+  std::size_t servers_;
+  NetworkPlan plan_;
+  NetworkPlan conditions_;  // The plan, or the conditions of the current storm.
+  Scheduler& scheduler_;
+  Rng& rng_;
+  std::function<void(const Packet&)> deliver_;
+  std::function<void(std::size_t from, std::size_t to)> arriving_;
+  std::vector<Link> links_;
+  Stats stats_;
+};
+
+// The identities at both ends of a message, for accepts_message(). A storage ID identifies a data
+// directory, and so distinguishes a wiped node from its predecessor with the same node ID.
+struct Endpoints {
+  NodeId from;
+  StorageId from_storage_id;
+  StorageId to_storage_id;  // The receiver's actual storage ID.
+  // The storage ID that the sender's configuration has for the receiver, or 0 if it has none.
+  StorageId expected_storage_id;
+};
+
+// References to the state of one running node, from which make_handshake() builds a peer handshake.
+struct PeerInfo {
+  const NodeId& id;
+  const Disk& disk;
+  const replica::Replica& replica;
+};
+
+// Returns the Raft input that node `to` receives when it completes a peer handshake with node
+// `from`. It carries the identity and recent start numbers (incarnations) of `from`, and the latest
+// start of `to` that `from` knows, so that a disk restored from an old copy is detected.
+inline raft::PeerHandshake make_handshake(const PeerInfo& from, const PeerInfo& to) {
+  return {.id = from.id,
+          .storage_id = from.disk.storage_id(),
+          .incarnations = from.disk.incarnations(),
+          .our_last_incarnation = from.replica.last_incarnation_of(to.id, to.disk.storage_id())};
+}
+
+// Returns true if a message may be delivered, given the storage IDs (data directory IDs) at both
+// ends. `receiver` is the receiving node's configuration.
+//
+// A wiped node is a different node with the same ID: see failure case M16
+// (docs/internals/reliability.md). The configuration of the leader or candidate, which counts the
+// replies, decides which storage ID is valid. Thus a request must reach the storage ID that the
+// sender expects, and a reply must come from the one that the receiver expects. A follower does not
+// check the sender of a request, because it may lag and know only an old storage ID of its leader.
+// Replies to forwarded requests are always accepted.
+inline bool accepts_message(const Endpoints& endpoints,
+                            const Configuration& receiver,
+                            const raft::MessageBody& body) {
+  const auto differ = [](StorageId a, StorageId b) {
+    return a.value != 0 && b.value != 0 && a != b;
+  };
+  if (std::holds_alternative<raft::AppendReply>(body) ||
+      std::holds_alternative<raft::VoteReply>(body) ||
+      std::holds_alternative<raft::InstallSnapshotReply>(body)) {
+    const Member* sender = receiver.find(endpoints.from);
+    return sender == nullptr || !differ(sender->storage_id, endpoints.from_storage_id);
+  }
+  return std::holds_alternative<raft::ForwardReply>(body) ||
+         !differ(endpoints.expected_storage_id, endpoints.to_storage_id);
+}
+
+}  // namespace graftd::sim

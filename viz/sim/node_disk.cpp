@@ -1,0 +1,301 @@
+// The disk side of Node: log and snapshot writes, the crash points around them, and recovery.
+#include "core/kv/snapshot.hpp"
+#include "viz/sim/node.hpp"
+#include "viz/sim/violation.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace graftd::sim {
+
+namespace {
+
+// The retry intervals for writes that find no space, and the longest delay before a node notices a
+// change in free space. They model cmd/node/disk_threads.cpp.
+constexpr Duration log_retry_interval = std::chrono::milliseconds(200);
+constexpr Duration snapshot_retry_interval_min = std::chrono::seconds(1);
+constexpr Duration snapshot_retry_interval_max = std::chrono::seconds(16);
+constexpr Duration space_check_interval = std::chrono::milliseconds(500);
+
+}  // namespace
+
+void Node::replace_disk(Disk disk, std::unique_ptr<Storage> storage) {
+  disk_ = std::move(disk);
+  storage_ = std::move(storage);
+  in_doubt_ = {};
+  set_space(space_);
+}
+
+void Node::set_space(DiskSpace space) {
+  const bool changed = std::exchange(space_, space) != space;
+  if (storage_ != nullptr) {
+    storage_->set_full(space == DiskSpace::none);
+  }
+  if (changed) {
+    schedule_space_check();
+  }
+}
+
+// As on a real node, polling reports at most low space. A full disk is reported only when a write
+// is rejected.
+void Node::schedule_space_check() {
+  if (running()) {
+    scheduler_.after(
+        rng_.duration(Duration(0), space_check_interval), [this, generation = generation_] {
+          if (generation == generation_ && process_->reported_space != DiskSpace::none) {
+            report_space(space_ == DiskSpace::none ? DiskSpace::low : space_);
+          }
+        });
+  }
+}
+
+void Node::report_space(DiskSpace space) {
+  if (running() && process_->reported_space != space) {
+    process_->reported_space = space;
+    step(replica::DiskSpaceChange{.space = space, .free_bytes = 0});
+  }
+}
+
+template <class WriteType>
+WriteResult Node::try_write(const WriteType& write) {
+  if (storage_ != nullptr) {
+    return storage_->write(write);
+  }
+  return space_ == DiskSpace::none ? WriteResult::no_space : WriteResult::done;
+}
+
+void Node::stop_disk_faults() {
+  if (storage_ != nullptr) {
+    storage_->stop_faults();
+  }
+}
+
+void Node::recover(const ClusterId& cluster) {
+  if (storage_ == nullptr) {
+    disk_.next_incarnation();
+    recovered_ = disk_.recover();
+    return;
+  }
+  Storage::OpenResult opened = storage_->open(cluster);
+  resolve_in_doubt_writes(opened.recovered);
+  disk_.record_incarnation(opened.incarnation);
+  recovered_ = std::move(opened.recovered);
+}
+
+void Node::recover_corrupted_disk(const ClusterId& cluster) {
+  if (storage_ == nullptr) {
+    return;  // The Disk model has no files to corrupt.
+  }
+  std::optional<replica::RecoveredState> recovered = storage_->open_corrupted(cluster);
+  if (!recovered) {
+    return;
+  }
+  const kv::Snapshot& snapshot = recovered->snapshot;
+  const Index index = snapshot.metadata.position.index;
+  // Recovering an older snapshot is acceptable if the log continues from it. Verify that snapshot,
+  // then substitute the model's so that the rest can be compared.
+  if (index < disk_.snapshot().position.index && index >= recovered->base.index) {
+    require(kv::compute_state_hash(snapshot.state_machine, snapshot.sessions) ==
+                snapshot.metadata.state_hash,
+            "a recovered snapshot matches the state hash in its metadata",
+            [&] { return id_.text; });
+    if (index.value > 0) {
+      observer_.on_snapshot_written(*this, kv::SnapshotDelta{.metadata = snapshot.metadata});
+    }
+    recovered->snapshot = Disk(disk_).recover().snapshot;
+  }
+  resolve_in_doubt_writes(*recovered);
+}
+
+// Checks `recovered` against the Disk model and brings the model up to date. Each of the two
+// in-doubt writes must be either complete or absent, and everything else must equal the completed
+// writes.
+void Node::resolve_in_doubt_writes(const replica::RecoveredState& recovered) {
+  std::string first_mismatch;
+  for (const auto& [log_written, snapshot_written] :
+       {std::pair{false, false}, {true, false}, {false, true}, {true, true}}) {
+    if ((log_written && !in_doubt_.log) || (snapshot_written && !in_doubt_.snapshot)) {
+      continue;
+    }
+    Disk disk = disk_;
+    if (snapshot_written) {
+      disk.apply(*in_doubt_.snapshot);
+    }
+    if (log_written) {
+      disk.apply(*in_doubt_.log);
+    }
+    const std::string mismatch = describe_difference(recovered, disk.recover());
+    if (mismatch.empty()) {
+      return adopt_disk(std::move(disk), log_written, snapshot_written);
+    }
+    first_mismatch = first_mismatch.empty() ? mismatch : first_mismatch;
+    // Peer incarnations are in a separate file that is written first, so they can be durable
+    // without the rest of the log write.
+    if (!log_written && in_doubt_.log && in_doubt_.log->peer_incarnations) {
+      raft::LogWrite incarnations_write;
+      incarnations_write.peer_incarnations = in_doubt_.log->peer_incarnations;
+      disk.apply(incarnations_write);
+      if (describe_difference(recovered, disk.recover()).empty()) {
+        return adopt_disk(std::move(disk), false, snapshot_written);
+      }
+    }
+  }
+  require(false, "a node recovers exactly the writes that were reported as durable (D1, D5)", [&] {
+    return fmt::format("{}: {}", id_.text, first_mismatch);
+  });
+}
+
+void Node::adopt_disk(Disk disk, bool log_written, bool snapshot_written) {
+  disk_ = std::move(disk);
+  const InDoubtWrites in_doubt = std::exchange(in_doubt_, {});
+  if (snapshot_written) {
+    observer_.on_snapshot_written(*this, *in_doubt.snapshot);
+  }
+  if (log_written) {
+    observer_.on_log_written(*this, *in_doubt.log);
+  }
+  if (log_written || snapshot_written) {
+    observer_.on_unreported_write(*this);
+  }
+}
+
+bool Node::should_crash(CrashPoint always, CrashPoint with_vote) const {
+  return armed_crash_ == always || (armed_crash_ == with_vote && process_->write_has_vote);
+}
+
+bool Node::should_crash(CrashPoint always, CrashPoint with_vote, CrashPoint with_compaction) const {
+  return should_crash(always, with_vote) ||
+         (armed_crash_ == with_compaction && process_->write_compacts);
+}
+
+void Node::begin_log_write(raft::LogWrite write) {
+  if (process_->crashed) {
+    return;
+  }
+  process_->write_has_vote = write.hard_state.has_value() && write.hard_state->vote.has_value();
+  process_->write_compacts = write.compact_to.has_value() || write.reset.has_value();
+  if (should_crash(
+          CrashPoint::before_write, CrashPoint::before_vote_write, CrashPoint::before_compaction)) {
+    crash(name_of(*armed_crash_));
+    return;
+  }
+  process_->pending_log_write = std::move(write);
+  process_->log_write_started = scheduler_.now();
+  const Duration done_at =
+      std::max(disk_blocked_until,
+               scheduler_.now() + rng_.duration(latencies.write_min, latencies.write_max));
+  scheduler_.at(done_at, [this, generation = generation_] { complete_log_write(generation); });
+}
+
+void Node::complete_log_write(std::uint64_t generation) {
+  if (generation != generation_) {
+    return;
+  }
+  if (scheduler_.now() < disk_blocked_until) {
+    scheduler_.at(disk_blocked_until, [this, generation] { complete_log_write(generation); });
+    return;
+  }
+  if (should_crash(
+          CrashPoint::write_lost, CrashPoint::vote_write_lost, CrashPoint::compaction_lost)) {
+    crash(name_of(*armed_crash_));
+    return;
+  }
+  const WriteResult result = try_write(*process_->pending_log_write);
+  if (result == WriteResult::no_space) {
+    observer_.on_no_space(*this);
+    scheduler_.after(log_retry_interval, [this, generation] { complete_log_write(generation); });
+    report_space(DiskSpace::none);
+    return;
+  }
+  const raft::LogWrite write = std::move(*std::exchange(process_->pending_log_write, std::nullopt));
+  if (result == WriteResult::failed) {
+    in_doubt_.log = write;
+    crash("disk error");
+    return;
+  }
+  disk_.apply(write);
+  observer_.on_log_written(*this, write);
+  if (process_->reported_space == DiskSpace::none) {
+    report_space(space_ == DiskSpace::none ? DiskSpace::low : space_);
+  }
+  if (should_crash(CrashPoint::before_send,
+                   CrashPoint::before_vote_send,
+                   CrashPoint::compaction_unreported)) {
+    crash(name_of(*armed_crash_));
+    return;
+  }
+  if (paused_) {
+    process_->write_done_while_paused = true;
+    return;
+  }
+  report_log_write();
+}
+
+void Node::report_log_write() {
+  const bool crashes_after = should_crash(CrashPoint::after_send, CrashPoint::after_vote_send);
+  run_guarded([&] {
+    process_->crash_on_send = armed_crash_ == CrashPoint::during_send;
+    process_->loop->on_log_written(Duration(1));
+    process_->crash_on_send = false;
+  });
+  if (crashes_after && running()) {
+    crash(name_of(CrashPoint::after_send));
+  }
+}
+
+// Snapshot writes run concurrently with log writes and can take longer.
+void Node::begin_snapshot_write(kv::SnapshotWrite write) {
+  if (process_->crashed) {
+    return;
+  }
+  require(!process_->pending_snapshot_write, "at most one snapshot write is in flight", [&] {
+    return id_.text;
+  });
+  process_->pending_snapshot_write = std::move(write);
+  scheduler_.at(
+      std::max(disk_blocked_until,
+               scheduler_.now() + rng_.duration(latencies.write_min, latencies.snapshot_write_max)),
+      [this, generation = generation_] {
+        complete_snapshot_write(generation, snapshot_retry_interval_min);
+      });
+}
+
+void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
+  if (generation != generation_) {
+    return;
+  }
+  if (armed_crash_ == CrashPoint::snapshot_write_lost) {
+    crash(name_of(*armed_crash_));
+    return;
+  }
+  const WriteResult result = try_write(*process_->pending_snapshot_write);
+  if (result == WriteResult::no_space) {
+    scheduler_.after(backoff, [this, generation, backoff] {
+      complete_snapshot_write(generation, std::min(2 * backoff, snapshot_retry_interval_max));
+    });
+    return;
+  }
+  const kv::SnapshotWrite write =
+      std::move(*std::exchange(process_->pending_snapshot_write, std::nullopt));
+  if (result == WriteResult::failed) {
+    in_doubt_.snapshot = write;
+    crash("disk error");
+    return;
+  }
+  disk_.apply(write);
+  observer_.on_snapshot_written(*this, write);
+  if (armed_crash_ == CrashPoint::snapshot_unreported) {
+    crash(name_of(*armed_crash_));
+    return;
+  }
+  if (paused_) {
+    process_->snapshot_done_while_paused = true;
+  } else {
+    step(replica::SnapshotWritten{Duration(1), 0});
+  }
+}
+
+}  // namespace graftd::sim
