@@ -27,10 +27,12 @@ def report(path, line_number, message):
     findings.append(f"{path}:{line_number}: {message}")
 
 
-def module_of(path):
+def module_of(dependencies, path):
     """Returns "core/kv" for core/kv/a.hpp, and "core" for the common file core/a.hpp."""
-    parts = path.split("/")
-    return "/".join(parts[:2]) if len(parts) > 2 else parts[0]
+    folder = os.path.dirname(path)
+    while folder.count("/") > 1 and folder not in dependencies:
+        folder = os.path.dirname(folder)
+    return folder
 
 
 def layer_of(module):
@@ -52,7 +54,7 @@ def read_dependencies():
         for number, line in enumerate(lines, 1):
             if not line.strip() or line.startswith("#"):
                 continue
-            if not re.fullmatch(r"[a-z]+/[a-z0-9]+:( [a-z]+/[a-z0-9]+)*\n", line):
+            if not re.fullmatch(r"[a-z]+/[a-z0-9/]+:( [a-z]+/[a-z0-9/]+)*\n", line):
                 report(DEPENDENCY_FILE, number,
                        'malformed line; expected a module, a colon and its dependencies, as in "net/grpc: net/http". '
                        "Names consist of lowercase letters and digits")
@@ -115,7 +117,7 @@ def dependency_error(dependencies, module, other):
 
 
 def check_product_file(dependencies, path):
-    module = module_of(path)
+    module = module_of(dependencies, path)
     if "/" in module and module not in dependencies:
         report(path, 1, f"the module {module} is not listed in {DEPENDENCY_FILE}")
         return
@@ -128,7 +130,7 @@ def check_product_file(dependencies, path):
                                  f'"{os.path.dirname(path)}/{os.path.basename(name)}"')
         elif path == "cmd/main.cpp":
             pass  # The program is not part of a library, so it may include any module.
-        elif error := dependency_error(dependencies, module, module_of(name)):
+        elif error := dependency_error(dependencies, module, module_of(dependencies, name)):
             report(path, number, error)
 
 

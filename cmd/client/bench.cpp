@@ -1,7 +1,7 @@
-#include "cmd/bench/cleanup.hpp"
-#include "cmd/bench/run.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/usage_error.hpp"
+#include "cmd/client/bench/cleanup.hpp"
+#include "cmd/client/bench/run.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
 
@@ -10,7 +10,7 @@
 #include <iostream>
 #include <utility>
 
-// `graftd client bench`: the command-line front end of cmd/bench.
+// `graftd client bench`: the command-line front end of cmd/client/bench.
 
 namespace graftd::client {
 namespace {

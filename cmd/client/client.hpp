@@ -20,7 +20,7 @@
 //   status.cpp              status, with vizor's latest incident (incident.hpp)
 //   login.cpp, users.cpp    login, logout, user, role, token
 //   snapshot.cpp            snapshot save, snapshot inspect
-//   bench.cpp               bench, implemented in cmd/bench
+//   bench.cpp               bench, implemented in cmd/client/bench
 //   subprocess.hpp          runs the user's program for watch, lock and elect
 //   supervised_process.hpp  stops that program before the lease of a lock expires
 //

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "cmd/bench/options.hpp"
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "cmd/client/bench/options.hpp"
 #include "core/host_port.hpp"
 #include "core/types.hpp"
 

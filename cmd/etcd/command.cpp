@@ -1,10 +1,10 @@
 #include "cmd/cli/command.hpp"
 
 #include "cmd/cli/help_text.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/quoting.hpp"
 #include "cmd/etcd/config_file.hpp"
 #include "cmd/etcd/translate.hpp"
-#include "cmd/logging/log.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/etcd_version.hpp"

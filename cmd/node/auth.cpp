@@ -1,6 +1,6 @@
 #include "cmd/node/auth.hpp"
 
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/node/clock.hpp"
 #include "core/kv/command.hpp"
 

@@ -1,6 +1,6 @@
 #include "cmd/node/client_server.hpp"
 
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/node/monitoring/request_log.hpp"
 #include "core/ensure.hpp"
 #include "net/etcd/gateway.hpp"

@@ -1,6 +1,6 @@
 #include "cmd/node/local_member.hpp"
 
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/node/clock.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
 

@@ -2,8 +2,8 @@
 
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/log_reopen.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/system_info.hpp"
-#include "cmd/logging/log.hpp"
 #include "cmd/node/client_server.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"

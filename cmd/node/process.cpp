@@ -1,7 +1,7 @@
 #include "cmd/node/process.hpp"
 
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/node/auth.hpp"
 #include "cmd/node/client_server.hpp"
 #include "cmd/node/clock.hpp"

@@ -1,8 +1,8 @@
 #include "cmd/node/running_node.hpp"
 
 #include "cmd/cli/flag_values.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/system_info.hpp"
-#include "cmd/logging/log.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"

@@ -1,6 +1,6 @@
 #include "cmd/node/shutdown.hpp"
 
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/node/clock.hpp"
 
 #include <chrono>

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/logging/log_line.hpp"
+#include "cmd/cli/logging/log_line.hpp"
 #include "viz/server/server.hpp"
 
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "viz/log_notice.hpp"
 
 namespace graftd::vizor {

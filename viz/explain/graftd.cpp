@@ -40,7 +40,7 @@ void add_leader_lost(MemberKey previous_leader,
   LogRecord& record = parsed.add(RecordKind::following, 0, term > 0 ? term - 1 : 0);
   record.arg1 = previous_leader;
   record.when.from_us = -logformat::parse_duration_us(duration).value_or(0);
-  // Short periods without a leader are not logged (cmd/nodelog/operator_log.cpp).
+  // Short periods without a leader are not logged (cmd/node/log/operator_log.cpp).
   record.subtype =
       to_subtype(duration.empty() ? LeaderStatus::start_unknown : LeaderStatus::changed);
 }

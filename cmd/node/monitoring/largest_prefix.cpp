@@ -1,6 +1,6 @@
 #include "cmd/node/monitoring/largest_prefix.hpp"
 
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "viz/diagnosis/rules.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "cmd/node/monitoring/request_log.hpp"
 
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "net/grpc/call_stats.hpp"
 
 #include <fmt/core.h>

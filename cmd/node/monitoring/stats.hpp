@@ -1,9 +1,9 @@
 #pragma once
 
 #include "cmd/node/client_server.hpp"
+#include "cmd/node/log/operator_log.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/options/options.hpp"
-#include "cmd/nodelog/operator_log.hpp"
 #include "core/event/event.hpp"
 #include "core/replica/replica.hpp"
 #include "net/histogram.hpp"

@@ -2,8 +2,8 @@
 
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/flag_values.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/usage_error.hpp"
-#include "cmd/logging/log.hpp"
 #include "cmd/node/options/limits.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/tls/protocol.hpp"

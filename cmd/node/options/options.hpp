@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/cli/command_spec.hpp"
-#include "cmd/logging/log.hpp"
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/node/options/memory_limit.hpp"
 #include "cmd/node/options/policy.hpp"
 #include "core/host_port.hpp"

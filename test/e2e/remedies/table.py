@@ -186,7 +186,7 @@ REMEDIES = [
 # Literals that have the words of advice but are none, by reason. An entry is the start of a path, or "PATH: WORDS".
 NOT_REMEDIES = {
     "Help and usage errors describe a command, and no trouble.": [
-        "cmd/bench/options.cpp", "cmd/client/login.cpp", "cmd/client/subcommands.cpp", "cmd/client/users.cpp",
+        "cmd/client/bench/options.cpp", "cmd/client/login.cpp", "cmd/client/subcommands.cpp", "cmd/client/users.cpp",
         "cmd/etcd/flags.cpp", "cmd/node/options/flags.cpp", "net/rest/openapi.cpp", "net/rest/transaction.cpp",
         "cmd/client: members takes list", "cmd/client: pass -to 1", "cmd/restore: inspect or restore a backup",
         "cmd/restore: store.backup", "cmd/restore: Applies the node's whole log", "cmd/restore: choose another file",
@@ -204,7 +204,7 @@ NOT_REMEDIES = {
     "The word is part of a statement or a name, and not of an instruction.": [
         "cmd/client: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
         "cmd/node: has replaced th", "cmd/node: names this member, so", "cmd/node: the day of the move",
-        "cmd/node: the force flag", "cmd/node: this node will replace member", "cmd/nodelog: member rejoined",
+        "cmd/node: the force flag", "cmd/node: this node will replace member", "cmd/node/log: member rejoined",
         "cmd/restore: an export needs room", "cmd/restore: graftd restore: warning:",
         "core/formation: on a partial restore", "core/kv: remove member", "core/kv: since a restore",
         "core/replica: a put or a delete", "net/service: does not move", "store/etcd: cannot replace",

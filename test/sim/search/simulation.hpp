@@ -19,7 +19,7 @@
 // faults, and checks that Raft and the key-value store remain correct. The nodes run the production
 // code of core/; only the network, disks and clocks are simulated. All randomness comes from the
 // seed in the Plan, so a seed reproduces a failure exactly. The module is used by the tests in
-// test/sim and test/scenarios, by cmd/chaos and by the Raft lessons (cmd/lessons).
+// test/sim and test/scenarios, by cmd/chaos and by the Raft lessons (cmd/vizor/lessons).
 //
 // run() executes a plan in three phases:
 //  1. Clients generate load while Nemesis injects faults, for Plan::duration.

@@ -1,0 +1,136 @@
+#include "cmd/client/bench/connection.hpp"
+
+#include "cmd/cli/credentials.hpp"
+
+#include <boost/asio/write.hpp>
+#include <boost/beast/http/read.hpp>
+#include <fmt/core.h>
+
+#include <stdexcept>
+#include <utility>
+
+namespace graftd::bench {
+namespace {
+
+namespace beast_http = boost::beast::http;
+using boost::asio::ip::tcp;
+using boost::system::error_code;
+
+constexpr std::uint64_t response_bytes_max = 8 << 20;
+
+}  // namespace
+
+std::vector<Target> resolve_targets(const std::vector<HostPort>& endpoints) {
+  boost::asio::io_context io;
+  tcp::resolver resolver(io);
+  std::vector<Target> targets;
+  for (const HostPort& endpoint : endpoints) {
+    error_code ec;
+    const auto found = resolver.resolve(endpoint.host, std::to_string(endpoint.port), ec);
+    if (ec || found.empty()) {
+      throw std::runtime_error(fmt::format("bench: {}: {}", to_string(endpoint), ec.message()));
+    }
+    targets.push_back({.address = found.begin()->endpoint(),
+                       .host_header = to_string(endpoint),
+                       .server_name = endpoint.host});
+  }
+  return targets;
+}
+
+Connection::Connection(boost::asio::io_context& loop,
+                       const std::vector<Target>& targets,
+                       std::size_t first_target,
+                       Duration timeout,
+                       CompletionHandler on_complete)
+    : targets_(targets),
+      target_index_(first_target % targets.size()),
+      timeout_(timeout),
+      on_complete_(std::move(on_complete)),
+      certificates_(cli::process_credentials().certificates),
+      socket_(http::Socket::TcpSocket(loop)) {}
+
+void Connection::send() {
+  deadline_ = std::chrono::steady_clock::now() + timeout_;
+  if (connected_) {
+    write();
+  } else {
+    connect();
+  }
+}
+
+void Connection::check_deadline(std::chrono::steady_clock::time_point now) {
+  if (now >= deadline_) {
+    timed_out_ = true;
+    error_code ignored;
+    socket_.close(ignored);
+  }
+}
+
+void Connection::connect() {
+  socket_.next_layer().async_connect(targets_[target_index_].address, [this](const error_code& ec) {
+    if (ec) {
+      return fail(ec, "refused");
+    }
+    connected_ = true;
+    error_code ignored;
+    socket_.set_option(tcp::no_delay(true), ignored);
+    certificates_ ? handshake() : write();
+  });
+}
+
+void Connection::handshake() {
+  socket_.async_handshake(
+      certificates_,
+      tls::Role::client,
+      targets_[target_index_].server_name,
+      [this](const tls::HandshakeResult& result) {
+        result.status == tls::HandshakeResult::Status::established ? write() : fail({}, "refused");
+      });
+}
+
+void Connection::write() {
+  boost::asio::async_write(
+      socket_, boost::asio::buffer(request_), [this](const error_code& ec, std::size_t) {
+        if (ec) {
+          return fail(ec, "broken");
+        }
+        read();
+      });
+}
+
+void Connection::read() {
+  parser_.emplace();
+  parser_->body_limit(response_bytes_max);
+  beast_http::async_read(socket_, buffer_, *parser_, [this](const error_code& ec, std::size_t) {
+    if (ec) {
+      return fail(ec, "broken");
+    }
+    on_response();
+  });
+}
+
+void Connection::on_response() {
+  deadline_ = std::chrono::steady_clock::time_point::max();
+  if (std::exchange(timed_out_, false) || !parser_->get().keep_alive()) {
+    error_code ignored;
+    socket_.close(ignored);
+    connected_ = false;
+  }
+  on_complete_("");
+}
+
+void Connection::fail(const error_code& ec, std::string_view error_class) {
+  error_code ignored;
+  socket_.close(ignored);
+  buffer_.clear();
+  connected_ = false;
+  deadline_ = std::chrono::steady_clock::time_point::max();
+  target_index_ = (target_index_ + 1) % targets_.size();
+  const bool timed_out = std::exchange(timed_out_, false);
+  if (ec == boost::asio::error::operation_aborted && !timed_out) {
+    return;  // The benchmark is shutting down.
+  }
+  on_complete_(timed_out ? "timed out" : error_class);
+}
+
+}  // namespace graftd::bench
