@@ -128,6 +128,8 @@ def check_product_file(dependencies, path):
         if "/" not in name or {".", ".."} & set(name.split("/")):
             report(path, number, f'write "{name}" as a plain path from the repository root, such as '
                                  f'"{os.path.dirname(path)}/{os.path.basename(name)}"')
+        elif name.count("/") > 1 and os.path.dirname(path).startswith(os.path.dirname(name) + "/"):
+            report(path, number, "a folder may not include its parent; move this file up, or what it needs down")
         elif path == "cmd/main.cpp":
             pass  # The program is not part of a library, so it may include any module.
         elif error := dependency_error(dependencies, module, module_of(dependencies, name)):

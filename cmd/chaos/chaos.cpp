@@ -113,7 +113,7 @@ int run_chaos(std::vector<std::string> arguments,
 // namespace chaos
 
 void add_chaos_command(cli::Command& graftd) {
-  return declare_chaos(graftd, [](const Options& options, const cli::Invocation& invocation) {
+  declare_chaos(graftd, [](const Options& options, const cli::Invocation& invocation) {
     SystemHost host(call_http, true);
     return run_with_host(options, invocation, host);
   });

@@ -11,12 +11,14 @@
 #include <cstring>
 #include <fstream>
 #include <ifaddrs.h>
+#include <limits>
 #include <memory>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <random>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 #include <vector>
 
@@ -114,6 +116,15 @@ Duration cpu_time() {
     return std::chrono::seconds(time.tv_sec) + Duration(time.tv_usec);
   };
   return to_duration(usage.ru_utime) + to_duration(usage.ru_stime);
+}
+
+std::uint64_t free_disk_bytes(const std::string& path) {
+  struct statvfs info{};
+
+  if (statvfs(path.c_str(), &info) != 0) {
+    return std::numeric_limits<std::uint64_t>::max();
+  }
+  return std::uint64_t{info.f_bavail} * info.f_frsize;
 }
 
 std::uint64_t random_number() {

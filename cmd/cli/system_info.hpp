@@ -27,6 +27,9 @@ std::string host_name();
 std::int64_t resident_bytes();
 // Returns the user plus system CPU time that this process has used since it started.
 Duration cpu_time();
+// Returns the bytes available to unprivileged users on the file system of `path`, or UINT64_MAX if
+// statvfs() fails.
+std::uint64_t free_disk_bytes(const std::string& path);
 // Returns 64 random bits from std::random_device.
 std::uint64_t random_number();
 

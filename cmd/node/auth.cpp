@@ -1,8 +1,8 @@
 #include "cmd/node/auth.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "cmd/node/clock.hpp"
 #include "core/kv/command.hpp"
+#include "net/clock.hpp"
 
 #include <fmt/core.h>
 
@@ -101,7 +101,7 @@ void AuthStateUpdater::audit_rejected_peer(const std::string& remote_address,
                   .remote_address = remote_address,
                   .action = "a peer connection",
                   .denial_reason = reason},
-                 instant_now());
+                 net::instant_now());
 }
 
 void AuthStateUpdater::warn_if_insecure() const {

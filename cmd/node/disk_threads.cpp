@@ -1,5 +1,6 @@
 #include "cmd/node/disk_threads.hpp"
 
+#include "cmd/cli/system_info.hpp"
 #include "core/ensure.hpp"
 #include "store/failed_write.hpp"
 
@@ -10,7 +11,6 @@
 #include <pthread.h>
 #include <stdexcept>
 #include <sys/resource.h>
-#include <sys/statvfs.h>
 #include <tuple>
 #include <unistd.h>
 #include <utility>
@@ -50,15 +50,6 @@ std::uint64_t recovery_margin(const std::string& path, std::uint64_t reserve_byt
 }
 
 }  // namespace
-
-std::uint64_t free_disk_bytes(const std::string& path) {
-  struct statvfs info{};
-
-  if (statvfs(path.c_str(), &info) != 0) {
-    return std::numeric_limits<std::uint64_t>::max();
-  }
-  return std::uint64_t{info.f_bavail} * info.f_frsize;
-}
 
 LogWriterThread::LogWriterThread(Callbacks callbacks)
     : callbacks_(std::move(callbacks)), thread_([this] { run(); }) {}
@@ -204,7 +195,7 @@ std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_spac
         std::runtime_error("the log was deleted while this node was running, so "
                            "new writes would be lost at the next restart"));
   }
-  const std::uint64_t free_bytes = free_bytes_ = free_disk_bytes(path_);
+  const std::uint64_t free_bytes = free_bytes_ = cli::free_disk_bytes(path_);
   const DiskSpace space = classify(out_of_space, free_bytes);
   if (space == reported_) {
     return std::nullopt;

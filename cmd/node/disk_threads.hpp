@@ -110,10 +110,6 @@ class SnapshotWriterThread {
   net::Worker worker_{{.thread_name = "graftd-state", .max_queued = 1}};
 };
 
-// Returns the bytes available to unprivileged users on the file system of `path`, or UINT64_MAX if
-// statvfs() fails.
-std::uint64_t free_disk_bytes(const std::string& path);
-
 // Classifies the free space for a node's data as enough, low or none, and reports changes. Space is
 // low below the reserve, and is enough again only with a margin above it, so that a disk near the
 // limit does not flap with each write. Not thread-safe.

@@ -1,8 +1,8 @@
 #include "cmd/node/local_member.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "cmd/node/clock.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
+#include "net/clock.hpp"
 
 #include <chrono>
 #include <string>
@@ -56,7 +56,7 @@ bool LocalMember::refresh() {
 }
 
 formation::View LocalMember::view() const {
-  return formation::view_of(identity_, replica_, instant_now());
+  return formation::view_of(identity_, replica_, net::instant_now());
 }
 
 void LocalMember::on_tick(const kv::StatusResponse& status) {
@@ -77,7 +77,7 @@ void LocalMember::survey() {
   if (survey_task_.running()) {
     return;
   }
-  formation::Survey survey = formation_.machine().begin_survey(instant_now(), view());
+  formation::Survey survey = formation_.machine().begin_survey(net::instant_now(), view());
   if (survey.endpoints.empty()) {
     return decide({});
   }
@@ -134,10 +134,10 @@ void LocalMember::on_query(const peers::Query& encoded, const peers::QueryRespon
         {.kind = auth::AuditKind::allowed_action,
          .user = encoded.sender.text,
          .action = "add member " + encoded.sender.text + " at " + query->join->raft_address},
-        instant_now());
+        net::instant_now());
   }
   submit_(*query->join,
-          instant_now() + std::chrono::seconds(3),
+          net::instant_now() + std::chrono::seconds(3),
           [finish](const replica::ClientResponse& response) { finish(response.body); });
 }
 
@@ -176,7 +176,7 @@ void LocalMember::announce_address() {
         {{"address", request.raft_address}, {"previous_address", self->raft_address}});
   }
   submit_(std::move(request),
-          instant_now() + std::chrono::minutes(1),
+          net::instant_now() + std::chrono::minutes(1),
           [this, has_moved](const replica::ClientResponse& response) {
             const auto* error = std::get_if<kv::Error>(&response.body);
             if (error != nullptr && has_moved) {

@@ -21,8 +21,8 @@
 // A node that may have to leave its cluster for another one repeats steps 2 to 5 in the same
 // process. `graftd node check` runs only step 1 and the checks in preflight.hpp.
 //
-// options/ depends on nothing else here, and cluster/ only on options/ and clock.hpp. The files in
-// this folder build on both.
+// The files in this folder build on options/, cluster/, monitoring/ (metrics and health reports)
+// and log/ (the messages of a running node), which include none of them.
 //
 // The replica and the peer connections are used only on the thread of the event loop, called "the
 // loop" in this module. Blocking work runs elsewhere and posts its result to the loop: log and

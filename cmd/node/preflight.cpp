@@ -8,7 +8,6 @@
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
 #include "cmd/node/cluster/open_store.hpp"
-#include "cmd/node/disk_threads.hpp"
 #include "cmd/node/etcd_voters.hpp"
 #include "cmd/node/log/messages.hpp"
 #include "cmd/node/options/sizing.hpp"
@@ -256,7 +255,7 @@ bool has_running_etcd(const Options& options) {
 }
 
 Finding check_free_space(const std::string& directory, std::uint64_t reserve_bytes) {
-  const std::uint64_t free_bytes = free_disk_bytes(directory);
+  const std::uint64_t free_bytes = cli::free_disk_bytes(directory);
   if (free_bytes == std::numeric_limits<std::uint64_t>::max()) {
     return {Severity::ok, "the file system does not report its free space"};
   }

@@ -4,9 +4,9 @@
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/auth.hpp"
 #include "cmd/node/client_server.hpp"
-#include "cmd/node/clock.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/running_node.hpp"
+#include "net/clock.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -103,7 +103,7 @@ class Process::Impl {
   Liveness liveness_;
   std::atomic<bool> opening_ = true;  // For the HTTP threads, which must not read node_.
   asio::io_context loop_{1};
-  const Instant started_at_ = instant_now();
+  const Instant started_at_ = net::instant_now();
   asio::steady_timer progress_timer_{loop_};
   InFlightRequests requests_;
   std::list<EarlyRequest> early_requests_;  // Limited by the client budget.
@@ -145,7 +145,7 @@ void Process::Impl::log_progress_after(Duration delay, const store::DataDirector
       return;
     }
     const StartStage stage = node_ ? recovery_stage(node_->status()) : opening_stage(directory);
-    const auto elapsed = (instant_now() - started_at_) / std::chrono::seconds(1);
+    const auto elapsed = (net::instant_now() - started_at_) / std::chrono::seconds(1);
     logging::log_info("still starting",
                       {{"stage", stage.name},
                        {"progress", stage.progress},
@@ -158,9 +158,9 @@ void Process::Impl::log_progress_after(Duration delay, const store::DataDirector
 void Process::Impl::wait_for_node(EarlyRequest request) {
   const auto early = early_requests_.insert(early_requests_.end(), std::move(request));
   early->timer.expires_after(
-      std::min<Duration>(early->deadline - instant_now(), auth::Authorizer::startup_timeout));
+      std::min<Duration>(early->deadline - net::instant_now(), auth::Authorizer::startup_timeout));
   early->timer.async_wait([this, early](boost::system::error_code /*canceled*/) {
-    if (node_ && instant_now() < early->deadline) {
+    if (node_ && net::instant_now() < early->deadline) {
       node_->start_request(std::move(early->request),
                            early->deadline,
                            std::move(early->origin),
@@ -174,8 +174,8 @@ void Process::Impl::wait_for_node(EarlyRequest request) {
 
 HttpCallbacks Process::Impl::http_callbacks() {
   HttpCallbacks callbacks{
-      .now = instant_now,
-      .last_tick = [this] { return opening_ ? instant_now() : liveness_.last_tick.load(); },
+      .now = net::instant_now,
+      .last_tick = [this] { return opening_ ? net::instant_now() : liveness_.last_tick.load(); },
       .send_to_replica =
           [this](kv::Request&& request,
                  Instant deadline,

@@ -130,7 +130,7 @@ RunningNode::RunningNode(const Options& options,
              peer_callbacks(),
              options_.peer_certificates),
       logged_auth_(last_logged_auth(opened.recovered)),
-      replica_(identity_, options_.replica, std::move(opened.recovered), timestamps_now()),
+      replica_(identity_, options_.replica, std::move(opened.recovered), net::timestamps_now()),
       operator_log_(identity_.node, make_log_thresholds(options_), logging::log_at),
       stats_({options_, replica_, peers_, client_server, requests, events_, pauses_}),
       auth_(client_server.auth_service(), replica_, options_),
@@ -166,7 +166,7 @@ void RunningNode::start(OpenedStore& opened) {
   refresh_members();
   operator_log_.start(current_members(replica_, member_.known_members()),
                       replica_.configuration_index(),
-                      instant_now());
+                      net::instant_now());
   emit(make_start_event(options_));
   on_tick();
   signals_.add(SIGINT);
@@ -201,7 +201,7 @@ void RunningNode::start_request(kv::Request&& request,
 
 http::Response RunningNode::chaos(const http::Request& request) {
   return peers_.call([&](peers::Network& network) {
-    return rest::handle_chaos(request, network.faults(), instant_now());
+    return rest::handle_chaos(request, network.faults(), net::instant_now());
   });
 }
 
@@ -211,7 +211,7 @@ LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
       is_disk_short_ = change->space != DiskSpace::enough;
       snapshot_writer_.set_disk_short(is_disk_short_);
       asio::post(loop_, [this, change] {
-        operator_log_.on_disk_space_change(*change, instant_now());
+        operator_log_.on_disk_space_change(*change, net::instant_now());
         replica_loop_.step(*change);
       });
     }
@@ -313,7 +313,7 @@ void RunningNode::write_log(raft::LogWrite&& write) {
   if (write.peer_incarnations) {
     peers_.set_peer_incarnations(*write.peer_incarnations);
   }
-  const Instant now = instant_now();
+  const Instant now = net::instant_now();
   stats_.on_log_write_started(now);
   health_.on_log_write_started(now);
   log_writer_.submit(std::move(write), [this](Duration elapsed) {
@@ -328,7 +328,7 @@ void RunningNode::write_log(raft::LogWrite&& write) {
 }
 
 void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::string& reason) {
-  operator_log_.on_link_change(peer, link, reason, instant_now());
+  operator_log_.on_link_change(peer, link, reason, net::instant_now());
   if (options_.policy.etcd_log_lines && link == peers::LinkState::up &&
       !std::exchange(has_logged_link_, true)) {
     logging::log_unfiltered("established TCP streaming connection with remote peer",
@@ -353,7 +353,7 @@ void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::
 
 // Returns the current time, and reports a pause of the process if one has just ended.
 Timestamps RunningNode::read_clock() {
-  const Timestamps now = timestamps_now();
+  const Timestamps now = net::timestamps_now();
   if (const std::optional<Duration> stall = stall_detector_.on_activity(now.mono)) {
     health_.on_pause(*stall, now.mono);
     asio::post(loop_, [this, stall] { emit(event::NodeStall{stall->count()}); });
@@ -404,7 +404,7 @@ void RunningNode::bypass_slow_disk(event::NodeStat stat, Instant sampled_at) {
         (events_sent_until_ >= sampled_at && stat.sync_us_max < viz::diagnosis::slow_fsync_us)) {
       return;
     }
-    const Timestamps now = timestamps_now();
+    const Timestamps now = net::timestamps_now();
     events_.push({event::Event{.node = identity_.node,
                                .incarnation = identity_.incarnation,
                                .hlc = {now.wall.time_since_epoch().count(), 0},

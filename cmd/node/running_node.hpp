@@ -17,17 +17,17 @@
 
 #include "cmd/node/auth.hpp"
 #include "cmd/node/client_server.hpp"
-#include "cmd/node/clock.hpp"
 #include "cmd/node/disk_threads.hpp"
 #include "cmd/node/heap_maintainer.hpp"
 #include "cmd/node/local_member.hpp"
 #include "cmd/node/log/operator_log.hpp"
 #include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/monitoring/health_reporter.hpp"
-#include "cmd/node/monitoring/stats.hpp"
 #include "cmd/node/process.hpp"
 #include "cmd/node/shutdown.hpp"
+#include "cmd/node/stats.hpp"
 #include "core/replica/replica_loop.hpp"
+#include "net/clock.hpp"
 #include "net/lazy_timer.hpp"
 #include "net/peers/network_thread.hpp"
 #include "net/sinks/recent_events.hpp"
@@ -47,7 +47,7 @@ namespace graftd::node {
 // The health values that the event loop publishes to other threads: when it last ticked, whether
 // the node is in contact with a leader, and the health report.
 struct Liveness {
-  std::atomic<Instant> last_tick = instant_now();  // Updated about once a second.
+  std::atomic<Instant> last_tick = net::instant_now();  // Updated about once a second.
   std::atomic<replica::LeaderContact> leader_contact = replica::LeaderContact::absent;
   PublishedReport report;
   sinks::RecentEvents recent_events;
@@ -84,7 +84,7 @@ class RunningNode {
   }
 
   // Returns the replica's role, indexes and statistics.
-  kv::StatusResponse status() const { return replica_.status(instant_now()); }
+  kv::StatusResponse status() const { return replica_.status(net::instant_now()); }
 
   // Adds an event to the node's event stream.
   void emit(event::Body event) { replica_loop_.step(replica::ExternalEvent{std::move(event)}); }
@@ -140,7 +140,7 @@ class RunningNode {
   net::LazyTimer replica_timer_{loop_, [this] { replica_loop_.tick(); }};
   nodelog::SystemdNotifier systemd_{cli::process_environment};
   StallDetector stall_detector_;
-  HealthReporter health_{instant_now()};
+  HealthReporter health_{net::instant_now()};
   net::PauseMonitor pauses_{loop_};
   const Options options_;
   store::log::LogStore log_store_;

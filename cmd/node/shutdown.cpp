@@ -1,7 +1,7 @@
 #include "cmd/node/shutdown.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "cmd/node/clock.hpp"
+#include "net/clock.hpp"
 
 #include <chrono>
 #include <utility>
@@ -27,7 +27,7 @@ void Shutdown::stop_gracefully() {
       return stop(0);
     }
     submit_(kv::TransferRequest{},
-            instant_now() + transfer_timeout_,
+            net::instant_now() + transfer_timeout_,
             [this](const replica::ClientResponse&) { stop(0); });
   });
 }

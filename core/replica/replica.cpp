@@ -18,12 +18,11 @@
 #include "core/replica/quota_monitor.hpp"
 #include "core/replica/read_service.hpp"
 #include "core/replica/read_views.hpp"
+#include "core/replica/request_tracer.hpp"
 #include "core/replica/request_traits.hpp"
 #include "core/replica/responder.hpp"
 #include "core/replica/snapshot_manager.hpp"
 #include "core/replica/snapshot_sender.hpp"
-#include "core/replica/trace/entry_summary.hpp"
-#include "core/replica/trace/request_tracer.hpp"
 #include "core/replica/txn_result_reader.hpp"
 #include "core/replica/watch_hub.hpp"
 

@@ -5,8 +5,8 @@
 #include "core/replica/effects.hpp"
 #include "core/replica/options.hpp"
 #include "core/replica/pending_requests.hpp"
+#include "core/replica/request_tracer.hpp"
 #include "core/replica/revision_pins.hpp"
-#include "core/replica/trace/request_tracer.hpp"
 
 namespace graftd::replica {
 

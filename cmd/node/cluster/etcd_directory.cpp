@@ -2,9 +2,9 @@
 
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/input_file.hpp"
+#include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/etcd_replay.hpp"
 #include "cmd/node/cluster/open_store.hpp"
-#include "cmd/node/disk_threads.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "core/etcd_fence.hpp"
 #include "core/json_writer.hpp"
@@ -281,7 +281,7 @@ std::vector<std::string> find_size_problems(const Options& options, kv::Cost siz
         cli::format_bytes(options.quota_bytes)));
   }
   const std::uint64_t needed = size.encoded + size.encoded / 8 + options.replica.disk_reserve;
-  if (const std::uint64_t free = free_disk_bytes(options.member_directory()); free < needed) {
+  if (const std::uint64_t free = cli::free_disk_bytes(options.member_directory()); free < needed) {
     problems.push_back(
         fmt::format("graftd needs {} on the disk beside etcd's files, but only {} are free; free "
                     "some space, or compact and defragment etcd",

@@ -2,13 +2,13 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/system_info.hpp"
-#include "cmd/node/clock.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
 #include "cmd/node/cluster/restored_store.hpp"
 #include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "core/ensure.hpp"
+#include "net/clock.hpp"
 #include "net/peers/network.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/state/wipe.hpp"
@@ -69,7 +69,7 @@ class Opener {
   }
 
   OpenedStore run() {
-    started_at_ = instant_now();
+    started_at_ = net::instant_now();
     if (!view_.has_data && !options_.join.empty()) {
       logging::log_info("looking for a cluster to join",
                         {{"address", to_string(options_.join.front())}});
@@ -140,7 +140,7 @@ class Opener {
       systemd_.notify_waiting();
     }
     const bool is_quiet = decision.action() == Action::wait && decision.rule != Rule::move &&
-                          instant_now() - started_at_ < quiet_period;
+                          net::instant_now() - started_at_ < quiet_period;
     if (!explanation.message.empty() && !is_quiet && decision.action() != Action::exit) {
       logging::log_persistent_warning(explanation.message, {{"detail", explanation.detail}});
     }
@@ -194,7 +194,7 @@ class Opener {
   }
 
   SurveyResult take_survey() {
-    const formation::Survey survey = machine_.begin_survey(instant_now(), view_);
+    const formation::Survey survey = machine_.begin_survey(net::instant_now(), view_);
     const bool is_newcomer = !view_.has_data || machine_.record().stage == Record::Stage::restored;
     const bool checks_for_etcd = view_.etcd ? options_.force_new_cluster : is_newcomer;
     return listen_during([&] {
@@ -463,7 +463,7 @@ std::string StoredFormation::etcd_database() const { return find_etcd_database(o
 
 std::pair<formation::Decision, Explanation> StoredFormation::decide(const formation::View& view,
                                                                     const SurveyResult& survey) {
-  const formation::Decision decision = machine_.decide(instant_now(), view, survey.reports);
+  const formation::Decision decision = machine_.decide(net::instant_now(), view, survey.reports);
   if (machine_.record() != saved_) {
     write_record(directory_, machine_.record());
     saved_ = machine_.record();

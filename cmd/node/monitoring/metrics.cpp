@@ -1,7 +1,5 @@
 #include "cmd/node/monitoring/metrics.hpp"
 
-#include "cmd/node/client_server.hpp"
-#include "cmd/node/node.hpp"
 #include "core/replica/write_throttle.hpp"
 #include "net/rest/routes.hpp"
 #include "store/heap.hpp"
@@ -213,9 +211,7 @@ void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
       Queue{"http_connections", input.http.connections, clients.connections},
       Queue{"http_requests", input.http.in_flight_requests, clients.requests},
       Queue{"peer_messages", input.peers.queue_messages, input.peers.queue_messages_max},
-      Queue{"events",
-            input.events.queued,
-            make_event_stream_options(input.options).queue_events_max}};
+      Queue{"events", input.events.queued, input.queued_events_max}};
   const std::array bytes = {
       Queue{"requests", status.pending_bytes, replica.pending_bytes_max},
       Queue{"http_requests", input.http.in_flight_bytes, clients.request_bytes},

@@ -34,6 +34,7 @@ struct MetricsInput {
   const RequestStats& requests;
   const net::Histogram& log_write_latencies;
   sinks::Stats events;
+  std::uint64_t queued_events_max = 0;
   // The size of raft.db and raft2.db, including their WALs.
   std::uint64_t log_file_bytes = 0;
   std::uint64_t state_file_bytes = 0;  // The size of state.db.

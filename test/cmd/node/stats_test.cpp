@@ -1,4 +1,4 @@
-#include "cmd/node/monitoring/stats.hpp"
+#include "cmd/node/stats.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 
 #include "core/replica/options.hpp"
 #include "core/replica/proposer.hpp"
-#include "core/replica/trace/entry_summary.hpp"
+#include "core/replica/request_tracer.hpp"
 #include "test/core/replica/server.hpp"
 
 #include <optional>

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace graftd::node {
+namespace graftd::net {
 
 // Reads the monotonic clock.
 inline Instant instant_now() {
@@ -19,4 +19,4 @@ inline Timestamps timestamps_now() {
           WallInstant(duration_cast<Duration>(system_clock::now().time_since_epoch()))};
 }
 
-}  // namespace graftd::node
+}  // namespace graftd::net

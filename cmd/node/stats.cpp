@@ -1,9 +1,9 @@
-#include "cmd/node/monitoring/stats.hpp"
+#include "cmd/node/stats.hpp"
 
 #include "cmd/cli/system_info.hpp"
-#include "cmd/node/clock.hpp"
-#include "cmd/node/disk_threads.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
+#include "cmd/node/node.hpp"
+#include "net/clock.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -61,7 +61,7 @@ nodelog::OperatorLog::StatusSample StatsCollector::status_sample(const kv::Statu
 }
 
 http::Response StatsCollector::metrics() const {
-  const Instant now = instant_now();
+  const Instant now = net::instant_now();
   const std::string directory = sources_.options.member_directory();
   const MetricsInput input{
       .options = sources_.options,
@@ -75,10 +75,11 @@ http::Response StatsCollector::metrics() const {
       .requests = sources_.requests.stats(),
       .log_write_latencies = write_latencies_,
       .events = sources_.events.stats(),
+      .queued_events_max = make_event_stream_options(sources_.options).queue_events_max,
       .log_file_bytes =
           database_bytes(directory + "/raft.db") + database_bytes(directory + "/raft2.db"),
       .state_file_bytes = database_bytes(directory + "/state.db"),
-      .free_bytes = free_disk_bytes(directory),
+      .free_bytes = cli::free_disk_bytes(directory),
       .pending_writes = sources_.requests.pending_writes(),
       .etcd_log_writes = etcd_write_latencies_.snapshot(),
       .calls = sources_.client_server.call_stats()};

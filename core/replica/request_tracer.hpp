@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/entry.hpp"
+#include "core/event/event.hpp"
 #include "core/event/recorder.hpp"
 #include "core/kv/state_machine.hpp"
 #include "core/replica/pending_requests.hpp"
@@ -35,5 +36,10 @@ class RequestTracer {
  private:
   event::Recorder& recorder_;
 };
+
+// Decodes `entry` and describes it for the event stream: its position, its kind of operation and,
+// for a put or delete, the first key and up to 128 bytes of the value. The operation is
+// "unreadable" if the payload cannot be decoded.
+event::EntrySummary summarize_entry(const Entry& entry);
 
 }  // namespace graftd::replica
