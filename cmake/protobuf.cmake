@@ -5,7 +5,7 @@ find_package(Protobuf REQUIRED)
 set(messages ${PROJECT_BINARY_DIR}/messages)
 file(MAKE_DIRECTORY ${messages})
 set(sources "")
-foreach(path net/etcd/etcd net/etcd/health net/backup/etcd_records store/etcd/etcd_log)
+foreach(path net/etcd/etcd net/etcd/health store/etcd/etcd_records store/etcd/etcd_log)
   cmake_path(GET path FILENAME name)
   cmake_path(GET path PARENT_PATH directory)
   add_custom_command(

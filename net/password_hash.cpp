@@ -1,6 +1,5 @@
 #include "net/password_hash.hpp"
 
-#include "core/ascii.hpp"
 #include "core/ensure.hpp"
 
 #include <fmt/core.h>
@@ -76,17 +75,6 @@ std::string hash_password(std::string_view secret, int cost) {
 }
 
 // The format is "$2a$", two digits for the cost, "$", and 53 characters of salt and digest.
-bool is_supported_bcrypt(std::string_view hash) {
-  const bool has_version =
-      hash.starts_with("$2a$") || hash.starts_with("$2b$") || hash.starts_with("$2y$");
-  if (!has_version || hash.size() != 60 || !is_digit(hash[4]) || !is_digit(hash[5]) ||
-      hash[6] != '$') {
-    return false;
-  }
-  const int cost = 10 * (hash[4] - '0') + (hash[5] - '0');
-  return cost >= bcrypt_cost_min && cost <= bcrypt_cost_max;
-}
-
 bool verify_password(std::string_view secret, std::string_view hash, int default_cost) {
   if (!is_supported_bcrypt(hash)) {
     hash_password(secret, default_cost);

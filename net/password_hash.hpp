@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/bcrypt.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -22,25 +24,15 @@ bool constant_time_equal(std::string_view a, std::string_view b);
 // Returns the SHA-256 digest (FIPS 180-4) of `text` as 64 lowercase hex digits.
 std::string sha256(std::string_view text);
 
-// The range and the default of bcrypt's cost, the logarithm of its rounds. The default is etcd's
-// and takes about 60 ms. The maximum bounds how long an anonymous client can occupy the hash
-// thread.
-constexpr int bcrypt_cost_min = 4;
-constexpr int bcrypt_cost_default = 10;
-constexpr int bcrypt_cost_max = 14;
-
 // bcrypt ignores what follows this many bytes of a password, or a NUL.
 constexpr std::size_t bcrypt_password_bytes_max = 72;
 
 // Hashes `secret` for storage with bcrypt and a random salt, in the format that etcd stores. It is
 // slow in order to hinder guessing, so do not call it on an event loop. Requires: `cost` is in the
-// range above.
+// range of core/bcrypt.hpp.
 std::string hash_password(std::string_view secret, int cost);
 // Returns true if `secret` matches `hash`. If `hash` is empty or unsupported, it takes as long as
 // for a hash of `default_cost`, so that timing does not reveal whether a user exists.
 bool verify_password(std::string_view secret, std::string_view hash, int default_cost);
-
-// Returns true if `hash` is a bcrypt hash, as etcd stores it, with at most bcrypt_cost_max.
-bool is_supported_bcrypt(std::string_view hash);
 
 }  // namespace graftd::net

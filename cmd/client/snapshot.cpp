@@ -6,9 +6,9 @@
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
-#include "net/backup/snapshot_file.hpp"
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
+#include "store/etcd/snapshot_file.hpp"
 
 #include <fmt/core.h>
 
@@ -20,11 +20,11 @@
 namespace graftd::client {
 namespace {
 
-using backup::SnapshotFile;
+using store::etcd::SnapshotFile;
 
 void print_backup_summary(Context& context,
                           const std::string& path,
-                          const backup::Summary& summary) {
+                          const store::etcd::Summary& summary) {
   const auto seconds = static_cast<std::int64_t>(summary.time_us / 1'000'000);
   const std::string time = format_rfc3339(seconds);
   if (context.options.output == OutputFormat::json) {
@@ -67,7 +67,7 @@ int save_snapshot(Context& context, const std::string& path) {
       file.commit();
       print_backup_summary(context, path, snapshot.summary());
       return 0;
-    } catch (const backup::CorruptFileError& error) {
+    } catch (const store::etcd::CorruptFileError& error) {
       errors += fmt::format("\n  {}: the backup is invalid: {}", to_string(endpoint), error.what());
     }
   }
@@ -81,7 +81,7 @@ int inspect_snapshot(Context& context, const std::string& path) {
     print_backup_summary(
         context, path, SnapshotFile(file.bytes(), SnapshotFile::Checksum::require).summary());
     return 0;
-  } catch (const backup::CorruptFileError& error) {
+  } catch (const store::etcd::CorruptFileError& error) {
     context.streams.err << "graftd client: " << path << " is not a valid backup: " << error.what()
                         << "\n";
     return exit_failure;
@@ -94,7 +94,7 @@ kv::StateMachine load_backup(const std::string& path) {
   const cli::InputFile file(path);
   try {
     return SnapshotFile(file.bytes(), SnapshotFile::Checksum::verify_if_present).load(std::nullopt);
-  } catch (const backup::CorruptFileError& error) {
+  } catch (const store::etcd::CorruptFileError& error) {
     throw std::runtime_error(fmt::format("{} is not a valid backup: {}", path, error.what()));
   }
 }

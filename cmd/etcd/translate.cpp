@@ -247,13 +247,13 @@ void set_login_ttl(const Settings& settings, node::Options& options) {
 // Like etcd, accepts any value.
 void set_bcrypt_cost(const Settings& settings, node::Options& options) {
   const std::int64_t cost = settings.bcrypt_cost;
-  options.bcrypt_cost = cost < net::bcrypt_cost_min
-                            ? net::bcrypt_cost_default
-                            : static_cast<int>(std::min<std::int64_t>(cost, net::bcrypt_cost_max));
+  options.bcrypt_cost = cost < bcrypt_cost_min
+                            ? bcrypt_cost_default
+                            : static_cast<int>(std::min<std::int64_t>(cost, bcrypt_cost_max));
   if (options.bcrypt_cost != cost) {
     options.warnings.push_back(fmt::format("--bcrypt-cost is not between {} and {}; using {}",
-                                           net::bcrypt_cost_min,
-                                           net::bcrypt_cost_max,
+                                           bcrypt_cost_min,
+                                           bcrypt_cost_max,
                                            options.bcrypt_cost));
   }
 }

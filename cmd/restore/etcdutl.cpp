@@ -13,7 +13,7 @@
 namespace graftd::restore {
 namespace {
 
-using backup::SnapshotFile;
+using store::etcd::SnapshotFile;
 
 struct Flags {
   std::string write_out = "simple";
@@ -30,7 +30,7 @@ const std::string& file_operand(const cli::Invocation& invocation) {
   return invocation.operands.front();
 }
 
-std::uint32_t hash_of(const backup::BoltFile& file) {
+std::uint32_t hash_of(const store::etcd::BoltFile& file) {
   std::uint32_t hash = 0;
   file.for_each_bucket([&](std::string_view bucket) {
     hash = store::etcd::crc32c(bucket, hash);
@@ -89,7 +89,7 @@ int run_status(const Flags& flags, const std::string& path) {
   try {
     print_status(SnapshotFile(input.bytes(), SnapshotFile::Checksum::verify_if_present),
                  flags.write_out);
-  } catch (const backup::CorruptFileError& error) {
+  } catch (const store::etcd::CorruptFileError& error) {
     throw std::runtime_error(fmt::format("{} is not a valid snapshot: {}", path, error.what()));
   }
   return 0;

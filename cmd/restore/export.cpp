@@ -5,8 +5,8 @@
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
-#include "net/backup/snapshot_writer.hpp"
 #include "store/etcd/fence.hpp"
+#include "store/etcd/snapshot_writer.hpp"
 #include "store/state/salvage.hpp"
 #include "store/state/wipe.hpp"
 
@@ -132,16 +132,16 @@ FinalState read_state(const std::string& member,
 
 void write_snapshot(const FinalState& state, cli::PrivateFileWriter& file) {
   const kv::StateMachine& data = state.store;
-  backup::Manifest manifest{.cluster = state.cluster,
-                            .time_us = node::make_revision_bump(0).wall_us,
-                            .revisions = data.revisions(),
-                            .auth = data.auth(),
-                            .alarms = data.quota().status().alarms,
-                            .configuration = state.configuration};
+  store::etcd::Manifest manifest{.cluster = state.cluster,
+                                 .time_us = node::make_revision_bump(0).wall_us,
+                                 .revisions = data.revisions(),
+                                 .auth = data.auth(),
+                                 .alarms = data.quota().status().alarms,
+                                 .configuration = state.configuration};
   for (const auto& [id, lease] : data.leases().all()) {
     manifest.leases.emplace_back(id, lease.ttl);
   }
-  backup::SnapshotWriter writer(std::move(manifest));
+  store::etcd::SnapshotWriter writer(std::move(manifest));
   const auto add = [&](const auto& items) {
     for (const auto& item : items) {
       writer.add(item);

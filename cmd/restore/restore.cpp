@@ -9,8 +9,8 @@
 #include "cmd/node/options/options.hpp"
 #include "cmd/restore/etcd_members.hpp"
 #include "cmd/subcommands.hpp"
+#include "core/bcrypt.hpp"
 #include "core/json_writer.hpp"
-#include "net/password_hash.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/state/wipe.hpp"
 
@@ -54,7 +54,7 @@ void prepare_directory(store::DataDirectory& directory) {
 }
 
 std::vector<UnstartedMember> choose_members(const RestoreOptions& options,
-                                            const backup::Summary& summary) {
+                                            const store::etcd::Summary& summary) {
   if (!options.initial_cluster.empty()) {
     std::vector<UnstartedMember> members = parse_initial_cluster(options.initial_cluster);
     if (std::ranges::count(members, options.id, &UnstartedMember::name) == 0) {
@@ -80,7 +80,7 @@ struct Result {
 };
 
 void print_json(const RestoreOptions& options,
-                const backup::Summary& summary,
+                const store::etcd::Summary& summary,
                 const Result& result) {
   boost::json::array users;
   for (const std::string& user : summary.users.dropped_passwords) {
@@ -100,7 +100,7 @@ void print_json(const RestoreOptions& options,
 }
 
 void print_text(const RestoreOptions& options,
-                const backup::Summary& summary,
+                const store::etcd::Summary& summary,
                 const Result& result) {
   std::cout << "Restored " << summary.key_count << (summary.key_count == 1 ? " key" : " keys")
             << " from a backup of cluster " << escape_controls(summary.cluster.text)
@@ -143,13 +143,13 @@ void warn_about_dropped_passwords(const std::vector<std::string>& users) {
       "graftd restore: warning: these users cannot log in, because their password hashes are not "
       "bcrypt with a cost of at most {}: {}. Set new passwords with `etcdctl user passwd`. For "
       "root, do that on etcd with a lower --bcrypt-cost, and take another snapshot.\n",
-      net::bcrypt_cost_max,
+      bcrypt_cost_max,
       names);
 }
 
 // Nothing is written before the whole backup has been loaded.
-Result write_directory(const RestoreOptions& options, const backup::SnapshotFile& file) {
-  const backup::Summary& summary = file.summary();
+Result write_directory(const RestoreOptions& options, const store::etcd::SnapshotFile& file) {
+  const store::etcd::Summary& summary = file.summary();
   const Record record{.stage = Record::Stage::restored,
                       .lineage = {.backup_id = summary.digest.value | 1},
                       .backup_members = choose_members(options, summary),
@@ -214,11 +214,11 @@ void restore(const RestoreOptions& options) {
   node::validate_etcd_name("-id", options.id);
   const cli::InputFile input(options.file);
   try {
-    const backup::SnapshotFile file(input.bytes(), options.checksum);
+    const store::etcd::SnapshotFile file(input.bytes(), options.checksum);
     (options.json ? print_json : print_text)(
         options, file.summary(), write_directory(options, file));
     warn_about_dropped_passwords(file.summary().users.dropped_passwords);
-  } catch (const backup::CorruptFileError& error) {
+  } catch (const store::etcd::CorruptFileError& error) {
     throw std::runtime_error(
         fmt::format("{} cannot be restored: {}; nothing was written", options.file, error.what()));
   }

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/configuration.hpp"
-#include "net/backup/snapshot_file.hpp"
+#include "store/etcd/snapshot_file.hpp"
 
 #include <cstdint>
 #include <string>
@@ -28,7 +28,8 @@ struct RestoreOptions {
   std::string http_address{};
   std::string initial_cluster{};    // NAME=URL,... in place of the backup's members; may be empty.
   std::uint64_t bump_revision = 0;  // 0 derives the jump from the clock.
-  backup::SnapshotFile::Checksum checksum = backup::SnapshotFile::Checksum::verify_if_present;
+  store::etcd::SnapshotFile::Checksum checksum =
+      store::etcd::SnapshotFile::Checksum::verify_if_present;
   bool json = false;
 };
 

@@ -13,7 +13,7 @@ namespace graftd::kv {
 struct AuthRecord {
   // The auth revision: the number of changes to this record, unrelated to the revisions of keys.
   Revision revision{};
-  SharedBytes bytes{};  // Encoded by net/auth/auth_state.hpp. Empty at revision 0.
+  SharedBytes bytes{};  // Encoded by core/auth/auth_state.hpp. Empty at revision 0.
   // How many of the latest changes withdrew no access, such as logins. They make no AuthGuard
   // stale. In a command that sets the record, 1 marks such a change and 0 any other.
   std::uint64_t harmless_changes = 0;

@@ -74,7 +74,7 @@
 // save. A lagging follower gets a full snapshot in SnapshotChunks, which the leader reads with a
 // SnapshotReader while writes continue. The state hash is a sum over keys and records, so writes
 // update it cheaply, and loading a snapshot verifies it. A backup has etcd's format instead
-// (net/backup).
+// (store/etcd).
 //
 // Invariants:
 //  * The state depends only on the log. Times and random IDs are chosen before a command is

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "core/auth/auth_state.hpp"
 #include "core/kv/request.hpp"
-#include "net/auth/auth_state.hpp"
 
 #include <cstddef>
 #include <optional>

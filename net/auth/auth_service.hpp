@@ -1,9 +1,9 @@
 #pragma once
 
+#include "core/auth/auth_state.hpp"
 #include "core/kv/auth_record.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/auth/audit_log.hpp"
-#include "net/auth/auth_state.hpp"
 #include "net/auth/hash_queue.hpp"
 #include "net/client_budget.hpp"
 #include "net/password_hash.hpp"
@@ -61,7 +61,7 @@ struct AccessPolicy {
   // If false, a client certificate only admits the connection, and the client must log in.
   bool certificates_name_users = true;
   Duration login_ttl = login_ttl_default;
-  int bcrypt_cost = net::bcrypt_cost_default;  // For new passwords.
+  int bcrypt_cost = bcrypt_cost_default;  // For new passwords.
 };
 
 // The authentication resources that all threads of a node share: the current auth state, the worker

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "core/auth/auth_state.hpp"
 #include "core/kv/request.hpp"
 #include "net/auth/access_rules.hpp"
-#include "net/auth/auth_state.hpp"
 
 #include <optional>
 #include <set>

@@ -335,12 +335,12 @@ void handle_user_change_password(ServiceContext& context,
         grpc::Status{grpc::StatusCode::unknown,
                      "auth: authentication failed, password was given for no password user"});
   }
-  const bool is_supported = net::is_supported_bcrypt(*hash);
+  const bool is_supported = is_supported_bcrypt(*hash);
   if (!is_supported && hash->starts_with("$2")) {
     return call.op.fail(kv::Error{kv::ErrorCode::bad_request,
                                   fmt::format("hashedPassword is not a bcrypt hash with a cost of "
                                               "at most {}; hash the password again",
-                                              net::bcrypt_cost_max)});
+                                              bcrypt_cost_max)});
   }
   change(is_supported ? *hash : "");
 }

@@ -3,7 +3,7 @@
 #include "net/etcd/handler.hpp"
 
 // etcd's Auth service. It reads and changes the same users, roles and tokens as graftd's own
-// /v1/users API (net/auth/auth_state.hpp). Unknown users and roles are reported with etcd's
+// /v1/users API (core/auth/auth_state.hpp). Unknown users and roles are reported with etcd's
 // FAILED_PRECONDITION errors.
 
 namespace graftd::etcd {

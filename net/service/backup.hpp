@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/kv/request.hpp"
-#include "net/backup/snapshot_writer.hpp"
 #include "net/http/server.hpp"
 #include "net/service/submit.hpp"
+#include "store/etcd/snapshot_writer.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -16,7 +16,7 @@
 
 namespace graftd::service {
 
-// Produces a consistent backup of the store at one revision, as an etcd snapshot (net/backup). It
+// Produces a consistent backup of the store at one revision, as an etcd snapshot (store/etcd). It
 // reads the keys and their history piece by piece, once to measure the file and once to write it,
 // so it neither blocks other requests nor copies the values. It pins the history
 // (replica::RevisionPins), so compactions do not interrupt it.
@@ -71,9 +71,9 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
 
   SubmitFunction submit_;
   StartCallback on_started_;
-  Revision min_revision_;      // From the linearizable read in start(); 0 if that read failed.
-  backup::Manifest manifest_;  // Moved into the writer.
-  std::optional<backup::SnapshotWriter> writer_;
+  Revision min_revision_;           // From the linearizable read in start(); 0 if that read failed.
+  store::etcd::Manifest manifest_;  // Moved into the writer.
+  std::optional<store::etcd::SnapshotWriter> writer_;
   replica::RevisionPin pin_;
   int retries_ = 0;  // How often the current piece was rejected.
 

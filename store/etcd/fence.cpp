@@ -1,7 +1,5 @@
 #include "store/etcd/fence.hpp"
 
-#include "core/etcd_fence.hpp"
-
 #include <fmt/core.h>
 
 #include <cerrno>

@@ -3,6 +3,7 @@
 #include "store/data_directory.hpp"
 
 #include <string>
+#include <string_view>
 
 // The fence keeps etcd from serving an empty or outdated store from a directory that graftd uses.
 // In the place of etcd's database is a text file, so etcd exits when it starts. Launchers evict a
@@ -14,6 +15,14 @@ namespace graftd::store::etcd {
 // etcd's database and its name behind the fence, relative to DATA-DIR/member.
 constexpr const char* database_file = "snap/db";
 constexpr const char* fenced_database_file = "snap/db.etcd";
+
+// The first line of the fence. No later format may change it.
+constexpr std::string_view fence_header = "This is graftd's fence, not a database of etcd.\n";
+
+// Says why a command cannot use the fence, or a copy of it.
+constexpr const char* fence_explanation =
+    "it is graftd's fence, a text file that takes the place of member/snap/db to keep etcd from "
+    "starting, and has no data; take backups with `etcdctl snapshot save` or `graftd export`";
 
 // Returns true if the file `path` is the fence or a copy of it.
 bool is_fence(const std::string& path);

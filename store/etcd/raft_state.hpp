@@ -12,7 +12,7 @@
 
 // The store/etcd module deals with the files of an etcd member in DATA-DIR/member:
 //
-//   snap/db       the keys, leases and users as of some applied entry; net/backup reads it
+//   snap/db       the keys, leases and users as of some applied entry; store/etcd reads it
 //   snap/*.snap   Raft's configuration and the store of the v2 API as of an earlier entry
 //   wal/*.wal     the Raft log from before that entry on; --wal-dir may name another directory
 //

@@ -6,7 +6,7 @@
 
 #include "core/ensure.hpp"
 #include "test/fuzz/fuzz.hpp"
-#include "test/net/backup/buckets.hpp"
+#include "test/store/etcd/buckets.hpp"
 
 #include <array>
 #include <string>

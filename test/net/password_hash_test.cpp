@@ -22,8 +22,8 @@ TEST_CASE("a bcrypt hash is verified only up to the cost limit") {
   CHECK(graftd::net::verify_password(password, hash, bcrypt_cost_min));
   CHECK_FALSE(graftd::net::verify_password("pa", hash, bcrypt_cost_min));
   CHECK_FALSE(graftd::net::verify_password(password + '\0' + "more", hash, bcrypt_cost_min));
-  CHECK(graftd::net::is_supported_bcrypt("$2a$14" + hash.substr(6)));
-  CHECK_FALSE(graftd::net::is_supported_bcrypt("$2a$15" + hash.substr(6)));
-  CHECK_FALSE(graftd::net::is_supported_bcrypt(hash.substr(0, 59)));
+  CHECK(graftd::is_supported_bcrypt("$2a$14" + hash.substr(6)));
+  CHECK_FALSE(graftd::is_supported_bcrypt("$2a$15" + hash.substr(6)));
+  CHECK_FALSE(graftd::is_supported_bcrypt(hash.substr(0, 59)));
   CHECK_FALSE(graftd::net::verify_password(password, "$2a$31" + hash.substr(6), bcrypt_cost_min));
 }

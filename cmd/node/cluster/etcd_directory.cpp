@@ -6,11 +6,10 @@
 #include "cmd/node/cluster/etcd_replay.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/options/sizing.hpp"
-#include "core/etcd_fence.hpp"
 #include "core/json_writer.hpp"
-#include "net/backup/snapshot_file.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/etcd/raft_state.hpp"
+#include "store/etcd/snapshot_file.hpp"
 
 #include <fmt/format.h>
 
@@ -26,7 +25,7 @@ namespace graftd::node {
 namespace {
 
 namespace files = std::filesystem;
-using backup::SnapshotFile;
+using store::etcd::SnapshotFile;
 using Contents = EtcdDirectory::Contents;
 using store::etcd::RaftState;
 
@@ -71,7 +70,7 @@ void check_v2_keys(const Options& options, const RaftState& raft, Contents& cont
 }
 
 void check_contents(const Options& options,
-                    const backup::Summary& data,
+                    const store::etcd::Summary& data,
                     const RaftState& raft,
                     Contents& contents) {
   contents.refusals =
@@ -102,7 +101,7 @@ void check_contents(const Options& options,
         "the password of user {} is not a bcrypt hash with a cost of at most {}; set it again on "
         "etcd with a lower --bcrypt-cost",
         escape_controls(user),
-        net::bcrypt_cost_max));
+        bcrypt_cost_max));
   }
 }
 
@@ -112,7 +111,7 @@ std::string convert(const Options& options,
                     const RaftState& raft,
                     Contents& contents) {
   kv::StateMachine& store = contents.store;
-  const backup::Summary& data = file.summary();
+  const store::etcd::Summary& data = file.summary();
   const Revision revision = data.revisions.current;
   if (raft.is_restored) {
     store = file.load(data.is_bumped
@@ -137,7 +136,7 @@ std::string convert(const Options& options,
       store = file.load(std::nullopt);
       obstacle = replay_etcd_requests(
           raft.tail, data, options.replica.election_timeout, store, contents.log);
-    } catch (const backup::CorruptFileError& error) {
+    } catch (const store::etcd::CorruptFileError& error) {
       obstacle =
           fmt::format("{}, which `etcdctl compaction {}` removes", error.what(), revision.value);
     }
@@ -151,7 +150,7 @@ std::string convert(const Options& options,
 Contents read_contents(const Options& options, const std::string& database, bool loads_data) {
   const cli::InputFile input(database);
   const SnapshotFile file(input.bytes(), SnapshotFile::Checksum::ignore);
-  const backup::Summary& data = file.summary();
+  const store::etcd::Summary& data = file.summary();
   const RaftState raft = store::etcd::read_raft_state(
       files::path(database).parent_path(),
       wal_directory(options),
@@ -202,7 +201,7 @@ void reject_part_of_directory(const std::string& data_directory) {
         fmt::format("cannot use {}, which was not modified: {}",
                     data_directory,
                     is_fence
-                        ? fence_explanation
+                        ? store::etcd::fence_explanation
                         : "it is the subdirectory `member` of a data directory; use its parent"));
   }
 }
@@ -327,7 +326,7 @@ Contents EtcdDirectory::read() const {
   };
   try {
     return read_contents(options_, database_, !is_in_use_);
-  } catch (const backup::CorruptFileError& error) {
+  } catch (const store::etcd::CorruptFileError& error) {
     throw MalformedDatabaseError(describe("etcd's database " + database_, error));
   } catch (const store::CorruptionError& error) {
     throw StartupError(1, describe("etcd's directory " + options_.member_directory(), error));

@@ -60,7 +60,7 @@ pb::TxnRequest without_recent_checks(pb::TxnRequest request) {
 
 class Replay {
  public:
-  Replay(const backup::Summary& database, Duration election_timeout, kv::StateMachine& store)
+  Replay(const store::etcd::Summary& database, Duration election_timeout, kv::StateMachine& store)
       : users_(database.users.state),
         auth_revision_(database.auth_revision),
         ttl_min_(std::chrono::ceil<std::chrono::seconds>(election_timeout * 3 / 2)),
@@ -236,7 +236,7 @@ Digest digest_of_leases_and_users(const kv::StateMachine& store, auth::AuthState
 }  // namespace
 
 std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,
-                                 const backup::Summary& database,
+                                 const store::etcd::Summary& database,
                                  Duration election_timeout,
                                  kv::StateMachine& store,
                                  formation::EtcdLog& log) {

@@ -2,8 +2,8 @@
 
 #include "core/formation/report.hpp"
 #include "core/kv/state_machine.hpp"
-#include "net/backup/snapshot_file.hpp"
 #include "store/etcd/raft_state.hpp"
+#include "store/etcd/snapshot_file.hpp"
 
 #include <string>
 #include <vector>
@@ -17,7 +17,7 @@ namespace graftd::node {
 //
 // Returns an empty string, or else why the result may differ from etcd's; `store` is then useless.
 std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,
-                                 const backup::Summary& database,
+                                 const store::etcd::Summary& database,
                                  Duration election_timeout,
                                  kv::StateMachine& store,
                                  formation::EtcdLog& log);

@@ -407,7 +407,7 @@ std::vector<Row> access_rows(Flags& flags, Options& options) {
        "expire a login token that is not used for TIME (default 12h)",
        "--auth-token-ttl"},
       {"bcrypt-cost",
-       count(options.bcrypt_cost, net::bcrypt_cost_min, net::bcrypt_cost_max),
+       count(options.bcrypt_cost, bcrypt_cost_min, bcrypt_cost_max),
        "the cost of the hashes of new passwords, from 4 to 14 (default 10)",
        "--bcrypt-cost"},
       {"access-rules",

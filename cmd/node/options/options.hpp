@@ -146,7 +146,7 @@ struct Options {
   std::shared_ptr<tls::Certificates> certificates;
   std::shared_ptr<tls::Certificates> peer_certificates;
   Duration login_ttl = auth::login_ttl_default;  // How long an unused login token stays valid.
-  int bcrypt_cost = net::bcrypt_cost_default;
+  int bcrypt_cost = bcrypt_cost_default;
 
   // Client addresses of members to join through. If empty, the node resumes its stored cluster,
   // uses `peers`, or bootstraps a new cluster.

@@ -83,7 +83,7 @@ struct EtcdReplay {
     return names;
   }
 
-  backup::Summary database{
+  store::etcd::Summary database{
       .users = {.state = {.auth_enabled = true,
                           .roles = {{"app",
                                      {.grants = {{kv::prefix_range("a"), true, true},

@@ -438,7 +438,7 @@ TEST_CASE_FIXTURE(AuthFixture, "an expired login that no stream uses is pruned")
 
 TEST_CASE_FIXTURE(AuthFixture, "a user at the limit of logins shares a token and evicts none") {
   AuthState state = sample_auth_state();
-  state.users["till"].password_hash = net::hash_password("password", net::bcrypt_cost_min);
+  state.users["till"].password_hash = net::hash_password("password", bcrypt_cost_min);
   for (std::size_t n = 0; n < separate_logins_max; ++n) {
     state.tokens["login" + std::to_string(n)] = {"till", "", replica::after_start(1h).wall, true};
   }
@@ -460,7 +460,7 @@ TEST_CASE_FIXTURE(AuthFixture,
                   "a burst of logins takes one write per user, and keeps permissions") {
   AuthState state = sample_auth_state();
   state.users["ann"].password_hash = state.users["till"].password_hash =
-      net::hash_password("password", net::bcrypt_cost_min);
+      net::hash_password("password", bcrypt_cost_min);
   commit_elsewhere(state);
   authenticate(with_certificate("ann"), RequiredPermission::keys);  // Loads the auth state.
   const auto permissions = authorizer.current_state().permissions;

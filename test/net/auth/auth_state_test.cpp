@@ -1,4 +1,4 @@
-#include "net/auth/auth_state.hpp"
+#include "core/auth/auth_state.hpp"
 
 #include "core/random.hpp"
 #include "net/auth/auth_edits.hpp"

@@ -22,7 +22,7 @@ class AuthNode {
   explicit AuthNode(auth::TlsMode tls_mode = auth::TlsMode::disabled,
                     const auth::AccessRules& rules = {},
                     bool has_recovered = true)
-      : auth_service({.tls_mode = tls_mode, .rules = rules, .bcrypt_cost = net::bcrypt_cost_min},
+      : auth_service({.tls_mode = tls_mode, .rules = rules, .bcrypt_cost = bcrypt_cost_min},
                      [this](const auth::AuditRecord& record) { audit_records.push_back(record); }),
         authorizer(
             auth_service,

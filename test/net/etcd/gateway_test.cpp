@@ -1,9 +1,9 @@
 #include "net/etcd/gateway.hpp"
 
-#include "net/backup/snapshot_file.hpp"
 #include "net/base64.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/etcd/request_limits.hpp"
+#include "store/etcd/snapshot_file.hpp"
 #include "test/net/etcd/node.hpp"
 
 #include <boost/json/parse.hpp>
@@ -324,8 +324,9 @@ TEST_CASE("a snapshot is a backup that ends with its checksum") {
     const boost::json::value blob = boost::json::parse(chunk).at("result").at("blob");
     file += net::decode_base64(std::string(blob.as_string())).value();
   }
-  CHECK(backup::SnapshotFile(file, backup::SnapshotFile::Checksum::require).summary().key_count ==
-        1);
+  CHECK(store::etcd::SnapshotFile(file, store::etcd::SnapshotFile::Checksum::require)
+            .summary()
+            .key_count == 1);
 }
 
 TEST_CASE("a snapshot ends although the transport asks for more from within each write") {

@@ -1,6 +1,6 @@
 #include "net/service/backup.hpp"
 
-#include "net/backup/snapshot_file.hpp"
+#include "store/etcd/snapshot_file.hpp"
 #include "test/core/replica/server.hpp"
 
 #include <doctest/doctest.h>
@@ -78,7 +78,8 @@ class BackupRun {
     while (stream_->remaining_bytes() > 0) {
       REQUIRE(read_chunk());
     }
-    return backup::SnapshotFile(file, backup::SnapshotFile::Checksum::require).load(std::nullopt);
+    return store::etcd::SnapshotFile(file, store::etcd::SnapshotFile::Checksum::require)
+        .load(std::nullopt);
   }
 
   std::function<void()> before_read = [] {};  // Runs before each read of keys or changes.

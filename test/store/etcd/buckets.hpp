@@ -1,7 +1,7 @@
 #pragma once
 
-#include "net/backup/bolt_writer.hpp"
-#include "net/backup/snapshot_file.hpp"
+#include "store/etcd/bolt_writer.hpp"
+#include "store/etcd/snapshot_file.hpp"
 
 #include <map>
 #include <string>
@@ -9,7 +9,7 @@
 
 // Converts between a bbolt file and its content, for tests that build or edit a snapshot.
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 using Checksum = SnapshotFile::Checksum;
 using Buckets = std::map<std::string, std::map<std::string, std::string>>;
@@ -43,4 +43,4 @@ inline Buckets read_buckets(std::string_view bytes) {
   return buckets;
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

@@ -1,8 +1,8 @@
-#include "net/backup/snapshot_file.hpp"
+#include "store/etcd/snapshot_file.hpp"
 
-#include "net/backup/bolt_format.hpp"
-#include "net/backup/row_name.hpp"
-#include "test/net/backup/buckets.hpp"
+#include "store/etcd/bolt_format.hpp"
+#include "store/etcd/row_name.hpp"
+#include "test/store/etcd/buckets.hpp"
 
 #include <doctest/doctest.h>
 #include <openssl/sha.h>
@@ -17,7 +17,7 @@
 
 // Tests reading etcd snapshots, using hand-built bbolt files.
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 namespace {
 
@@ -326,4 +326,4 @@ TEST_CASE("a corrupted or truncated bbolt file never crashes the reader") {
   }
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

@@ -8,7 +8,7 @@
 
 // The encoding of numbers in etcd's buckets.
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 // The size of a row name without the final 't' of a tombstone.
 constexpr std::size_t row_name_bytes = 17;
@@ -36,4 +36,4 @@ inline std::string row_name(Revision revision, std::uint64_t position) {
   return to_big_endian(revision.value) + '_' + to_big_endian(position);
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/kv/state_machine.hpp"
-#include "net/backup/bolt_file.hpp"
-#include "net/backup/users.hpp"
+#include "store/etcd/bolt_file.hpp"
+#include "store/etcd/users.hpp"
 
 #include <cstdint>
 #include <map>
@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-// The net/backup module reads and writes graftd's only backup format, which is etcd's snapshot: a
+// The store/etcd module reads and writes graftd's only backup format, which is etcd's snapshot: a
 // bbolt database followed by its SHA-256. The file `db` of an etcd member is the same without the
 // checksum. The module does no I/O.
 //
@@ -33,7 +33,7 @@
 // Files are untrusted: a malformed one causes a CorruptFileError, and one that loads yields a store
 // on which a node can run.
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 // The format of the buckets `graftd` and `graftd_stamps`, stored under the key `format` of the
 // first. A file without that key has format 1. Raise it if an older version would misread them.
@@ -88,4 +88,4 @@ class SnapshotFile {
   Summary summary_;
 };
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

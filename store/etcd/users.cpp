@@ -1,14 +1,14 @@
-#include "net/backup/users.hpp"
+#include "store/etcd/users.hpp"
 
+#include "core/bcrypt.hpp"
 #include "core/digest.hpp"
-#include "net/backup/bolt_file.hpp"
-#include "net/backup/row_name.hpp"
-#include "net/password_hash.hpp"
+#include "store/etcd/bolt_file.hpp"
+#include "store/etcd/row_name.hpp"
 
 #include <algorithm>
 #include <etcd_records.pb.h>
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 namespace {
 
@@ -112,7 +112,7 @@ Users from_etcd(const AuthBuckets& buckets) {
       }
     }
     const std::string hash = stored.options().no_password() ? "" : stored.password();
-    if (net::is_supported_bcrypt(hash)) {
+    if (is_supported_bcrypt(hash)) {
       user.password_hash = hash;
     } else if (!hash.empty()) {
       users.dropped_passwords.push_back(name);
@@ -121,4 +121,4 @@ Users from_etcd(const AuthBuckets& buckets) {
   return users;
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

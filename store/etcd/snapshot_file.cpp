@@ -1,10 +1,10 @@
-#include "net/backup/snapshot_file.hpp"
+#include "store/etcd/snapshot_file.hpp"
 
 #include "core/ensure.hpp"
-#include "core/etcd_fence.hpp"
 #include "core/kv/freed_value.hpp"
 #include "core/replica/options.hpp"
-#include "net/backup/row_name.hpp"
+#include "store/etcd/fence.hpp"
+#include "store/etcd/row_name.hpp"
 
 #include <fmt/core.h>
 #include <openssl/sha.h>
@@ -16,7 +16,7 @@
 #include <unordered_map>
 #include <utility>
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 namespace {
 
@@ -317,4 +317,4 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
   return store;
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 // Writes a bbolt file from front to back, and keeps only one open node for each level of the tree.
 //
@@ -67,4 +67,4 @@ class BoltWriter {
   std::string output_;
 };
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

@@ -1,8 +1,8 @@
-#include "net/backup/bolt_writer.hpp"
+#include "store/etcd/bolt_writer.hpp"
 
-#include "net/backup/bolt_format.hpp"
-#include "net/backup/row_name.hpp"
-#include "test/net/backup/buckets.hpp"
+#include "store/etcd/bolt_format.hpp"
+#include "store/etcd/row_name.hpp"
+#include "test/store/etcd/buckets.hpp"
 
 #include <doctest/doctest.h>
 
@@ -13,7 +13,7 @@
 
 // Tests the bbolt writer against the reader, and against what bbolt needs but the reader ignores.
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 namespace {
 
@@ -124,4 +124,4 @@ TEST_CASE("the writer holds back only its open nodes") {
   }
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

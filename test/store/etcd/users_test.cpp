@@ -1,6 +1,6 @@
-#include "net/backup/users.hpp"
+#include "store/etcd/users.hpp"
 
-#include "net/backup/bolt_file.hpp"
+#include "store/etcd/bolt_file.hpp"
 
 #include <doctest/doctest.h>
 
@@ -10,7 +10,7 @@
 
 // Tests the conversion of users and roles between graftd's form and etcd's.
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 TEST_CASE("an etcd user gains no access by the import") {
   using Permission = etcd_records::Role::Permission;
@@ -67,4 +67,4 @@ TEST_CASE("a malformed user or role is an error") {
   CHECK_THROWS_AS(from_etcd({.roles = {{"app", "\xff"}}}), CorruptFileError);
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

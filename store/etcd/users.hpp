@@ -1,7 +1,7 @@
 #pragma once
 
+#include "core/auth/auth_state.hpp"
 #include "core/kv/auth_record.hpp"
-#include "net/auth/auth_state.hpp"
 
 #include <map>
 #include <string>
@@ -9,7 +9,7 @@
 
 // Converts users and roles between graftd's form and etcd's. No user gains access either way.
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 // The content of etcd's buckets `auth`, `authRoles` and `authUsers`.
 struct AuthBuckets {
@@ -28,7 +28,7 @@ struct AuthBuckets {
 // The users and roles of a snapshot in graftd's form.
 struct Users {
   auth::AuthState state{};
-  // The users who lose their password, because net::is_supported_bcrypt() rejects its hash.
+  // The users who lose their password, because is_supported_bcrypt() rejects its hash.
   std::vector<std::string> dropped_passwords{};
 };
 
@@ -39,4 +39,4 @@ AuthBuckets to_etcd(const auth::AuthState& state, Revision auth_revision);
 // ranges are left out. Throws CorruptFileError if a record is malformed.
 Users from_etcd(const AuthBuckets& buckets);
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

@@ -4,7 +4,7 @@
 #include "core/kv/alarms.hpp"
 #include "core/kv/auth_record.hpp"
 #include "core/kv/transaction.hpp"
-#include "net/backup/bolt_writer.hpp"
+#include "store/etcd/bolt_writer.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -17,7 +17,7 @@
 
 struct evp_md_ctx_st;
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 // Everything in a snapshot except the keys and their history.
 struct Manifest {
@@ -87,4 +87,4 @@ class SnapshotWriter {
   bool is_finished_ = false;
 };
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

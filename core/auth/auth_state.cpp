@@ -1,4 +1,4 @@
-#include "net/auth/auth_state.hpp"
+#include "core/auth/auth_state.hpp"
 
 #include "core/bytes.hpp"
 

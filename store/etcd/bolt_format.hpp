@@ -8,7 +8,7 @@
 // pairs and nested trees, called buckets (go.etcd.io/bbolt: db.go, page.go, bucket.go). Integers
 // are in the byte order of the machine, which is little-endian on x86 and ARM.
 
-namespace graftd::backup::bolt {
+namespace graftd::store::etcd::bolt {
 
 constexpr std::uint32_t magic = 0xED0CDAED;
 constexpr std::uint32_t format_version = 2;
@@ -34,4 +34,4 @@ inline std::uint64_t meta_checksum(std::string_view bytes) {
   return hash;
 }
 
-}  // namespace graftd::backup::bolt
+}  // namespace graftd::store::etcd::bolt

@@ -1,10 +1,10 @@
-#include "net/backup/bolt_writer.hpp"
+#include "store/etcd/bolt_writer.hpp"
 
-#include "net/backup/bolt_format.hpp"
+#include "store/etcd/bolt_format.hpp"
 
 #include <utility>
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 namespace {
 
@@ -119,4 +119,4 @@ std::uint64_t BoltWriter::write_page(std::uint16_t type, std::size_t count, std:
 
 std::string BoltWriter::take_output() { return std::exchange(output_, {}); }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

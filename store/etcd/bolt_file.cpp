@@ -1,6 +1,6 @@
-#include "net/backup/bolt_file.hpp"
+#include "store/etcd/bolt_file.hpp"
 
-#include "net/backup/bolt_format.hpp"
+#include "store/etcd/bolt_format.hpp"
 
 #include <algorithm>
 #include <array>
@@ -8,7 +8,7 @@
 #include <iterator>
 #include <map>
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 namespace {
 
@@ -195,4 +195,4 @@ void BoltFile::for_each(std::string_view bucket, const KeyValueCallback& visit) 
   }
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

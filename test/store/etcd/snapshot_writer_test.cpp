@@ -1,8 +1,8 @@
-#include "net/backup/snapshot_writer.hpp"
+#include "store/etcd/snapshot_writer.hpp"
 
 #include "core/random.hpp"
-#include "net/backup/row_name.hpp"
-#include "test/net/backup/buckets.hpp"
+#include "store/etcd/row_name.hpp"
+#include "test/store/etcd/buckets.hpp"
 
 #include <boost/json.hpp>
 #include <doctest/doctest.h>
@@ -14,7 +14,7 @@
 
 // Tests that a store is read back unchanged from its snapshot.
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 namespace {
 
@@ -300,4 +300,4 @@ TEST_CASE("a second pass of another size is reported") {
   CHECK_FALSE(writer.end_pass());
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

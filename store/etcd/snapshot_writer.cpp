@@ -1,10 +1,10 @@
-#include "net/backup/snapshot_writer.hpp"
+#include "store/etcd/snapshot_writer.hpp"
 
 #include "core/ensure.hpp"
 #include "core/json_writer.hpp"
-#include "net/backup/row_name.hpp"
-#include "net/backup/snapshot_file.hpp"
-#include "net/backup/users.hpp"
+#include "store/etcd/row_name.hpp"
+#include "store/etcd/snapshot_file.hpp"
+#include "store/etcd/users.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -17,7 +17,7 @@
 #include <etcd_records.pb.h>
 #include <tuple>
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 namespace {
 
@@ -246,4 +246,4 @@ void SnapshotWriter::collect_output() {
   }
 }
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd

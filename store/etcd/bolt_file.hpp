@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <string_view>
 
-namespace graftd::backup {
+namespace graftd::store::etcd {
 
 // Thrown when an etcd snapshot or bbolt file is truncated or malformed. what() names the defect.
 class CorruptFileError : public std::runtime_error {
@@ -47,4 +47,4 @@ class BoltFile {
   std::uint64_t size_ = 0;
 };
 
-}  // namespace graftd::backup
+}  // namespace graftd::store::etcd
