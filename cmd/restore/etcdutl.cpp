@@ -3,7 +3,6 @@
 #include "cmd/cli/input_file.hpp"
 #include "cmd/restore/restore.hpp"
 #include "cmd/subcommands.hpp"
-#include "store/etcd/wal.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -30,17 +29,6 @@ const std::string& file_operand(const cli::Invocation& invocation) {
   return invocation.operands.front();
 }
 
-std::uint32_t hash_of(const store::etcd::BoltFile& file) {
-  std::uint32_t hash = 0;
-  file.for_each_bucket([&](std::string_view bucket) {
-    hash = store::etcd::crc32c(bucket, hash);
-    file.for_each(bucket, [&](std::string_view key, std::string_view value) {
-      hash = store::etcd::crc32c(value, store::etcd::crc32c(key, hash));
-    });
-  });
-  return hash;
-}
-
 // Rounds as etcdutl does.
 std::string format_size(std::uint64_t bytes) {
   auto size = static_cast<double>(bytes) / 1000;
@@ -52,7 +40,7 @@ std::string format_size(std::uint64_t bytes) {
 }
 
 void print_status(const SnapshotFile& file, const std::string& format) {
-  const std::uint32_t hash = hash_of(file.bolt());
+  const std::uint32_t hash = file.hash();
   const std::uint64_t revision = file.summary().revisions.current.value;
   const std::uint64_t keys = file.summary().key_count;
   const std::uint64_t size = file.bolt().size();

@@ -7,7 +7,7 @@
 #include "cmd/node/cluster/restored_store.hpp"
 #include "cmd/node/options/limits.hpp"
 #include "cmd/node/options/options.hpp"
-#include "cmd/restore/etcd_members.hpp"
+#include "cmd/restore/member_list.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/bcrypt.hpp"
 #include "core/json_writer.hpp"
@@ -64,7 +64,8 @@ std::vector<UnstartedMember> choose_members(const RestoreOptions& options,
     }
     return members;
   }
-  const std::optional<std::vector<UnstartedMember>> members = parse_etcd_members(summary.members);
+  const auto recorded = summary.parse_members();
+  const auto members = recorded ? named_members(*recorded) : std::nullopt;
   if (!members) {
     std::cerr
         << "graftd restore: warning: the snapshot's members are invalid, duplicated or too many. "

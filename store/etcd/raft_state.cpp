@@ -165,22 +165,30 @@ void apply_v2_request(const etcd_log::V2Request& request, RaftState& state) {
   }
 }
 
-void apply_entry(etcd_log::Entry&& entry,
+etcd_log::Request parse_v3_request(const etcd_log::Entry& entry) {
+  etcd_log::Request request;
+  if (!request.ParseFromString(entry.data())) {
+    request.Clear();
+  }
+  return request;
+}
+
+// Takes `entry` by value, so that a long log is not in memory twice.
+void apply_entry(etcd_log::Entry entry,
                  Index applied,
                  RaftState& state,
                  const IsKnownMember& is_known) {
   etcd_log::V2Request v2;
-  etcd_log::Request v3;
   if (entry.type() != etcd_log::Entry::NORMAL) {
     apply_conf_change(parse_conf_change(entry), state.members, is_known);
   } else if (parse_v2_request(entry, v2)) {
     apply_v2_request(v2, state);
-  } else if (v3.ParseFromString(entry.data()) && v3.has_member_attributes()) {
+  } else if (etcd_log::Request v3 = parse_v3_request(entry); v3.has_member_attributes()) {
     set_name(state.members,
              v3.member_attributes().member_id(),
              v3.member_attributes().attributes().name());
   } else if (entry.index() > applied.value && !entry.data().empty()) {
-    state.tail.push_back(std::move(entry));
+    state.tail[{entry.index()}] = std::move(v3);
   }
   check_member_count(state.members.size());
 }

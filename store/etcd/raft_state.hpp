@@ -8,17 +8,17 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 // The store/etcd module deals with the files of an etcd member in DATA-DIR/member:
 //
-//   snap/db       the keys, leases and users as of some applied entry; store/etcd reads it
+//   snap/db       the keys, leases and users as of some applied entry
 //   snap/*.snap   Raft's configuration and the store of the v2 API as of an earlier entry
 //   wal/*.wal     the Raft log from before that entry on; --wal-dir may name another directory
 //
-//   wal.hpp         the records of the log
-//   raft_state.hpp  the log and the membership
-//   fence.hpp       keeps etcd from starting
+//   snapshot_file.hpp  the database, which is also the format of backups
+//   wal.hpp            the records of the log
+//   raft_state.hpp     the log and the membership
+//   fence.hpp          keeps etcd from starting
 //
 // The files are untrusted, and only fence.hpp changes any.
 
@@ -38,7 +38,8 @@ struct RaftState {
   // The keys of the v2 API, each with its expiry in Unix nanoseconds, or 0 if there is none or it
   // is unknown. A conditional write counts as a put, and a conditional delete does not count.
   std::map<std::string, std::int64_t> v2_keys{};
-  std::vector<etcd_log::Entry> tail{};  // The requests of the v3 API that `db` lacks.
+  // The requests of the v3 API that `db` lacks. One that cannot be decoded has no type.
+  std::map<Index, etcd_log::Request> tail{};
 };
 
 // Returns true if `db` lists the member with this ID as current or removed.

@@ -5,7 +5,9 @@
 #include "core/replica/options.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/etcd/row_name.hpp"
+#include "store/etcd/wal.hpp"
 
+#include <boost/json.hpp>
 #include <fmt/core.h>
 #include <openssl/sha.h>
 
@@ -315,6 +317,40 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
     throw_gap(revisions.current);
   }
   return store;
+}
+
+std::uint32_t SnapshotFile::hash() const {
+  std::uint32_t hash = 0;
+  bolt_.for_each_bucket([&](std::string_view bucket) {
+    hash = crc32c(bucket, hash);
+    bolt_.for_each(bucket, [&](std::string_view key, std::string_view value) {
+      hash = crc32c(value, crc32c(key, hash));
+    });
+  });
+  return hash;
+}
+
+std::optional<std::vector<UnstartedMember>> Summary::parse_members() const {
+  std::vector<UnstartedMember> parsed;
+  try {
+    for (const auto& [id, text] : members) {
+      const boost::json::object record = boost::json::parse(text).as_object();
+      UnstartedMember& member = parsed.emplace_back();
+      if (const auto* name = record.if_contains("name")) {
+        member.name = boost::json::value_to<std::string>(*name);
+      }
+      member.peer_urls = boost::json::value_to<std::vector<std::string>>(record.at("peerURLs"));
+      member.is_learner = record.contains("isLearner") && record.at("isLearner").as_bool();
+    }
+  } catch (const std::exception&) {
+    return std::nullopt;
+  }
+  return parsed;
+}
+
+bool Summary::knows_member(std::uint64_t id) const {
+  const std::string name = fmt::format("{:x}", id);
+  return members.contains(name) || removed_members.contains(name);
 }
 
 }  // namespace graftd::store::etcd

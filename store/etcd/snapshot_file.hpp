@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/configuration.hpp"
 #include "core/kv/state_machine.hpp"
 #include "store/etcd/bolt_file.hpp"
 #include "store/etcd/users.hpp"
@@ -10,10 +11,11 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
-// The store/etcd module reads and writes graftd's only backup format, which is etcd's snapshot: a
-// bbolt database followed by its SHA-256. The file `db` of an etcd member is the same without the
-// checksum. The module does no I/O.
+// graftd's only backup format is etcd's snapshot: a bbolt database followed by its SHA-256. The
+// file `db` of an etcd member is the same without the checksum. These headers read and write it,
+// without I/O:
 //
 //   bolt_file.hpp, bolt_writer.hpp          the pages of bbolt
 //   snapshot_file.hpp, snapshot_writer.hpp  etcd's buckets
@@ -55,6 +57,12 @@ struct Summary {
   kv::Alarms alarms{};
   std::map<std::string, std::string> members{};  // Unvalidated JSON records, by hexadecimal ID.
   std::set<std::string> removed_members{};       // Hexadecimal IDs.
+
+  // Decodes `members`. One that never started has no name. Returns nullopt if a record is
+  // malformed.
+  std::optional<std::vector<UnstartedMember>> parse_members() const;
+  // Returns true if the member with this ID is listed as current or removed.
+  bool knows_member(std::uint64_t id) const;
 };
 
 // A parsed snapshot. All methods throw CorruptFileError.
@@ -70,6 +78,9 @@ class SnapshotFile {
   const Summary& summary() const { return summary_; }
 
   const BoltFile& bolt() const { return bolt_; }
+
+  // Returns the hash that `etcdutl snapshot status` prints: the CRC-32C of all buckets.
+  std::uint32_t hash() const;
 
   // Returns the keys, leases and users. With `jump_to`, which must not be before the snapshot's
   // revision, the store is at that revision and has no history. A key whose lease is missing has no

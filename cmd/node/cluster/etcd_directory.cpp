@@ -151,14 +151,11 @@ Contents read_contents(const Options& options, const std::string& database, bool
   const cli::InputFile input(database);
   const SnapshotFile file(input.bytes(), SnapshotFile::Checksum::ignore);
   const store::etcd::Summary& data = file.summary();
-  const RaftState raft = store::etcd::read_raft_state(
-      files::path(database).parent_path(),
-      wal_directory(options),
-      data.consistent_index,
-      [&](std::uint64_t id) {
-        const std::string name = fmt::format("{:x}", id);
-        return data.members.contains(name) || data.removed_members.contains(name);
-      });
+  const RaftState raft =
+      store::etcd::read_raft_state(files::path(database).parent_path(),
+                                   wal_directory(options),
+                                   data.consistent_index,
+                                   [&](std::uint64_t id) { return data.knows_member(id); });
   const Digest source =
       combine_digests(raft.is_restored ? data.digest : Digest{}, {raft.cluster_id});
   Contents contents{.log = {.source_id = source.value | 1,

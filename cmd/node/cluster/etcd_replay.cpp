@@ -235,7 +235,7 @@ Digest digest_of_leases_and_users(const kv::StateMachine& store, auth::AuthState
 
 }  // namespace
 
-std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,
+std::string replay_etcd_requests(const std::map<Index, etcd_log::Request>& tail,
                                  const store::etcd::Summary& database,
                                  Duration election_timeout,
                                  kv::StateMachine& store,
@@ -245,16 +245,16 @@ std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,
   log.history = history;
   log.checkpoint = {database.consistent_index, store.revisions().current, history->digests.back()};
   Replay replay(database, election_timeout, store);
-  for (const etcd_log::Entry& entry : tail) {
+  for (const auto& [index, request] : tail) {
     try {
-      replay.apply(parse<Request>(entry.data()));
+      replay.apply(request);
     } catch (const InexactError& error) {
       return fmt::format("entry {} of its log, which its database does not include yet, {}",
-                         entry.index(),
+                         index.value,
                          error.what());
     }
     add_digests(store, *history);
-    history->revisions[{entry.index()}] = store.revisions().current;
+    history->revisions[index] = store.revisions().current;
   }
   history->last_index = log.last_index;
   log.leases_and_users = digest_of_leases_and_users(store, database.users.state);

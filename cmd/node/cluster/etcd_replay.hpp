@@ -5,8 +5,8 @@
 #include "store/etcd/raft_state.hpp"
 #include "store/etcd/snapshot_file.hpp"
 
+#include <map>
 #include <string>
-#include <vector>
 
 namespace graftd::node {
 
@@ -16,7 +16,7 @@ namespace graftd::node {
 // `log`, which must have its last index, the digests that the members compare.
 //
 // Returns an empty string, or else why the result may differ from etcd's; `store` is then useless.
-std::string replay_etcd_requests(const std::vector<etcd_log::Entry>& tail,
+std::string replay_etcd_requests(const std::map<Index, etcd_log::Request>& tail,
                                  const store::etcd::Summary& database,
                                  Duration election_timeout,
                                  kv::StateMachine& store,

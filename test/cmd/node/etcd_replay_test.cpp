@@ -27,13 +27,12 @@ pb::PutRequest put_of(const std::string& key, std::int64_t lease = 0) {
 // inexact, or "". The user "ann" may read and write the keys that begin with "a", and write "w".
 struct EtcdReplay {
   std::string replay_bytes(const std::string& data) {
-    etcd_log::Entry entry;
-    entry.set_index(9);
-    entry.set_data(data);
+    LogRequest request;
+    REQUIRE(request.ParseFromString(data));
     const std::string prefix = "entry 9 of its log, which its database does not include yet, ";
     formation::EtcdLog log;
     const std::string reason =
-        replay_etcd_requests({entry}, database, std::chrono::seconds(1), store, log);
+        replay_etcd_requests({{Index{9}, request}}, database, std::chrono::seconds(1), store, log);
     REQUIRE((reason.empty() || reason.starts_with(prefix)));
     return reason.empty() ? "" : reason.substr(prefix.size());
   }
@@ -227,7 +226,6 @@ TEST_CASE("an entry that changes users or alarms, or is malformed, is inexact") 
   pb::AlarmRequest alarm;
   alarm.set_action(pb::AlarmRequest::ACTIVATE);
   CHECK(etcd.replay(&LogRequest::mutable_alarm, alarm) == "raises an alarm");
-  CHECK(etcd.replay_bytes("\xff") == "cannot be decoded");
   CHECK(etcd.replay_bytes("\x22\x01\xff") == "cannot be decoded");
   CHECK(etcd.put("") == "is a request that graftd rejects");
 }

@@ -173,9 +173,7 @@ class EtcdFiles {
 // Returns the contents of the puts in the tail, concatenated.
 std::string tail_of(const RaftState& state) {
   std::string puts;
-  for (const etcd_log::Entry& entry : state.tail) {
-    etcd_log::Request request;
-    REQUIRE(request.ParseFromString(entry.data()));
+  for (const auto& [index, request] : state.tail) {
     puts += request.put();
   }
   return puts;

@@ -2,17 +2,15 @@
 
 #include "core/configuration.hpp"
 
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace graftd::restore {
 
-// Returns the members of an etcd snapshot, given as etcd's JSON records, sorted by name. Skips
-// those that never started. Returns nullopt if they are invalid, duplicated or too many.
-std::optional<std::vector<UnstartedMember>> parse_etcd_members(
-    const std::map<std::string, std::string>& records);
+// Returns those of `members` that have a name, sorted by it. Returns nullopt if they are invalid,
+// duplicated or too many.
+std::optional<std::vector<UnstartedMember>> named_members(std::vector<UnstartedMember> members);
 
 // Parses a list of the form NAME=PEER-URL,... and returns it sorted by name. Throws
 // cli::UsageError.
