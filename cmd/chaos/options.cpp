@@ -221,7 +221,7 @@ void declare_flags(cli::Command& command, const FlagNames& names, Options& optio
 
 }  // namespace
 
-cli::Command& declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler) {
+void declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler) {
   cli::Command& chaos = graftd.add_command(
       {.name = "chaos",
        .operands = "COMMAND ...",
@@ -253,7 +253,6 @@ cli::Command& declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> h
     }
     declare_flags(chaos.add_command(std::move(spec)), subcommand.flags, options);
   }
-  return chaos;
 }
 
 }  // namespace graftd::chaos

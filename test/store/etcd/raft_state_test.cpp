@@ -206,6 +206,12 @@ TEST_CASE("the tail has the requests that db lacks, committed or not, from all s
   CHECK(tail_of(files.read({4})) == "");
 }
 
+TEST_CASE("a request that is malformed after its first field has no type") {
+  EtcdFiles files;
+  files.append("\x22\x01z\xff");
+  CHECK(files.read().tail.at({1}).request_case() == etcd_log::Request::REQUEST_NOT_SET);
+}
+
 TEST_CASE("an entry with a repeated index replaces the log from there on") {
   EtcdFiles files;
   files.put("a");
