@@ -86,7 +86,7 @@ int run(const std::string& executable, const Arguments& arguments) {
        .examples = "graftd node -id node0 ~/node0\n"
                    "graftd client put user kj\n"
                    "graftd help client put"});
-  graftd.require_subcommand(1);
+  graftd.require_subcommand();
   node::add_node_command(graftd);
   const cli::Command& etcd = etcdmain::add_etcd_command(graftd);
   if (executable == "etcd") {

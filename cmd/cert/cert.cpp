@@ -209,7 +209,7 @@ bool warn_about_expiry(const std::vector<tls::CertificateInfo>& certificates) {
 
 int run_cert(Options options, const cli::Invocation& invocation) {
   const Arguments& operands = invocation.operands;
-  options.command = invocation.command.get_name();
+  options.command = invocation.command.name();
   if (operands.empty() || operands[0].empty() ||
       (options.command == "show" && operands.size() > 1) ||
       (options.command == "new" && operands[0].find('=') != std::string::npos)) {
@@ -240,7 +240,7 @@ void add_cert_command(cli::Command& graftd) {
        .examples = example + "\ngraftd node -id node0 -certs certs/node0 ~/node0",
        .env_prefix = ""});
   Options& options = cert.make_state<Options>();
-  cert.require_subcommand(1);
+  cert.require_subcommand();
   cert.set_action(
       [&options](const cli::Invocation& invocation) { return run_cert(options, invocation); });
   cert.flag("json", options.json, "print the certificates as JSON, one object per line");
@@ -255,14 +255,13 @@ void add_cert_command(cli::Command& graftd) {
            "loopback addresses are always included. DIR/anybody is for clients that "
            "authenticate with a token.",
        .examples = example});
-  create
-      .option("client", options.clients, "create a client certificate for this user (repeatable)")
-      ->type_name("NAME");
+  create.option("client", options.clients, "create a client certificate for this user (repeatable)")
+      .placeholder("NAME");
   create
       .option("server",
               options.servers,
               "create a certificate for a server that is not a member, such as vizor (repeatable)")
-      ->type_name("NAME=HOST,...");
+      .placeholder("NAME=HOST,...");
 
   cert.add_command(
       {.name = "show",
@@ -288,10 +287,10 @@ void add_cert_command(cli::Command& graftd) {
               "CA rotation step: trust (add a new CA), switch (issue certificates "
               "from it) or retire (remove the old CA)",
               [](const std::string&, const std::string& step) { return step; })
-      ->type_name("trust|switch|retire");
+      .placeholder("trust|switch|retire");
   for (cli::Command* command : {&create, &renew}) {
     command->option("days", options.days, "validity period in days (default 365)", parse_days)
-        ->type_name("N");
+        .placeholder("N");
   }
 }
 

@@ -235,11 +235,11 @@ void declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler) {
        .shared_flags = {"certs", "token", "token-file"},
        .defaults_to_help = true});
   Options& options = chaos.make_state<Options>();
-  chaos.require_subcommand(1);
+  chaos.require_subcommand();
   chaos.set_action([&options, handler = std::move(handler)](const cli::Invocation& invocation) {
     cli::require_certs_for("-on", options.target, options.credentials.certs);
     cli::require_certs_for("-vizor", options.vizor_url, options.credentials.certs);
-    options.subcommand = invocation.command.get_name();
+    options.subcommand = invocation.command.name();
     options.operands = invocation.operands;
     return handler(options, invocation);
   });

@@ -1,12 +1,12 @@
 #pragma once
 
 #include "cmd/cli/command_spec.hpp"
+#include "cmd/cli/flag.hpp"
 #include "cmd/cli/usage_error.hpp"
-
-#include <CLI/CLI.hpp>
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -27,7 +27,8 @@
 //
 // Parsing and help:
 //   command.hpp       a node of the tree: flags, subcommands, documentation and an action
-//   command_spec.hpp  the types that describe a command, without a dependency on CLI11
+//   command_spec.hpp  the types that describe a command
+//   flag.hpp          a flag of a command
 //   command_line.hpp  parses arguments, environment and configuration file, and runs the action
 //   config_file.hpp   the syntax of the configuration file
 //   environment.hpp   access to environment variables, and their names
@@ -44,14 +45,18 @@
 // (system_info, log_reopen, loopback) and files (input_file, private_file). Man pages and shell
 // completion are in cmd/help.
 //
-// Include this header only in source files, because CLI11 is slow to compile.
+// logging/ is the structured log of the node and vizor.
+//
+// Only this module includes CLI11, which is slow to compile.
 namespace graftd::cli {
+
+class Parser;
 
 // A CLI11 subcommand with graftd's conventions. Flags are declared by their name without dashes,
 // get an environment variable, and may be given only once unless they are repeatable. A command
 // also accepts the flags of its ancestors. The variables that flags are bound to must outlive
 // parsing; see make_state().
-class Command : public CLI::App {
+class Command {
  public:
   // The function that runs a command after its flags are parsed. Returns the exit code. Throws
   // UsageError, or another exception with a message for the user.
@@ -60,10 +65,15 @@ class Command : public CLI::App {
   // Creates the command that `spec` describes, with the subcommands listed in `spec.commands`. It
   // has no flags or action yet.
   explicit Command(CommandSpec spec);
+  Command(const Command&) = delete;
+  Command& operator=(const Command&) = delete;
 
   // Adds a subcommand and returns it; this command owns it. If `action` is empty, the subcommand
   // runs the action of its nearest ancestor that has one.
   Command& add_command(CommandSpec spec, Action action = {});
+
+  // Makes it a usage error to select this command without one of its subcommands.
+  void require_subcommand();
 
   // Sets the function that runs when the command line selects this command.
   void set_action(Action action) { action_ = std::move(action); }
@@ -78,55 +88,53 @@ class Command : public CLI::App {
   }
 
   // Declares a boolean flag that is stored in `target`: -name, -name=true or -name=false.
-  CLI::Option* flag(const std::string& name, bool& target, const std::string& help);
+  Flag& flag(const std::string& name, bool& target, const std::string& help);
 
   // Declares the boolean flag -json, stored in `target`, for which `-o json` is also accepted.
-  CLI::Option* json_flag(bool& target, const std::string& help);
+  Flag& json_flag(bool& target, const std::string& help);
 
-  // Declares a flag with a string or integer value. The option's type_name() is the placeholder in
-  // the help; "a|b|c" also lists the choices for completion.
-  template <class Value>
-  CLI::Option* option(const std::string& name, Value& target, const std::string& help) {
-    return bind_env_var(add_option("--" + name, target, help));
-  }
+  // Declares a flag with a string value.
+  Flag& option(const std::string& name, std::string& target, const std::string& help);
 
   // Declares a repeatable flag. `target` receives one element for each occurrence.
-  CLI::Option* option(const std::string& name,
-                      std::vector<std::string>& target,
-                      const std::string& help);
+  Flag& option(const std::string& name, std::vector<std::string>& target, const std::string& help);
 
   // Declares a flag with a custom parser: `target` is set to `convert("-name", text)`, which must
   // throw UsageError for an invalid value.
   template <class Value, class Convert>
-  CLI::Option* option(const std::string& name,
-                      Value& target,
-                      const std::string& help,
-                      Convert convert) {
+  Flag& option(const std::string& name, Value& target, const std::string& help, Convert convert) {
     const auto store = [&target, convert, flag = "-" + name](const std::string& text) {
       target = convert(flag, text);
     };
-    return bind_env_var(add_option_function<std::string>("--" + name, store, help));
+    return text_option(name, help, store);
   }
 
   // Declares an integer flag. Parsing throws UsageError unless the value is between `min` and
   // `max`, inclusive.
   template <class Integer>
-  CLI::Option* option(const std::string& name,
-                      Integer& target,
-                      const std::string& help,
-                      std::int64_t min,
-                      std::int64_t max) {
-    return option(name, target, help)->check(range_validator(name, min, max));
+  Flag& option(const std::string& name,
+               Integer& target,
+               const std::string& help,
+               std::int64_t min,
+               std::int64_t max) {
+    return integer_option(name, help, min, max, [&target](std::int64_t value) {
+      target = static_cast<Integer>(value);
+    });
   }
 
   // Declares -config, which names a file with values for the other flags (config_file.hpp).
-  CLI::Option* config_option(const std::string& help);
+  Flag& config_option(const std::string& help);
 
   // Returns the command's name, help texts and parsing rules.
   const CommandSpec& spec() const { return spec_; }
 
+  const std::string& name() const { return spec_.name; }
+
+  // Returns the name, followed by all aliases.
+  std::vector<std::string> names() const;
+
   // Returns the parent command, or null for the root.
-  const Command* parent() const { return static_cast<const Command*>(get_parent()); }
+  const Command* parent() const { return parent_; }
 
   // Returns the top-level command that this command belongs to, such as `client` for `graftd client
   // put`. A top-level command and the root return themselves.
@@ -136,7 +144,7 @@ class Command : public CLI::App {
   std::vector<std::string> path() const;
 
   // Returns the names from the root to this command, joined by spaces: "graftd client put".
-  std::string full_name() const { return CLI::detail::join(path(), " "); }
+  std::string full_name() const;
 
   // Returns the subcommands that the help lists, in the order of declaration.
   std::vector<const Command*> commands() const;
@@ -146,56 +154,49 @@ class Command : public CLI::App {
 
   // Returns the flags declared on this command, without inherited flags and those hidden from the
   // help.
-  std::vector<const CLI::Option*> own_flags() const;
+  std::vector<const Flag*> own_flags() const;
 
   // Returns the flags that this command's help lists, beginning with the inherited ones.
-  std::vector<const CLI::Option*> listed_flags() const;
+  std::vector<const Flag*> listed_flags() const;
 
   // Returns the flag `name` (without dashes), whether this command declares or inherits it. Returns
   // null if the command does not accept such a flag.
-  const CLI::Option* find_flag(const std::string& name) const;
+  const Flag* find_flag(const std::string& name) const;
 
   // Returns a flag `name` (without dashes) that is declared on this command or a descendant, or
   // null.
-  const CLI::Option* find_flag_in_subtree(const std::string& name) const;
+  const Flag* find_flag_in_subtree(const std::string& name) const;
 
   // Returns the flags declared on this command and all its descendants, except those that are
   // hidden from the help.
-  std::vector<const CLI::Option*> subtree_flags() const;
+  std::vector<const Flag*> subtree_flags() const;
 
  private:
   friend class CommandLine;
 
-  // Returns a validator that throws UsageError unless the value is an integer in [min, max].
-  static CLI::Validator range_validator(const std::string& name,
-                                        std::int64_t min,
-                                        std::int64_t max);
-  // Assigns `option` its environment variable, unless the effective env_prefix is empty.
-  CLI::Option* bind_env_var(CLI::Option* option);
+  Flag& text_option(const std::string& name,
+                    const std::string& help,
+                    const std::function<void(const std::string&)>& store);
+  Flag& integer_option(const std::string& name,
+                       const std::string& help,
+                       std::int64_t min,
+                       std::int64_t max,
+                       const std::function<void(std::int64_t)>& store);
+  // Also assigns `option` its environment variable, unless the effective env_prefix is empty.
+  Flag& add(CLI::Option* option);
+  const Flag* find_own_flag(const std::string& name) const;
 
   // Returns the parent if this command inherits its flags, otherwise null.
   const Command* flag_parent() const { return spec_.standalone ? nullptr : parent(); }
 
   CommandSpec spec_;
+  std::shared_ptr<Parser> parser_;
+  const Command* parent_ = nullptr;
+  std::list<Command> commands_;
+  std::list<Flag> flags_;
   Action action_;
   CLI::Option* operands_;  // The hidden positional option that collects all operands.
   std::vector<std::shared_ptr<void>> states_;  // The objects created by make_state().
 };
-
-// Lets `flag` be given without a value, in which case its value is "auto". An explicit value must
-// then be written as -name=value, not as a separate argument. Returns `flag`.
-CLI::Option* make_value_optional(CLI::Option* flag);
-
-// Returns the name of `flag` without dashes, such as "election-timeout".
-const std::string& flag_name(const CLI::Option& flag);
-
-// Returns true if `flag` takes a value, required or optional, and false if it is a boolean flag.
-bool takes_value(const CLI::Option& flag);
-// Returns true if the value of `flag` may be omitted; see make_value_optional().
-bool has_optional_value(const CLI::Option& flag);
-
-// Returns the placeholder that the help shows for the value of `flag`: "FILE", "N", "text|json" or
-// "...". Returns an empty string for a boolean flag.
-std::string value_name(const CLI::Option& flag);
 
 }  // namespace graftd::cli

@@ -5,8 +5,9 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/help_text.hpp"
 #include "cmd/cli/hints.hpp"
+#include "cmd/cli/parser.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <deque>
@@ -36,10 +37,8 @@ std::optional<FlagArgument> split_flag(const std::string& argument) {
 
 // Returns the text to pass to CLI11 as the value of `flag`. Booleans are checked here, because
 // CLI11 would read an empty value or any positive number as true. `source` begins the error.
-std::string checked_value(const CLI::Option& flag,
-                          const std::string& source,
-                          const std::string& value) {
-  if (takes_value(flag)) {
+std::string checked_value(const Flag& flag, const std::string& source, const std::string& value) {
+  if (flag.takes_value()) {
     return value;
   }
   return parse_boolean_flag(source, value) ? "true" : "false";
@@ -60,7 +59,7 @@ class ArgumentTranslator {
       throw UsageError(
           fmt::format("nothing was done: -h requests help; to use it as a key or value, put -- "
                       "before the operands: {} -- ...",
-                      command_->get_name()));
+                      command_->name()));
     }
   }
 
@@ -73,7 +72,7 @@ class ArgumentTranslator {
     std::vector<std::string> result = command_->path();
     result.erase(result.begin());
     const std::string name =
-        CLI::detail::join(std::vector(result.begin() + (result.size() > 1), result.end()), " ");
+        fmt::to_string(fmt::join(result.begin() + (result.size() > 1), result.end(), " "));
     for (const auto& [flag, value] : flags_) {
       if (command_->find_flag(flag) == nullptr) {
         throw UsageError(fmt::format("-{} does not apply to {}", flag, name));
@@ -97,8 +96,8 @@ class ArgumentTranslator {
   }
 
   // Also finds the flags of the program's other commands, since the command may still follow.
-  const CLI::Option* find_flag(const std::string& name) const {
-    const CLI::Option* flag = command_->find_flag(name);
+  const Flag* find_flag(const std::string& name) const {
+    const Flag* flag = command_->find_flag(name);
     return flag != nullptr || command_->parent() == nullptr
                ? flag
                : command_->program().find_flag_in_subtree(name);
@@ -119,7 +118,7 @@ class ArgumentTranslator {
     } else if (flag->name == "o" && command_->find_flag("o") == nullptr &&
                find_flag("json") != nullptr) {
       parse_output_format(*flag);
-    } else if (const CLI::Option* option = find_flag(flag->name)) {
+    } else if (const Flag* option = find_flag(flag->name)) {
       parse_flag(*option, *flag);
     } else {
       throw UsageError(unknown_flag_message(*command_, argument));
@@ -139,19 +138,19 @@ class ArgumentTranslator {
     }
   }
 
-  void parse_flag(const CLI::Option& option, const FlagArgument& flag) {
+  void parse_flag(const Flag& option, const FlagArgument& flag) {
     std::string value;
     if (flag.value) {
       value = checked_value(option, "-" + flag.name, *flag.value);
-    } else if (!takes_value(option)) {
+    } else if (!option.takes_value()) {
       value = "true";
-    } else if (has_optional_value(option)) {
-      value = option.get_default_str();
+    } else if (option.has_optional_value()) {
+      value = option.option().get_default_str();
     } else {
       value = pop_value(flag.name);
     }
     // The rest of a list that the shell has split would become a key or a directory.
-    if (value_name(option).ends_with(",...") && value.ends_with(',') && !remaining_.empty() &&
+    if (option.value_name().ends_with(",...") && value.ends_with(',') && !remaining_.empty() &&
         !split_flag(remaining_.front())) {
       throw UsageError(fmt::format(
           "-{}: \"{}\" ends with a comma, and \"{}\" follows; write the list without spaces",
@@ -211,22 +210,22 @@ class ConfigFormat : public CLI::Config {
   std::vector<CLI::ConfigItem> from_config(std::istream& in) const override {
     std::vector<CLI::ConfigItem> result;
     std::map<std::string, std::string> first_lines;
-    for (const Setting& setting : read_settings(in, owner_.get_config_ptr()->results().front())) {
-      const CLI::Option& flag = flag_for(setting);
+    for (const Setting& setting : read_settings(in, owner_.find_flag("config")->values().front())) {
+      const Flag& flag = flag_for(setting);
       const auto [first, is_new] = first_lines.try_emplace(setting.name, setting.location);
-      if (!is_new && flag.get_items_expected_max() <= 1) {
+      if (!is_new && flag.option().get_items_expected_max() <= 1) {
         throw UsageError(fmt::format("{}: {} is given twice; {} also sets it",
                                      setting.location,
                                      setting.name,
                                      first->second));
       }
-      if (flag.count() > 0) {
+      if (flag.is_set()) {
         continue;
       }
       if (is_new) {
         const bool is_own = owner_.find_flag(setting.name) != nullptr;
         result.push_back({.name = setting.name});
-        result.back().parents.assign(is_own ? 0 : 1, selected_.get_name());
+        result.back().parents.assign(is_own ? 0 : 1, selected_.name());
       }
       std::ranges::find(result, setting.name, &CLI::ConfigItem::name)
           ->inputs.push_back(checked_value(
@@ -237,9 +236,9 @@ class ConfigFormat : public CLI::Config {
   }
 
  private:
-  const CLI::Option& flag_for(const Setting& setting) const {
-    const CLI::Option* flag = selected_.find_flag(setting.name);
-    if (flag == owner_.get_config_ptr()) {
+  const Flag& flag_for(const Setting& setting) const {
+    const Flag* flag = selected_.find_flag(setting.name);
+    if (setting.name == "config") {
       throw UsageError(
           setting.location +
           ": a configuration file cannot include another; put all settings in this file");
@@ -263,18 +262,18 @@ class ConfigFormat : public CLI::Config {
 
 // Has CLI11 validate, convert and store the values of the command's flags. It runs flag by flag,
 // because CLI11's exceptions name the flag only in their text.
-void store_flags(Command& command) {
-  for (CLI::Option* flag : command.get_options()) {
-    if (flag->get_positional() || flag->empty() || flag->get_callback_run()) {
+void store_flags(const std::list<Flag>& flags) {
+  for (const Flag& flag : flags) {
+    if (!flag.is_set() || flag.option().get_callback_run()) {
       continue;
     }
     try {
-      flag->run_callback();
+      flag.option().run_callback();
     } catch (const CLI::ArgumentMismatch&) {
-      throw UsageError(fmt::format("-{} is given twice", flag_name(*flag)));
+      throw UsageError(fmt::format("-{} is given twice", flag.name()));
     } catch (const CLI::ConversionError&) {
       throw UsageError(
-          fmt::format("-{}: \"{}\" is not an integer", flag_name(*flag), flag->results().front()));
+          fmt::format("-{}: \"{}\" is not an integer", flag.name(), flag.values().front()));
     }
   }
 }
@@ -292,29 +291,22 @@ void CommandLine::parse(const std::vector<std::string>& arguments) {
   if (wants_help_) {
     return;
   }
-  if (command_->get_require_subcommand_min() > 0) {
+  if (command_->parser_->get_require_subcommand_min() > 0) {
     throw UsageError(missing_command_message(*command_));
   }
   std::vector<std::string> remaining = translator.translated();
   std::ranges::reverse(remaining);  // CLI11 consumes its arguments from the back.
   for (bool only_operands = false; !remaining.empty();) {
-    root_._parse_single(remaining, only_operands);
+    root_.parser_->_parse_single(remaining, only_operands);
   }
-  std::vector<Command*> selected;  // The commands whose flags apply.
-  for (CLI::App* app = &root_; !app->get_subcommands().empty();) {
-    app = app->get_subcommands().front();
-    if (!app->get_fallthrough()) {
-      selected.clear();
-    }
-    selected.push_back(static_cast<Command*>(app));
+  std::deque<const Command*> selected;  // The commands whose flags apply, outermost first.
+  for (const Command* each = command_; each != nullptr; each = each->flag_parent()) {
+    selected.push_front(each);
   }
   try {
-    std::ranges::for_each(selected,
-                          [&](Command* selected_command) { read_environment(*selected_command); });
-    std::ranges::for_each(selected,
-                          [&](Command* selected_command) { read_config_file(*selected_command); });
-    std::ranges::for_each(selected,
-                          [&](Command* selected_command) { store_flags(*selected_command); });
+    std::ranges::for_each(selected, [&](const Command* each) { read_environment(*each); });
+    std::ranges::for_each(selected, [&](const Command* each) { read_config_file(*each); });
+    std::ranges::for_each(selected, [&](const Command* each) { store_flags(each->flags_); });
   } catch (const UsageError& error) {
     throw UsageError(with_origin(error.what()));
   }
@@ -322,26 +314,26 @@ void CommandLine::parse(const std::vector<std::string>& arguments) {
 
 // CLI11's own lookup always calls getenv() and accepts service addresses, but vizor runs client
 // and chaos commands in its own process, where they must not see its variables.
-void CommandLine::read_environment(Command& command) {
-  for (CLI::Option* flag : command.get_options()) {
-    std::string variable = flag->get_envname();
-    if (variable.empty() || flag->count() > 0) {
+void CommandLine::read_environment(const Command& command) {
+  for (const Flag& flag : command.flags_) {
+    std::string variable = flag.env_var();
+    if (variable.empty() || flag.is_set()) {
       continue;
     }
-    const std::string& name = flag_name(*flag);
+    const std::string& name = flag.name();
     if (!environment_(variable) &&
         std::ranges::count(command.program().spec().shared_flags, name)) {
       variable = env_var_for_flag(name);
     }
     if (const std::string value = environment_(variable).value_or(""); is_flag_value(value)) {
-      flag->add_result(checked_value(*flag, variable, value));
+      flag.option().add_result(checked_value(flag, variable, value));
       origins_[name] = fmt::format("set by {} in the environment", variable);
     }
   }
 }
 
-void CommandLine::read_config_file(Command& command) {
-  const CLI::Option* config = command.get_config_ptr();
+void CommandLine::read_config_file(const Command& command) {
+  CLI::Option* config = command.parser_->get_config_ptr();
   if (config == nullptr || config->empty()) {
     return;
   }
@@ -349,10 +341,10 @@ void CommandLine::read_config_file(Command& command) {
     throw UsageError("-config is given twice");
   }
   const std::string path = config->results().front();
-  command.config_formatter(std::make_shared<ConfigFormat>(command, *command_, origins_));
-  command.get_config_ptr()->required();  // Otherwise CLI11 ignores an empty path.
+  command.parser_->config_formatter(std::make_shared<ConfigFormat>(command, *command_, origins_));
+  config->required();  // Otherwise CLI11 ignores an empty path.
   try {
-    command._process_config_file();
+    command.parser_->_process_config_file();
   } catch (const CLI::FileError&) {
     read_settings(path);  // Throws with the reason, which CLI11 does not report.
     throw UsageError("-config: cannot read " + path);
@@ -392,7 +384,7 @@ int run_command(const std::function<void(Command& graftd)>& declare,
                 const Environment& environment,
                 const Streams& streams) {
   Command graftd({.name = "graftd"});
-  graftd.require_subcommand(1);
+  graftd.require_subcommand();
   declare(graftd);
   CommandLine line(graftd, environment);
   line.parse(arguments);

@@ -36,8 +36,8 @@ class CommandLine {
   bool wants_help() const { return wants_help_; }
 
  private:
-  void read_environment(Command& command);
-  void read_config_file(Command& command);
+  void read_environment(const Command& command);
+  void read_config_file(const Command& command);
   // If `message` begins with a flag that was set in the environment or the file, appends where.
   std::string with_origin(const std::string& message) const;
 

@@ -8,8 +8,7 @@
 #include <string>
 #include <vector>
 
-// The types with which modules declare their commands. This header does not include CLI11, which is
-// slow to compile; only source files include cmd/cli/command.hpp.
+// The types with which modules declare their commands.
 namespace graftd::cli {
 
 class Command;

@@ -41,9 +41,9 @@ std::string checked_token(const std::string& flag, std::string token) {
 }  // namespace
 
 void declare_credential_flags(Command& command, CredentialFlags& flags) {
-  command.option("certs", flags.certs, certs_help)->type_name("DIR");
-  command.option("token", flags.token, token_help)->type_name("TOKEN");
-  command.option("token-file", flags.token_file, token_file_help)->type_name("FILE");
+  command.option("certs", flags.certs, certs_help).placeholder("DIR");
+  command.option("token", flags.token, token_help).placeholder("TOKEN");
+  command.option("token-file", flags.token_file, token_file_help).placeholder("FILE");
 }
 
 // These flags have no GRAFTD_* variables, because `watch` and `lock` set GRAFTD_KEY for a command.
@@ -54,8 +54,8 @@ void declare_etcdctl_flags(Command& command, CredentialFlags& flags) {
             .option(name,
                     target,
                     fmt::format("{} (or {})", help, env_var_for_flag(name, etcdctl_prefix)))
-            ->type_name(type)
-            ->envname("");
+            .placeholder(type)
+            .without_env_var();
       };
   declare("cacert", flags.cacert, "FILE", "use TLS, and verify the nodes with this CA");
   declare("cert", flags.cert, "FILE", "present this client certificate");

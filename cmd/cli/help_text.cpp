@@ -2,7 +2,7 @@
 
 #include "cmd/cli/command.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -24,22 +24,21 @@ std::string format_entry(const std::string& left, std::size_t column, const std:
   return fmt::format("{}{}\n", text, wrap_text(right, column, line_width - column));
 }
 
-std::string format_entry(const CLI::Option* flag) {
+std::string format_entry(const Flag* flag) {
   // A list of choices is abbreviated to "...", because the description explains them.
-  const std::string name = value_name(*flag);
+  const std::string name = flag->value_name();
   const std::string value = name.find('|') == std::string::npos ? name : "...";
-  const std::string suffix = value.empty()               ? ""
-                             : has_optional_value(*flag) ? fmt::format("[={}]", value)
-                                                         : " " + value;
-  return format_entry(
-      fmt::format("-{}{}", flag_name(*flag), suffix), flag_column, flag->get_description());
+  const std::string suffix = value.empty()                ? ""
+                             : flag->has_optional_value() ? fmt::format("[={}]", value)
+                                                          : " " + value;
+  return format_entry(fmt::format("-{}{}", flag->name(), suffix), flag_column, flag->help());
 }
 
 std::string format_entry(const Command* command) {
   const std::string& operands = command->spec().operands;
-  return format_entry(command->get_name() + (operands.empty() ? "" : " " + operands),
+  return format_entry(command->name() + (operands.empty() ? "" : " " + operands),
                       command_column,
-                      command->get_description());
+                      command->spec().summary);
 }
 
 template <class Entries>
@@ -85,15 +84,14 @@ std::string usage_line(const Command& command) {
 std::string help_text(const Command& command) {
   const CommandSpec& spec = command.spec();
   std::string text =
-      wrap_text(
-          fmt::format("{}: {}", command.full_name(), command.get_description()), 0, line_width) +
+      wrap_text(fmt::format("{}: {}", command.full_name(), command.spec().summary), 0, line_width) +
       "\n";
   if (!spec.description.empty()) {
     text += fmt::format("\n{}\n", wrap_text(spec.description, 0, line_width));
   }
   text += fmt::format("\nUsage: {}\n", usage_line(command));
   if (!spec.aliases.empty()) {
-    text += fmt::format("Aliases: {}\n", CLI::detail::join(spec.aliases, ", "));
+    text += fmt::format("Aliases: {}\n", fmt::join(spec.aliases, ", "));
   }
   text += format_section("Commands", command.commands()) +
           format_section("Flags", command.listed_flags());

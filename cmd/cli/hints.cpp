@@ -21,12 +21,12 @@ const Command* similar_command(const Command& command, const std::string& word) 
     const Command& descendant = *descendants[i];
     const std::vector<const Command*> children = descendant.commands();
     descendants.insert(descendants.end(), children.begin(), children.end());
-    names.push_back(descendant.get_name());
-    names.insert(names.end(), descendant.get_aliases().begin(), descendant.get_aliases().end());
+    std::ranges::copy(descendant.names(), std::back_inserter(names));
   }
   const std::string name = nearest_name(word, names);
-  const auto found = std::ranges::find_if(
-      descendants, [&](const Command* candidate) { return candidate->check_name(name); });
+  const auto found = std::ranges::find_if(descendants, [&](const Command* candidate) {
+    return std::ranges::count(candidate->names(), name) > 0;
+  });
   return found == descendants.end() ? nullptr : *found;
 }
 
@@ -38,7 +38,7 @@ std::string command_names(const Command& command, const std::string& conjunction
     names += names.empty()                   ? ""
              : subcommand == commands.back() ? fmt::format(" {} ", conjunction)
                                              : ", ";
-    names += subcommand->get_name();
+    names += subcommand->name();
   }
   return names;
 }
@@ -96,8 +96,8 @@ std::string similar_flag(const Command& command, const std::string& name) {
       "all", "allow-chaos", "chaos", "remove-unreachable-after", "force", "force-new-cluster"};
   std::vector<std::string> names;
   for (const auto& flags : {command.listed_flags(), command.program().subtree_flags()}) {
-    for (const CLI::Option* flag : flags) {
-      names.push_back(flag_name(*flag));
+    for (const Flag* flag : flags) {
+      names.push_back(flag->name());
     }
   }
   const std::string nearest = nearest_name(name, names);
@@ -120,23 +120,23 @@ void reject_misspelled_variables(const Command& command,
                                  const std::vector<std::string>& variables) {
   const Command& program = command.program();
   const Command& root = program.parent() == nullptr ? program : *program.parent();
-  const std::vector<const CLI::Option*> flags = program.subtree_flags();
+  const std::vector<const Flag*> flags = program.subtree_flags();
   // The common prefix must not count toward the length of a name, which limits the typos.
   std::vector<std::string> suffixes;
-  for (const CLI::Option* flag : flags) {
-    if (!flag->get_envname().empty()) {
-      suffixes.push_back(flag->get_envname().substr(default_env_prefix.size()));
+  for (const Flag* flag : flags) {
+    if (!flag->env_var().empty()) {
+      suffixes.push_back(flag->env_var().substr(default_env_prefix.size()));
     }
   }
   for (const std::string& variable : variables) {
     if (!variable.starts_with(default_env_prefix) ||
-        std::ranges::count(root.subtree_flags(), variable, &CLI::Option::get_envname) > 0) {
+        std::ranges::count(root.subtree_flags(), variable, &Flag::env_var) > 0) {
       continue;
     }
     const std::string suffix = nearest_name(variable.substr(default_env_prefix.size()), suffixes);
     const std::string suggestion = std::string(default_env_prefix) + suffix;
-    const auto is_set = [&](const CLI::Option* flag) {
-      return flag->get_envname() == suggestion && flag->count() > 0;
+    const auto is_set = [&](const Flag* flag) {
+      return flag->env_var() == suggestion && flag->is_set();
     };
     if (!suffix.empty() && std::ranges::count(variables, suggestion) == 0 &&
         std::ranges::none_of(flags, is_set)) {

@@ -108,25 +108,25 @@ void declare_common_flags(cli::Command& client, Flags& flags) {
       .option("endpoints",
               flags.endpoints,
               "client addresses of the nodes, tried in order (default 127.0.0.1:11000)")
-      ->type_name("HOST:PORT,...");
+      .placeholder("HOST:PORT,...");
   client
       .option("timeout",
               options.timeout,
               "total time limit, including retries (default 5s)",
               parse_interval)
-      ->type_name("TIME");
+      .placeholder("TIME");
   client
       .option("o",
               options.output,
               "output format: text (default), json, or raw (the value without a newline)",
               parse_output)
-      ->type_name("text|json|raw");
+      .placeholder("text|json|raw");
   cli::declare_credential_flags(client, options.credentials);
   cli::declare_etcdctl_flags(client, options.credentials);
 }
 
 bool is_one_of(const cli::Command& command, std::initializer_list<std::string_view> names) {
-  return std::ranges::count(names, command.get_name()) > 0;
+  return std::ranges::count(names, command.name()) > 0;
 }
 
 // Declares the flags that select what `command` reads or writes.
@@ -146,13 +146,13 @@ void declare_key_flags(cli::Command& command, Options& options) {
   if (is_one_of(command, {"get", "ls"})) {
     command
         .option("revision", options.revision, "read the store as of this revision", parse_revision)
-        ->type_name("N");
+        .placeholder("N");
   }
   if (is_one_of(command, {"watch"})) {
     command
         .option(
             "since", options.start_revision, "start at this revision (inclusive)", parse_revision)
-        ->type_name("N");
+        .placeholder("N");
   }
   if (is_one_of(command, {"put", "lock", "elect", "token"})) {
     command
@@ -160,10 +160,10 @@ void declare_key_flags(cli::Command& command, Options& options) {
                 options.ttl,
                 "TTL of the key or token, or of the lock's lease (default for locks: 10s)",
                 parse_ttl)
-        ->type_name("TIME");
+        .placeholder("TIME");
   }
   if (is_one_of(command, {"put"})) {
-    command.option("lease", options.lease, "attach the key to this lease")->type_name("ID");
+    command.option("lease", options.lease, "attach the key to this lease").placeholder("ID");
   }
   if (is_one_of(command, {"put", "del"})) {
     command
@@ -171,7 +171,7 @@ void declare_key_flags(cli::Command& command, Options& options) {
                 options.if_revision,
                 "change the key only if it was last modified at this revision",
                 parse_revision)
-        ->type_name("N");
+        .placeholder("N");
   }
   if (is_one_of(command, {"put"})) {
     command.flag("if-absent", options.if_absent, "write only if the key does not exist");
@@ -187,7 +187,7 @@ void declare_inspection_flags(cli::Command& command, Flags& flags) {
                 options.at_time,
                 "read the store as of this time: 2026-12-29T14:05:00Z, or 10m for ten minutes ago",
                 parse_time)
-        ->type_name("TIME");
+        .placeholder("TIME");
   }
   if (is_one_of(command, {"history", "du", "top"})) {
     command
@@ -196,13 +196,13 @@ void declare_inspection_flags(cli::Command& command, Flags& flags) {
                 "print at most this many rows (default: all changes, 30 segments, 10 clients)",
                 1,
                 10'000)
-        ->type_name("N");
+        .placeholder("N");
   }
   if (is_one_of(command, {"history", "revert"})) {
     command
         .option(
             "from", options.backup_file, "read the past from this backup instead of the cluster")
-        ->type_name("FILE");
+        .placeholder("FILE");
   }
   if (is_one_of(command, {"revert"})) {
     command
@@ -210,7 +210,7 @@ void declare_inspection_flags(cli::Command& command, Flags& flags) {
                 flags.target,
                 "the state to return to: a revision, a time such as 2026-12-29T14:05:00Z, or 10m "
                 "for ten minutes ago")
-        ->type_name("REVISION|TIME");
+        .placeholder("REVISION|TIME");
     command.flag("leased",
                  options.reverts_leased,
                  "also revert keys that have or had a lease, which can give a lock two holders");
@@ -221,17 +221,17 @@ void declare_inspection_flags(cli::Command& command, Flags& flags) {
 void declare_other_flags(cli::Command& command, Flags& flags) {
   Options& options = flags.options;
   // Every command accepts -w, so that one that writes can explain why it cannot be repeated.
-  CLI::Option* repeat = command.option("w",
-                                       options.repeat_interval,
-                                       "repeat the command at this interval (default 2s)",
-                                       parse_repeat_interval);
-  cli::make_value_optional(repeat)->type_name("TIME");
+  cli::Flag& repeat = command.option("w",
+                                     options.repeat_interval,
+                                     "repeat the command at this interval (default 2s)",
+                                     parse_repeat_interval);
+  repeat.make_value_optional().placeholder("TIME");
   if (!is_one_of(command, {"get", "status", "members", "leader", "top"})) {
-    repeat->group("");
+    repeat.hide();
   }
   if (is_one_of(command, {"token"})) {
     command.option("role", options.roles, "also create the user, with these roles")
-        ->type_name("ROLE,...");
+        .placeholder("ROLE,...");
   }
   if (is_one_of(command, {"put", "get", "del", "bench"})) {
     command
@@ -240,7 +240,7 @@ void declare_other_flags(cli::Command& command, Flags& flags) {
                 "report requests and responses to this vizor (http://host:8090), which checks "
                 "them for linearizability",
                 parse_vizor_url)
-        ->type_name("URL");
+        .placeholder("URL");
   }
   if (is_one_of(command, {"bench"})) {
     bench::declare_flags(command, options.bench);
@@ -273,10 +273,11 @@ Options validate(Flags flags, const cli::Invocation& invocation) {
   const cli::Command& client = invocation.command.program();
   cli::resolve_etcdctl_flags(flags.options.credentials, flags.endpoints, invocation.environment);
   Options options = flags.options;
-  options.has_explicit_endpoints = client.count("--endpoints") > 0 || !flags.endpoints.empty();
+  options.has_explicit_endpoints =
+      client.find_flag("endpoints")->is_set() || !flags.endpoints.empty();
   options.endpoints = cli::parse_endpoints(
       "-endpoints", options.has_explicit_endpoints ? flags.endpoints : "127.0.0.1", default_port);
-  options.has_explicit_timeout = client.count("--timeout") > 0;
+  options.has_explicit_timeout = client.find_flag("timeout")->is_set();
   reject_conflicts(flags);
   if (flags.target.find_first_not_of("0123456789") != std::string::npos) {
     options.at_time = parse_time("-to", flags.target);
@@ -287,7 +288,7 @@ Options validate(Flags flags, const cli::Invocation& invocation) {
   options.arguments.assign(path.begin() + std::ssize(client.path()), path.end());
   options.arguments.insert(
       options.arguments.end(), invocation.operands.begin(), invocation.operands.end());
-  if (invocation.command.get_name() == "du" && !options.has_explicit_timeout) {
+  if (invocation.command.name() == "du" && !options.has_explicit_timeout) {
     options.timeout = std::chrono::minutes(1);  // It visits every key and change.
   }
   return options;
@@ -312,7 +313,7 @@ void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler)
        .examples = "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 put user kj"});
   Flags& flags = client.make_state<Flags>();
   declare_common_flags(client, flags);
-  client.require_subcommand(1);
+  client.require_subcommand();
   client.set_action([&flags, handler = std::move(handler)](const cli::Invocation& invocation) {
     return handler(validate(flags, invocation), invocation);
   });

@@ -33,7 +33,7 @@ namespace {
 
 int print_completion_script(const cli::Invocation& invocation) {
   invocation.streams.out << completion_script(
-      invocation.operands.empty() ? invocation.command.get_name() : "");
+      invocation.operands.empty() ? invocation.command.name() : "");
   return 0;
 }
 
@@ -94,7 +94,7 @@ void add_help_commands(cli::Command& graftd) {
           {.name = "zsh",
            .summary = "print the script; save it as _graftd in a directory of fpath"},
           {.name = "fish", .summary = "print the script; save it in ~/.config/fish/completions"}}};
-  graftd.add_command(completion, print_completion_script).require_subcommand(1);
+  graftd.add_command(completion, print_completion_script).require_subcommand();
   graftd.add_command({.name = "man",
                       .operands = "[PAGE]",
                       .summary = "print a manual page: graftd, node, client, vizor, chaos or cert",

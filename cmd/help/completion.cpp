@@ -93,7 +93,7 @@ class Completer {
       add_command_candidates();
     } else if (equals == std::string::npos) {
       add_flag_candidates(last.starts_with("--") ? "--" : "-");
-    } else if (const CLI::Option* flag = find_flag(last.substr(0, equals))) {
+    } else if (const cli::Flag* flag = find_flag(last.substr(0, equals))) {
       add_value_candidates(*flag, last.substr(0, equals + 1));
     }
     std::erase_if(candidates_,
@@ -103,9 +103,9 @@ class Completer {
 
  private:
   // A flag may come before the subcommand that declares it.
-  const CLI::Option* find_flag(const std::string& word) const {
+  const cli::Flag* find_flag(const std::string& word) const {
     const std::string name = without_dashes(word);
-    const CLI::Option* flag = command_->find_flag(name);
+    const cli::Flag* flag = command_->find_flag(name);
     return flag != nullptr ? flag : command_->find_flag_in_subtree(name);
   }
 
@@ -115,8 +115,8 @@ class Completer {
     } else if (word == "--") {
       flags_ended_ = true;
     } else if (!flags_ended_ && word.starts_with('-') && word.size() > 1) {
-      const CLI::Option* flag = find_flag(word);
-      if (flag != nullptr && cli::takes_value(*flag) && !cli::has_optional_value(*flag)) {
+      const cli::Flag* flag = find_flag(word);
+      if (flag != nullptr && flag->takes_value() && !flag->has_optional_value()) {
         pending_flag_ = flag;
       }
     } else if (const cli::Command* next =
@@ -131,8 +131,8 @@ class Completer {
   }
 
   // Adds the choices of a flag whose placeholder has the form "a|b|c".
-  void add_value_candidates(const CLI::Option& flag, const std::string& prefix) {
-    const std::string choices = cli::value_name(flag);
+  void add_value_candidates(const cli::Flag& flag, const std::string& prefix) {
+    const std::string choices = flag.value_name();
     if (choices.find('|') == std::string::npos) {
       return;
     }
@@ -145,9 +145,8 @@ class Completer {
   }
 
   void add_flag_candidates(const std::string& dashes) {
-    for (const CLI::Option* flag : command_->listed_flags()) {
-      candidates_.push_back(
-          {.word = dashes + cli::flag_name(*flag), .description = flag->get_description()});
+    for (const cli::Flag* flag : command_->listed_flags()) {
+      candidates_.push_back({.word = dashes + flag->name(), .description = flag->help()});
     }
     candidates_.push_back({.word = dashes + "help", .description = "show help for this command"});
   }
@@ -157,8 +156,7 @@ class Completer {
       return;
     }
     for (const cli::Command* command : command_->commands()) {
-      candidates_.push_back(
-          {.word = command->get_name(), .description = command->get_description()});
+      candidates_.push_back({.word = command->name(), .description = command->spec().summary});
     }
     if (command_->spec().complete) {
       // The callback gets the words between the top-level command (such as `client`) and the word
@@ -172,7 +170,7 @@ class Completer {
 
   const std::vector<std::string>& words_;
   const cli::Command* command_;
-  const CLI::Option* pending_flag_ = nullptr;  // The flag whose value is the next word, or null.
+  const cli::Flag* pending_flag_ = nullptr;  // The flag whose value is the next word, or null.
   bool flags_ended_ = false;
   std::size_t operand_count_ = 0;
   std::vector<Candidate> candidates_;

@@ -73,13 +73,13 @@ std::string to_sentence(std::string phrase) {
 
 std::string flag_entries(const cli::Command& command) {
   std::string text;
-  for (const CLI::Option* flag : command.own_flags()) {
-    text += fmt::format(".TP\n\\fB\\-{}\\fR", escape_roff(cli::flag_name(*flag)));
-    if (cli::takes_value(*flag)) {
-      const std::string value = fmt::format("\\fI{}\\fR", escape_roff(cli::value_name(*flag)));
-      text += cli::has_optional_value(*flag) ? fmt::format("[={}]", value) : " " + value;
+  for (const cli::Flag* flag : command.own_flags()) {
+    text += fmt::format(".TP\n\\fB\\-{}\\fR", escape_roff(flag->name()));
+    if (flag->takes_value()) {
+      const std::string value = fmt::format("\\fI{}\\fR", escape_roff(flag->value_name()));
+      text += flag->has_optional_value() ? fmt::format("[={}]", value) : " " + value;
     }
-    text += "\n" + paragraphs(flag->get_description());
+    text += "\n" + paragraphs(flag->help());
   }
   return text;
 }
@@ -140,7 +140,7 @@ std::string see_also_entries(const cli::Command& graftd, const std::string& page
   add_reference("graftd");
   for (const cli::Command* program : graftd.commands()) {
     if (has_page(*program)) {
-      add_reference("graftd-" + program->get_name());
+      add_reference("graftd-" + program->name());
     }
   }
   return text + "\n";
@@ -174,7 +174,7 @@ std::string render_man_page(const cli::Command& graftd,
 
 const cli::Command* find_program_for_page(const cli::Command& graftd, const std::string& page) {
   constexpr std::string_view prefix = "graftd-";
-  if (page == graftd.get_name()) {
+  if (page == graftd.name()) {
     return &graftd;
   }
   const cli::Command* program =

@@ -140,12 +140,12 @@ void add_etcdutl_command(cli::Command& graftd) {
                           .env_prefix = ""});
   Flags& flags = etcdutl.make_state<Flags>();
   etcdutl.option("write-out", flags.write_out, "the format of the status")
-      ->type_name("simple|json|fields|table");
-  etcdutl.option("w", flags.write_out, "the same as -write-out")->type_name("FORMAT");
-  etcdutl.require_subcommand(1);
+      .placeholder("simple|json|fields|table");
+  etcdutl.option("w", flags.write_out, "the same as -write-out").placeholder("FORMAT");
+  etcdutl.require_subcommand();
   cli::Command& snapshot = etcdutl.add_command(
       {.name = "snapshot", .operands = "COMMAND FILE", .summary = "inspect or restore a backup"});
-  snapshot.require_subcommand(1);
+  snapshot.require_subcommand();
   snapshot.add_command({.name = "status",
                         .operands = "FILE",
                         .summary = "verify a backup and print its hash, revision, keys and size"},

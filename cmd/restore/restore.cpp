@@ -184,28 +184,29 @@ Result write_directory(const RestoreOptions& options, const store::etcd::Snapsho
 }
 
 void declare_flags(cli::Command& command, RestoreOptions& options) {
-  command.option("id", options.id, "name of the node; start it with the same -id")->type_name("ID");
+  command.option("id", options.id, "name of the node; start it with the same -id")
+      .placeholder("ID");
   command
       .option("raddr",
               options.raft_address,
               "peer address of the node (default: the one it advertises when it starts)")
-      ->type_name("HOST:PORT");
+      .placeholder("HOST:PORT");
   command
       .option("haddr",
               options.http_address,
               "client address of the node (default: the one it advertises when it starts)")
-      ->type_name("HOST:PORT");
+      .placeholder("HOST:PORT");
   command
       .option("initial-cluster",
               options.initial_cluster,
               "members of the new cluster under `graftd etcd` (default: those of the backup)")
-      ->type_name("NAME=URL,...");
+      .placeholder("NAME=URL,...");
   command
       .option("bump-revision",
               options.bump_revision,
               "advance the revision by N (default: derived from the clock)",
               node::parse_revision_bump)
-      ->type_name("N");
+      .placeholder("N");
   command.json_flag(options.json, "print the result as one JSON object");
 }
 

@@ -355,7 +355,7 @@ void add_explain_command(cli::Command& vizor) {
     return format == "json";
   };
   command.option("o", json, "output format; json prints one line per finding or incident", is_json)
-      ->type_name("text|json");
+      .placeholder("text|json");
   command.set_action([&json](const cli::Invocation& invocation) {
     return explain_logs(invocation.operands, json, invocation.streams.out);
   });

@@ -30,7 +30,7 @@ struct Flags {
 
 void declare_flags(cli::Command& command, Flags& flags) {
   command.option("addr", flags.address, "loopback address of the web UI (default 127.0.0.1:8095)")
-      ->type_name("HOST:PORT");
+      .placeholder("HOST:PORT");
 }
 
 viz::server::Options make_server_options(const Flags& flags) {

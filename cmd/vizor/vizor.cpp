@@ -80,10 +80,10 @@ void declare_cluster_flags(cli::Command& command, ServeFlags& flags) {
               flags.nodes,
               "attach to the cluster of these members, and find the others (default: use the keys "
               "of the current user's local nodes that send events to this vizor)")
-      ->type_name("HOST:PORT,...");
+      .placeholder("HOST:PORT,...");
   command.option("endpoints", flags.nodes, "the same as -nodes (or ETCDCTL_ENDPOINTS)")
-      ->type_name("URL,...")
-      ->envname("");
+      .placeholder("URL,...")
+      .without_env_var();
   command.flag("allow-writes",
                flags.allow_writes,
                "allow viewers to change keys, revoke leases and transfer leadership, with their "
@@ -109,17 +109,18 @@ void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
               flags.tokens,
               "require a token from this file, created with `graftd vizor token` (default with "
               "-certs: vizor-tokens in that directory)")
-      ->type_name("FILE");
+      .placeholder("FILE");
   command.option("assets", flags.assets, "serve the web UI from this directory (for development)");
   command.option("host",
                  flags.hosts,
                  "allow browsers to reach vizor under this domain name; IP addresses and names "
                  "without a dot are always allowed (repeatable)");
-  cli::make_value_optional(command.option(
-      "docker",
-      flags.docker,
-      "collect the logs of labeled containers from the engine at this socket; without a "
-      "value, use DOCKER_HOST or the usual socket paths"));
+  command
+      .option("docker",
+              flags.docker,
+              "collect the logs of labeled containers from the engine at this socket; without a "
+              "value, use DOCKER_HOST or the usual socket paths")
+      .make_value_optional();
   command.flag(
       "docker-all", flags.docker_all, "collect the logs of all containers, labeled or not");
   command.option("docker-prefix",
@@ -139,7 +140,7 @@ void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
       .option("log-format",
               flags.log_format,
               "format of the log on standard error: text or json (default text)")
-      ->type_name("text|json");
+      .placeholder("text|json");
 }
 
 void check_assets(const std::string& directory) {
@@ -319,7 +320,7 @@ int serve(const ServeConfig& config) {
 
 ServeConfig parse_serve_flags(ServeFlags flags, const cli::Invocation& invocation) {
   ServeConfig config;
-  if (invocation.command.get_name() == "replay") {
+  if (invocation.command.name() == "replay") {
     config.replay_files = invocation.operands;
     if (config.replay_files.empty()) {
       throw cli::UsageError(

@@ -59,13 +59,13 @@ void declare_flags(cli::Command& command, Options& options) {
               options.duration,
               "how long to measure (default 10s)",
               duration_parser(std::chrono::milliseconds(1)))
-      ->type_name("TIME");
+      .placeholder("TIME");
   command
       .option("warm-up",
               options.warm_up,
               "warm-up time before measurement starts (default 1s)",
               duration_parser(Duration(0)))
-      ->type_name("TIME");
+      .placeholder("TIME");
   command.option("count", options.count, "stop after N requests; skips the warm-up");
   command.option("keys", options.keys, "number of distinct keys (default 10000)", 1, keys_max);
   command
@@ -73,7 +73,7 @@ void declare_flags(cli::Command& command, Options& options) {
               options.distribution,
               "key distribution: uniform, zipf or sequential",
               parse_distribution)
-      ->type_name("uniform|zipf|sequential");
+      .placeholder("uniform|zipf|sequential");
   command.option(
       "value-size", options.value_bytes, "value size in bytes (default 100)", 0, value_bytes_max);
   command.option(
@@ -81,7 +81,7 @@ void declare_flags(cli::Command& command, Options& options) {
   command.flag("sessions", options.sessions, "use one client session per connection");
   command.flag("keep", options.keep_keys, "do not delete the written keys afterward");
   command.option("api", options.api, "API to benchmark: graftd or etcd (JSON gateway)", parse_api)
-      ->type_name("graftd|etcd");
+      .placeholder("graftd|etcd");
   command.option("seed", options.seed, "random seed for keys and values (default 1)");
 }
 

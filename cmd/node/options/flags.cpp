@@ -779,14 +779,14 @@ void declare_flags(cli::Command& command) {
     if (!field.default_text.empty()) {
       help += fmt::format(" (default {})", field.default_text);
     }
-    CLI::Option* flag =
+    cli::Flag& flag =
         field.placeholder.empty() ? command.flag(row.flag, command.make_state<bool>(), help)
         : field.is_repeatable
             ? command.option(row.flag, command.make_state<std::vector<std::string>>(), help)
             : command.option(row.flag, command.make_state<std::string>(), help);
-    flag->type_name(field.placeholder);
+    flag.placeholder(field.placeholder);
     if (row.help == flag_table::unstable) {
-      flag->group("");
+      flag.hide();
     }
   }
 }
@@ -794,7 +794,7 @@ void declare_flags(cli::Command& command) {
 Flags read_flags(const cli::Invocation& invocation, Options& options) {
   const auto source = [&](const flag_table::Row& row) {
     std::vector<flag_table::Value> values;
-    for (const std::string& text : invocation.command.find_flag(row.flag)->results()) {
+    for (const std::string& text : invocation.command.find_flag(row.flag)->values()) {
       if (!text.empty()) {
         values.push_back({row.node_name, text, invocation.environment});
       }

@@ -3,6 +3,7 @@
 #include "test/cmd/cli/fixture.hpp"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 // Tests the parsing of flags, operands and environment variables, on the sample command tree in
 // fixture.hpp.
@@ -42,7 +43,7 @@ TEST_CASE("Go style and GNU style flags are equal, before and after operands") {
   for (const Row& row : rows) {
     Args args = row.arguments;
     args.insert(args.begin(), "node");
-    CAPTURE(CLI::detail::join(args, " "));
+    CAPTURE(fmt::to_string(fmt::join(args, " ")));
     const Sample sample = parse_sample(args);
     CHECK(sample.command == "graftd node");
     CHECK(sample.id == row.id);

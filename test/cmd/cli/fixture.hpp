@@ -42,7 +42,7 @@ inline void declare_sample(Command& graftd, Sample& sample) {
   node.config_option("");
   node.option("id", sample.id, "");
   node.option("haddr", sample.haddr, "");
-  node.option("join", sample.join, "")->type_name("HOST:PORT,...");
+  node.option("join", sample.join, "").placeholder("HOST:PORT,...");
   node.option("heartbeat", sample.heartbeat, "", parse_duration_flag);
   node.option("host", sample.hosts, "");
   node.option("count", sample.count, "", 1, 9);
@@ -51,9 +51,9 @@ inline void declare_sample(Command& graftd, Sample& sample) {
   node.add_command({.name = "check", .summary = "check"}).json_flag(sample.json, "");
 
   Command& client = graftd.add_command({.name = "client", .summary = "ask"}, save_invocation);
-  client.require_subcommand(1);
+  client.require_subcommand();
   client.option("endpoints", sample.join, "");
-  make_value_optional(client.option("w", sample.watch, ""));
+  client.option("w", sample.watch, "").make_value_optional();
   client.add_command({.name = "put",
                       .aliases = {"set"},
                       .summary = "write",

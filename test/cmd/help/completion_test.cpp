@@ -20,7 +20,7 @@ std::vector<Candidate> sample_candidates(const Args& args) {
   bool local = false;
   cli::Command graftd({.name = "graftd"});
   cli::Command& client = graftd.add_command({.name = "client", .summary = "ask"});
-  client.option("o", text, "how")->type_name("text|json");
+  client.option("o", text, "how").placeholder("text|json");
   client.option("endpoints", text, "");
   client.flag("local", local, "");
   cli::Command& members_command = client.add_command({.name = "members", .summary = "manage"});

@@ -22,7 +22,7 @@ TEST_CASE("a man page has the standard sections and escapes roff control charact
                                              .sections = {{"Exit codes", "0 done"}},
                                              .commands = {put}});
   std::string format;
-  client.option("o", format, "how")->type_name("text|json");
+  client.option("o", format, "how").placeholder("text|json");
   const std::string page = render_man_page(graftd, client, "2026-01-31");
   for (const char* text : {".TH \"GRAFTD-CLIENT\" 1 \"2026-01-31\"",
                            ".SH NAME\ngraftd\\-client \\- ask\n",

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace CLI {  // NOLINT(readability-identifier-naming)
+class Option;
+}
+
+namespace graftd::cli {
+
+// A flag of a Command, which owns it. It wraps a CLI11 option; the setters return this flag.
+class Flag {
+ public:
+  explicit Flag(CLI::Option& option) : option_(option) {}
+
+  // Sets the placeholder of the value in the help. "a|b|c" also lists the choices for completion.
+  Flag& placeholder(const std::string& text);
+  // Lets the flag be given without a value, in which case its value is "auto". An explicit value
+  // must then be written as -name=value, not as a separate argument.
+  Flag& make_value_optional();
+  // Leaves the flag out of the help, the man page and completion.
+  Flag& hide();
+  // Keeps the environment from setting the flag.
+  Flag& without_env_var();
+
+  // Returns the name without dashes, such as "election-timeout".
+  const std::string& name() const;
+  const std::string& help() const;
+  // Returns the name of the environment variable, or an empty string.
+  std::string env_var() const;
+  // Returns the placeholder: "FILE", "N", "text|json" or "...". It is empty for a boolean flag.
+  std::string value_name() const;
+  // Returns false for a boolean flag.
+  bool takes_value() const;
+  bool has_optional_value() const;
+  bool is_hidden() const;
+
+  // Returns the text of each occurrence on the command line, in the environment or in the
+  // configuration file. Valid after parsing.
+  const std::vector<std::string>& values() const;
+
+  bool is_set() const { return !values().empty(); }
+
+  // Returns the option, for use within this module.
+  CLI::Option& option() const { return option_; }
+
+ private:
+  CLI::Option& option_;
+};
+
+}  // namespace graftd::cli
