@@ -1,5 +1,5 @@
 # Unity builds. A translation unit spends 5 to 15 s on the same templates as its neighbors (Beast,
-# CLI11, Boost.JSON and the variants of core/), so compiling a module as one file takes a third of
+# Boost.JSON and the variants of core/), so compiling a module as one file takes a third of
 # the time. The price is that names in the unnamed namespaces of one module must differ, and that a
 # missing include goes unnoticed. The preset `dev` turns unity builds off.
 #

@@ -9,10 +9,10 @@ if(GRAFTD_HAS_MOLD AND NOT GRAFTD_SANITIZE)
   add_link_options(${linker})
 endif()
 
-# The code under test is optimized. The tests themselves are not, which halves their compile time.
+# The code under test is optimized. The tests use -Og, which compiles even faster than -O0.
 add_library(graftd_test_settings INTERFACE)
 target_link_libraries(graftd_test_settings INTERFACE doctest::doctest)
-target_compile_options(graftd_test_settings INTERFACE -O0 -U_FORTIFY_SOURCE)
+target_compile_options(graftd_test_settings INTERFACE ${graftd_cold_options})
 # Omits the try block around each CHECK, so an exception fails the whole test case.
 target_compile_definitions(graftd_test_settings INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 
