@@ -5,6 +5,7 @@
 #include "net/clock.hpp"
 
 #include <chrono>
+#include <exception>
 #include <string>
 #include <utility>
 
@@ -92,10 +93,36 @@ void LocalMember::decide(const SurveyResult& survey) {
   }
   const auto [decision, explanation] = formation_.decide(view(), survey);
   dial_members();
-  if (decision.action() == formation::Action::exit) {
+  const std::optional<formation::Record> record = formation_.take_changed_record();
+  if (!record) {
+    return execute(decision.action(), explanation);
+  }
+  // A slow disk must not stall the loop. No survey starts until the record is durable.
+  survey_task_.start_if_idle(
+      [this, record]() -> std::exception_ptr {
+        try {
+          write_record(formation_.directory(), *record);
+          return nullptr;
+        } catch (const store::StoreError&) {
+          return std::current_exception();
+        }
+      },
+      [this, action = decision.action(), explanation = explanation](
+          const std::exception_ptr& error) {
+        if (error) {
+          std::rethrow_exception(error);
+        }
+        if (!shutdown_.in_progress()) {
+          execute(action, explanation);
+        }
+      });
+}
+
+void LocalMember::execute(formation::Action action, const Explanation& explanation) {
+  if (action == formation::Action::exit) {
     logging::log_error(explanation.message, {{"detail", explanation.detail}});
     shutdown_.stop(explanation.exit_code);
-  } else if (decision.action() == formation::Action::restart) {
+  } else if (action == formation::Action::restart) {
     peers_.close();  // No node should join the cluster that this one may leave.
     shutdown_.stop_for_restart();
   } else if (!explanation.message.empty()) {

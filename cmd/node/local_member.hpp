@@ -69,6 +69,7 @@ class LocalMember {
   formation::View view() const;
   void survey();
   void decide(const SurveyResult& survey);
+  void execute(formation::Action action, const Explanation& explanation);
   void dial_members();
 
   const Options& options_;

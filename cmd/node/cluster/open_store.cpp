@@ -76,6 +76,9 @@ class Opener {
     }
     for (SurveyResult survey = take_survey();;) {
       const auto [decision, explanation] = formation_.decide(view_, survey);
+      if (const std::optional<Record> record = formation_.take_changed_record()) {
+        write_record(formation_.directory(), *record);
+      }
       tell_operator(decision, explanation);
       switch (decision.action()) {
         case Action::wait:
@@ -464,11 +467,12 @@ std::string StoredFormation::etcd_database() const { return find_etcd_database(o
 std::pair<formation::Decision, Explanation> StoredFormation::decide(const formation::View& view,
                                                                     const SurveyResult& survey) {
   const formation::Decision decision = machine_.decide(net::instant_now(), view, survey.reports);
-  if (machine_.record() != saved_) {
-    write_record(directory_, machine_.record());
-    saved_ = machine_.record();
-  }
-  return {decision, explain(decision, view, saved_, options_, survey.errors)};
+  return {decision, explain(decision, view, machine_.record(), options_, survey.errors)};
+}
+
+std::optional<Record> StoredFormation::take_changed_record() {
+  return std::exchange(saved_, machine_.record()) != machine_.record() ? std::optional(saved_)
+                                                                       : std::nullopt;
 }
 
 OpenedStore open_store(const Options& options, StoredFormation& formation) {

@@ -9,6 +9,7 @@
 #include "store/state/state.hpp"
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,9 +44,12 @@ class StoredFormation {
   // store::StoreError. The arguments must outlive this object.
   StoredFormation(const Options& options, store::DataDirectory& directory);
 
-  // Calls Formation::decide() and makes the record durable. Throws store::StoreError.
+  // Calls Formation::decide(). The caller must write take_changed_record() before it acts.
   std::pair<formation::Decision, Explanation> decide(const formation::View& view,
                                                      const SurveyResult& survey);
+
+  // Returns the record if it has changed since the previous call.
+  std::optional<formation::Record> take_changed_record();
 
   formation::Formation& machine() { return machine_; }
 

@@ -178,6 +178,17 @@ class AccessRules(unittest.TestCase):
             self.assertEqual(call(follower, "lease/keepalive", token, ID=lease).json()["result"]["TTL"], "60")
             self.assertEqual(call(follower, "lease/grant", token, TTL=3).json()["TTL"], "3")
 
+    def test_members_answer_if_their_disks_freeze_before_they_have_recorded_the_new_cluster(self):
+        with EtcdCluster(3) as cluster:
+            for member in cluster.members:
+                member.delay_fsync(0)
+            for member in cluster.start().members:
+                member.delay_fsync(600_000)
+            end = time.monotonic() + 3  # A member updates its record once a second.
+            while time.monotonic() < end:
+                self.assertEqual([call(member, "maintenance/status").status for member in cluster.members], [200] * 3)
+                time.sleep(0.1)
+
     def test_a_restore_drops_login_tokens(self):
         with EtcdCluster(1) as cluster:
             member = cluster.start().members[0]
