@@ -136,6 +136,7 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
     decision = check_address(view, reports).value_or(decision);
   }
   decision = confirm(now, decision);
+  check_invariants(view, decision);
   apply(now, view, decision);
   last_rule_ = decision.rule;
   was_current_ = view.is_current && view.has_recovered;
@@ -175,6 +176,47 @@ Decision Formation::confirm(Instant now, Decision decision) {
   return decision;
 }
 
+// Reports are external input, so these conditions use only the node's own state, and must hold
+// whatever its peers claim.
+void Formation::check_invariants(const View& view, const Decision& decision) const {
+  const Action action = decision.action();
+  const bool has_store = !view.cluster.text.empty();
+  const bool deletes_store = action == Action::discard || decision.rule == Rule::rejected;
+  if (view.is_running) {
+    ensure(action == Action::wait || action == Action::restart || action == Action::exit,
+           "only the replica changes the store that it runs on");
+    ensure(!deletes_store, "no replica runs on a store that is discarded");
+  }
+  if (deletes_store && view.has_data && view.may_have_writes) {
+    ensure(is_restored() || is_forming(view), "a store that may have acknowledged writes is kept");
+  }
+  if (action == Action::create) {
+    ensure(is_restored() || !has_store, "a new cluster replaces no store");
+    ensure(is_restored() || !record_.has_seen_cluster,
+           "a former member never starts over without data");
+    ensure(rivals_.empty(), "no cluster is created beside a known rival");
+    ensure(!view.etcd, "no empty cluster is created on etcd's data");
+  }
+  if (action == Action::fence || action == Action::convert) {
+    ensure(view.etcd.has_value(), "only etcd's data is fenced or converted");
+  }
+  if (action == Action::convert || action == Action::prepare) {
+    ensure(!has_store, "a new store replaces no other");
+    ensure(!view.etcd || is_fenced(view), "etcd cannot go on beside the new cluster");
+  }
+  if (action == Action::join) {
+    ensure(!view.has_data, "a node joins with an empty log");
+  }
+  if (action == Action::force) {
+    ensure(view.has_data, "a forced cluster continues a log");
+    ensure(settings_.force || settings_.confirmed_cluster == view.cluster,
+           "only the operator forces a cluster");
+  }
+  if (action == Action::run && view.has_data) {
+    ensure(record_.stage != Record::Stage::diverged, "a diverged store does not run again");
+  }
+}
+
 void Formation::apply(Instant now, const View& view, const Decision& decision) {
   const Report& evidence = decision.evidence;
   const Action action = decision.action();
@@ -187,7 +229,6 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     record_.has_seen_cluster = true;
   }
   if (action == Action::discard || decision.rule == Rule::rejected) {
-    ensure(!view.is_running, "no replica runs on a store that is discarded");
     forget_store(view, evidence);
     hopeful_at_ = now;
   } else if (action == Action::restart || decision.rule == Rule::await_log) {

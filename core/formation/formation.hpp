@@ -236,6 +236,7 @@ class Formation {
   // formation.cpp
   Decision select_rule(Instant now, const View& view, const Reports& reports);
   Decision confirm(Instant now, Decision decision);
+  void check_invariants(const View& view, const Decision& decision) const;
   void apply(Instant now, const View& view, const Decision& decision);
   void forget_store(const View& view, const Report& evidence);
 
