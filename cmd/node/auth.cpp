@@ -119,9 +119,8 @@ void AuthStateUpdater::warn_if_insecure() const {
     return;
   }
   const char* hint =
-      service_.rules().http_api_enables_auth
-          ? "enable it with `graftd client -certs DIR/admin token new admin -role admin`"
-          : "enable it with `etcdctl user add root` and `etcdctl auth enable`";
+      !is_open ? "enable it with `graftd client -certs DIR/admin token new admin -role admin`"
+               : "enable it with `etcdctl user add root` and `etcdctl auth enable`";
   if (requires_tls && (!is_open || options_.requires_client_certificate())) {
     logging::log_persistent_warning(
         "authentication is disabled; every client with a certificate from the CA has full access",

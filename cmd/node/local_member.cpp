@@ -173,7 +173,7 @@ void LocalMember::publish(etcd::LocalMemberState& state) const {
   const Member* self = known_members_.find(identity_.node);
   if (self != nullptr && self->storage_id == identity_.storage_id) {
     state.member_id = member_id_of(identity_.node, *self);
-    state.is_restricted_learner = options_.policy.restrict_learner && self->is_permanent_learner();
+    state.is_learner = self->is_permanent_learner();
   } else if (state.member_id == 0) {
     state.member_id = member_id_of(identity_.node, {});
   }

@@ -191,8 +191,15 @@ void AuthContext::refresh_and_authenticate(AuthCallback done) {
 }
 
 void AuthContext::check_optional_credentials(std::function<void(bool is_user)> done) {
-  if (is_trusted_ || !has_token()) {
-    return done(is_trusted_);
+  if (is_trusted_) {
+    return done(true);
+  }
+  // A starting member does not know yet whether it requires credentials.
+  if (const ActiveAuthState& active = authorizer_.current_state();
+      !has_token() && active.source >= AuthSource::own_log) {
+    return done(has_certificate()
+                    ? active.trust_of(*credentials_.certificate) != net::Trust::anonymous
+                    : !active.state.auth_enabled && authorizer_.service().starts_open());
   }
   requiring(RequiredPermission::authenticated)
       ->authenticate([done = std::move(done)](const AuthResult& error) { done(!error); });
@@ -347,9 +354,7 @@ AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
                     user_,
                     user_)};
   }
-  if (satisfies(*permissions, required_) ||
-      (required_ == RequiredPermission::keys &&
-       authorizer_.service().rules().any_user_may_use_key_routes)) {
+  if (satisfies(*permissions, required_)) {
     return std::nullopt;
   }
   const std::string permission_name(name_of(required_));
@@ -428,11 +433,6 @@ kv::AuthGuard AuthContext::make_guard(const PendingRequest& pending, const KeyAc
   kv::AuthGuard guard{.auth_revision = pending.auth_revision};
   if ((access.grants_lease || access.opens_session) && key_restrictions() != nullptr) {
     guard.owner = {digest_of(user_).value | 1U};
-  }
-  if (const auto* leases = std::get_if<kv::LeasesRequest>(&pending.request);
-      leases != nullptr && !leases->with_keys &&
-      authorizer_.service().rules().any_user_may_read_lease_ttl) {
-    return guard;
   }
   if (const Permissions* permissions = access.leases.empty() ? nullptr : key_restrictions()) {
     guard.lease_key_ranges.emplace();

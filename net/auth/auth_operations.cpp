@@ -31,7 +31,7 @@ AuthResult validate_change(AuthContext& auth_context,
                            const AuthState& after) {
   const AccessRules& rules = auth_context.authorizer().service().rules();
   const bool lacks_root = after.auth_enabled && !has_root_user(after);
-  if (rules.requires_root_user && lacks_root && has_root_user(before)) {
+  if (!rules.has_builtin_roles && lacks_root && has_root_user(before)) {
     return kv::Error{kv::ErrorCode::conflict,
                      "the user root must keep the role root; disable authentication first"};
   }

@@ -244,7 +244,7 @@ std::optional<std::string> first_denied_access(const Permissions& permissions,
       !permissions.admin && std::ranges::none_of(permissions.grants, &KeyGrant::write);
   const bool modifies_leases =
       access.grants_lease || (!access.leases.empty() && !access.inspects_leases);
-  if (modifies_leases && !rules.any_user_may_hold_leases && is_reader) {
+  if (modifies_leases && !rules.readers_may_hold_leases && is_reader) {
     return "use leases, which requires write permission";
   }
   if (access.opens_session && is_reader) {

@@ -2,7 +2,6 @@
 
 #include "net/auth/auth_edits.hpp"
 #include "net/auth/auth_operations.hpp"
-#include "net/base64.hpp"
 #include "net/password_hash.hpp"
 
 #include <fmt/core.h>
@@ -107,8 +106,8 @@ auth::AuthResult check_new_name(const std::string& kind, const std::string& name
 bool role_exists(const auth::AuthState& state,
                  const std::string& role,
                  const auth::AccessRules& rules) {
-  return rules.auth_api_has_builtin_roles ? auth::find_role(state, role) != nullptr
-                                          : state.roles.contains(role);
+  return rules.has_builtin_roles ? auth::find_role(state, role) != nullptr
+                                 : state.roles.contains(role);
 }
 
 // Denies UserGet or RoleGet, unless `client` is an administrator or the user or role `is_own`.
@@ -180,7 +179,7 @@ auth::AuthResult add_user(auth::AuthState& state,
 auth::AuthResult add_role(auth::AuthState& state,
                           const std::string& name,
                           const auth::AccessRules& rules) {
-  if (rules.auth_api_has_builtin_roles && name == auth::root_name) {
+  if (rules.has_builtin_roles && name == auth::root_name) {
     return std::nullopt;
   }
   // The new role must not hide a built-in one that a user has.
@@ -204,7 +203,7 @@ void handle_auth_enable(ServiceContext& context,
                         const AuthResponder& respond) {
   const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
-    if (!(rules.requires_root_user ? auth::has_root_user(state) : auth::has_administrator(state))) {
+    if (!(rules.has_builtin_roles ? auth::has_administrator(state) : auth::has_root_user(state))) {
       return precondition_error(state.users.contains("root") ? "root user does not have root role"
                                                              : "root user does not exist");
     }
@@ -216,11 +215,8 @@ void handle_auth_enable(ServiceContext& context,
 void handle_auth_disable(ServiceContext& context,
                          const pb::AuthRequest& /*request*/,
                          const AuthResponder& respond) {
-  const auth::AccessRules rules = rules_of(context);
-  UpdateCall(context, respond).update_state([=](auth::AuthState& state) {
-    if (!rules.logins_survive_auth_disable) {
-      std::erase_if(state.tokens, [](const auto& entry) { return entry.second.from_login; });
-    }
+  UpdateCall(context, respond).update_state([](auth::AuthState& state) {
+    std::erase_if(state.tokens, [](const auto& entry) { return entry.second.from_login; });
     state.auth_enabled = false;
     return auth::AuthResult();
   });
@@ -308,7 +304,7 @@ void handle_user_delete(ServiceContext& context,
   const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
     const std::string& name = request.name();
-    if (rules.requires_root_user && state.auth_enabled && name == auth::root_name) {
+    if (!rules.has_builtin_roles && state.auth_enabled && name == auth::root_name) {
       return invalid_management();
     }
     return state.users.contains(name) ? auth::remove_user(state, name) : user_not_found();
@@ -324,25 +320,14 @@ void handle_user_change_password(ServiceContext& context,
       return state.users.contains(name) ? auth::set_password(state, name, hash) : user_not_found();
     });
   };
-  if (!request.password().empty() || !rules_of(context).accepts_hashed_passwords) {
-    return auth::hash_new_password(call.op, request.password(), change);
-  }
-  // Without a password, etcd stores the given hash. One that is empty or not bcrypt disables
-  // logins.
-  const std::optional<std::string> hash = net::decode_base64(request.hashedpassword());
-  if (!hash) {
-    return respond(
-        grpc::Status{grpc::StatusCode::unknown,
-                     "auth: authentication failed, password was given for no password user"});
-  }
-  const bool is_supported = is_supported_bcrypt(*hash);
-  if (!is_supported && hash->starts_with("$2")) {
+  if (request.password().empty() && !request.hashedpassword().empty()) {
     return call.op.fail(kv::Error{kv::ErrorCode::bad_request,
-                                  fmt::format("hashedPassword is not a bcrypt hash with a cost of "
-                                              "at most {}; hash the password again",
-                                              bcrypt_cost_max)});
+                                  "hashedPassword is not accepted; send the password itself"});
   }
-  change(is_supported ? *hash : "");
+  if (request.password().empty() && rules_of(context).password_bytes_min == 0) {
+    return change("");  // As in etcd, this disables logins.
+  }
+  auth::hash_new_password(call.op, request.password(), change);
 }
 
 void handle_user_grant_role(ServiceContext& context,
@@ -365,7 +350,7 @@ void handle_user_revoke_role(ServiceContext& context,
                              const AuthResponder& respond) {
   const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
-    if (rules.requires_root_user && state.auth_enabled && request.name() == auth::root_name &&
+    if (!rules.has_builtin_roles && state.auth_enabled && request.name() == auth::root_name &&
         request.role() == auth::root_name) {
       return invalid_management();
     }

@@ -186,10 +186,8 @@ void handle_member_list(ServiceContext& context,
                                        : send_member_list(*self, is_complete, true, respond);
                              });
   };
-  // Patroni lists the members before it logs in. etcd 3.6.6 sends such a client the complete list.
-  context.authorizer().service().rules().anyone_may_read_full_member_list
-      ? list_members(true)
-      : context.auth_context()->check_optional_credentials(list_members);
+  // Patroni lists the members before it logs in.
+  context.auth_context()->check_optional_credentials(list_members);
 }
 
 void handle_member_add(ServiceContext& context,

@@ -15,7 +15,7 @@ namespace {
 
 auth::Credentials gateway_credentials(ServiceContext& context, const http::Request& request) {
   auth::Credentials credentials = service::credentials_of(request);
-  if (!context.authorizer().service().rules().gateway_accepts_certificates) {
+  if (!context.authorizer().service().rules().certificates_always_name_users) {
     credentials.certificate = nullptr;
   }
   return credentials;

@@ -140,8 +140,7 @@ void Handler::on_parsed_message(std::unique_ptr<ProtoMessage> request) {
   if (status_) {
     return;
   }
-  if (context_->options().member->is_restricted_learner &&
-      !is_supported_for_learner(*method_, *request)) {
+  if (context_->options().member->is_learner && !is_supported_for_learner(*method_, *request)) {
     return abort(
         etcd_error(grpc::StatusCode::failed_precondition, "rpc not supported for learner"));
   }

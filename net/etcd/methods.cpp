@@ -190,7 +190,7 @@ constexpr std::array methods = {
     unary<handle_auth_disable>(
         auth::RequiredPermission::admin, "/etcdserverpb.Auth/AuthDisable", "/auth/disable"),
     unary<handle_auth_status>(
-        auth::RequiredPermission::authenticated, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
+        auth::RequiredPermission::admin, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
     unary<handle_authenticate>(
         auth::RequiredPermission::none, "/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),
     unary<handle_user_add>(
@@ -233,17 +233,9 @@ constexpr std::array methods = {
 
 // The handlers of Alarm, UserGet and RoleGet restrict further what an ordinary user may request.
 auth::RequiredPermission required_permission(const Method& method, const auth::AccessRules& rules) {
-  if (method.required == auth::RequiredPermission::keys) {
-    return method.required;
-  }
-  const std::string_view name = method.name.substr(method.name.rfind('/') + 1);
-  if ((rules.any_user_may_list_leases && name == "LeaseLeases") ||
-      (rules.any_user_may_read_own_roles && (name == "UserGet" || name == "RoleGet"))) {
-    return auth::RequiredPermission::authenticated;
-  }
-  return !rules.any_user_may_read_auth_status && name == "AuthStatus"
-             ? auth::RequiredPermission::admin
-             : method.required;
+  const bool is_lookup = method.name.ends_with("/UserGet") || method.name.ends_with("/RoleGet");
+  return is_lookup && rules.any_user_may_read_own_roles ? auth::RequiredPermission::authenticated
+                                                        : method.required;
 }
 
 std::span<const Method> all_methods() { return methods; }

@@ -24,7 +24,7 @@ struct Method;
 struct LocalMemberState {
   std::atomic<std::uint64_t> member_id = 0;  // See member_id_of().
   // True if the member is a learner that serves only Status, Snapshot and serializable Range.
-  std::atomic<bool> is_restricted_learner = false;
+  std::atomic<bool> is_learner = false;
   std::atomic<bool> sees_duplicate = false;  // Two processes run as one of the other members.
 };
 

@@ -87,11 +87,11 @@ void respond_json(const AuthCall& call, const json::object& body) {
 // Extends `edit` to enable authentication as soon as an administrator exists. etcd clients call
 // AuthEnable instead, but the HTTP API has no such request.
 //
-// Without http_api_enables_auth, the edit is rejected until then. Otherwise any client of the open
+// With open_until_auth_enable, the edit is rejected until then. Otherwise any client of the open
 // store could leave a token or an admin permission that etcdctl does not show and that outlasts
 // AuthEnable.
 auth::AuthEdit with_auto_enable(const AuthCall& call, auth::AuthEdit edit) {
-  const bool may_enable = call.op.context->authorizer().service().rules().http_api_enables_auth;
+  const bool may_enable = !call.op.context->authorizer().service().rules().open_until_auth_enable;
   return [may_enable, edit = std::move(edit)](auth::AuthState& state) -> auth::AuthResult {
     if (!may_enable && !state.auth_enabled) {
       return kv::Error{kv::ErrorCode::conflict,

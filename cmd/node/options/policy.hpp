@@ -6,6 +6,7 @@ namespace graftd::node {
 
 // The decisions in which `graftd node` and `graftd etcd` differ. Code reads the decision that it
 // needs, and never asks which command started it. The defaults are those of `graftd node`.
+// docs/guides/etcd-compatibility.md says who needs each difference.
 struct Policy {
   auth::AccessRules access{};
   // The quota follows etcd's rules in the whole cluster; see core/kv/quota.hpp.
@@ -20,8 +21,6 @@ struct Policy {
   bool prefers_stored_id = false;
   // Requests wait for the store to open, for scripts that write at once and do not retry.
   bool holds_early_requests = false;
-  // A learner rejects the calls of the etcd API that an etcd learner rejects.
-  bool restrict_learner = false;
   // The node also logs the messages of etcd that scripts wait for, whatever the log level.
   bool etcd_log_lines = false;
   // Operators set etcd's flags and GRAFTD_* variables, not the flags of `graftd node`. Only
@@ -38,7 +37,6 @@ constexpr Policy etcd_policy{
     .follows_peer_address = false,
     .prefers_stored_id = true,
     .holds_early_requests = true,
-    .restrict_learner = true,
     .etcd_log_lines = true,
     .uses_etcd_flags = true,
 };

@@ -23,7 +23,6 @@ AFTER_SETUP = (
     ("--user ann+1:a get other", "permission denied"),
     ("--user ann+1:a put app/k 1", "permission denied"),
     ("--user ann+1:a lease grant 60", "granted"),
-    ("--user ann+1:a lease list", "found"),
     ("--user ann+1:a user get ann+1", "Roles: admin"),
     ("--user ann+1:a role get admin", "prefix app/"),
     ("--user ann+1:a user get root", "permission denied"),
@@ -221,19 +220,39 @@ class AccessRules(unittest.TestCase):
             call(member, "lease/grant", root, ID=7, TTL=600)
             with self.subTest("only puts advance the revision"):
                 self.assertEqual(call(member, "kv/put", root, key="YQ==", lease=7).json()["header"]["revision"], "4")
-            with self.subTest("only the keys of a lease need a permission"):
+            with self.subTest("a lease is hidden from a user who may not read its keys"):
                 self.assertEqual([call(member, "lease/timetolive", ann, ID=7, keys=keys).status
-                                  for keys in (False, True)], [200, 403])
-            with self.subTest("the member list needs no credentials"):
-                self.assertEqual(call(member, "cluster/member/list").json(),
-                                 call(member, "cluster/member/list", root).json())
-            with self.subTest("only UserChangePassword uses a hashed password"):
+                                  for keys in (False, True)], [403, 403])
+                self.assertEqual([call(member, "lease/leases", token).status for token in (ann, root)], [403, 200])
+            with self.subTest("the member list has no peer URLs without credentials"):
+                listed, = call(member, "cluster/member/list", root).json()["members"]
+                self.assertEqual(listed.pop("peerURLs"), [member.peer_url])
+                self.assertEqual(call(member, "cluster/member/list").json()["members"], [listed])
+            with self.subTest("a user without a key permission gets no lease"):
+                self.assertEqual(call(member, "auth/user/add", root, name="eve", password="e").status, 200)
+                self.assertEqual(call(member, "lease/grant", log_in(member, "eve", "e"), TTL=9).status, 403)
+            with self.subTest("a change to an empty password disables logins"):
+                self.assertEqual(call(member, "auth/user/changepw", root, name="eve").status, 200)
+                self.assertEqual([log_in(member, "eve", password) for password in ("e", "")], [None, None])
+            with self.subTest("a hashed password is never used"):
                 hashed = base64.b64encode(b"$2b$04$abcdefghijklmnopqrstuu369LYjJlegQeGD0CWsjs58fASePKjWq").decode()
                 self.assertEqual(call(member, "auth/user/add", root, name="bob", hashedPassword=hashed).status, 200)
                 self.assertFalse(log_in(member, "bob", "hashed"))
-                self.assertEqual([call(member, "auth/user/changepw", root, name="bob", hashedPassword=text).status
-                                  for text in (hashed, "?")], [200, 500])
-                self.assertTrue(log_in(member, "bob", "hashed"))
+                self.assertEqual(
+                    call(member, "auth/user/changepw", root, name="bob", hashedPassword=hashed).status, 400)
+                self.assertFalse(log_in(member, "bob", "hashed"))
+
+    def test_a_member_list_that_is_requested_during_the_start_of_an_open_store_is_complete(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.start().members[0]
+            member.terminate()
+            member.start()
+
+            def list_members():
+                with contextlib.suppress(ConnectionRefusedError):
+                    return call(member, "cluster/member/list").json()
+            listed = wait_until("the client port", list_members, DEADLINE_S, 0.001)
+            self.assertEqual(listed["members"][0].get("peerURLs"), [member.peer_url])
 
     def test_an_idle_watch_ends_when_its_key_permission_is_revoked(self):
         with EtcdCluster(1) as cluster:
