@@ -38,8 +38,7 @@
 // Error, which carries the exit code. The module is Linux-only and does not inject disk or clock
 // faults.
 //
-// doctor.hpp reports which faults a machine supports. sim_command.cpp adds `chaos sim`, which runs
-// the deterministic simulator and does not affect a real cluster.
+// doctor.hpp reports which faults a machine supports.
 
 namespace graftd::chaos {
 

@@ -53,7 +53,7 @@ struct Options {
   cli::CredentialFlags credentials{};
 };
 
-// Adds the `chaos` command and its subcommands to `graftd` and returns the new command. Every
+// Adds the `chaos` command and its subcommands to `graftd`. Every
 // subcommand calls `handler` with the parsed flags. Flags can also be set as GRAFTD_CHAOS_<FLAG>;
 // the prefix differs from the usual one because variables such as GRAFTD_ID configure the node that
 // runs in the same container.

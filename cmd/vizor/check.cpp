@@ -84,8 +84,8 @@ void add_check_command(cli::Command& vizor) {
        .operands = "FILE...",
        .summary = "check recorded events for violations of Raft's invariants",
        .description =
-           "Each FILE contains one event per line, as written by `graftd node -events FILE` or "
-           "`graftd chaos sim -events FILE`, from any number of nodes and in any order; - is "
+           "Each FILE contains one event per line, as written by `graftd node -events FILE`, "
+           "from any number of nodes and in any order; - is "
            "standard input. All files are checked together as one run. The exit code is 1 if an "
            "invariant is violated.",
        .standalone = true,

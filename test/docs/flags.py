@@ -4,12 +4,12 @@ Every flag that a page mentions must exist, every flag in the help must be docum
 limits must have the same defaults as the help. Each check_* function yields Findings.
 """
 
+import gzip
 import json
 import os
 import re
 import shlex
 import subprocess
-import tempfile
 
 from pages import Finding
 
@@ -193,15 +193,12 @@ def check_documented(pages, commands):
 
 def check_invariants(page, program):
     """Checks that the page lists every invariant that `graftd vizor check` verifies."""
-    with tempfile.TemporaryDirectory() as directory:
-        run = os.path.join(directory, "run.ndjson")
-        for arguments in (["chaos", "sim", "-events", run], ["vizor", "check", "-json", run]):
-            result = subprocess.run([program, *arguments], capture_output=True, text=True, timeout=60,
-                                    check=False)
-            if result.returncode != 0:
-                yield Finding(f"{program}:1: graftd {' '.join(arguments)} exited with "
-                              f"{result.returncode}: {result.stderr.strip()}")
-                return
+    with gzip.open(os.path.join(os.path.dirname(__file__), "../../docs/examples/five-nodes.ndjson.gz"), "rt") as run:
+        result = subprocess.run([program, "vizor", "check", "-json", "-"], input=run.read(), capture_output=True,
+                                text=True, timeout=60, check=False)
+    if result.returncode != 0:
+        yield Finding(f"{program}:1: graftd vizor check exited with {result.returncode}: {result.stderr.strip()}")
+        return
     documented = {text for _, text in page.code_spans}
     for invariant in json.loads(result.stdout):
         if invariant["name"] not in documented:

@@ -37,6 +37,19 @@ def graftd():
     return os.environ.get("GRAFTD") or os.path.join(REPOSITORY, "build", "release", "graftd")
 
 
+def test_program(name):
+    """Returns the path of a test program, such as graftd_sim, which is built beside the binary under test."""
+    return os.path.join(os.path.dirname(graftd()), name)
+
+
+def simulate(path, seed, seconds=10):
+    """Simulates a cluster under faults, writes its events to `path` and returns them as text."""
+    subprocess.run([test_program("graftd_sim"), "--seed", str(seed), "--seconds", str(seconds), "--stream",
+                    "--event-faults", "none", "--events", path], stdout=subprocess.DEVNULL, check=True)
+    with open(path, encoding="utf-8") as file:
+        return file.read()
+
+
 def clean_environment():
     """Returns a copy of the environment without the variables that configure graftd."""
     kept = {}

@@ -11,7 +11,7 @@ import tempfile
 import time
 import unittest
 
-from harness import Cluster, Vizor, serial, wait_until
+from harness import Cluster, Vizor, serial, simulate, wait_until
 from ui_clients import SECONDS, UiClient, EventSender, cpu_s, load_average, percentile, resident_bytes
 from vizor_test import run
 
@@ -243,10 +243,7 @@ class ViolationLatency(LoadTest):
         term.
         """
         path = os.path.join(self.directory, "run.ndjson")
-        result = run("chaos", "sim", "-seed", "3", "-seconds", "1", "-events", path)
-        self.assertEqual(result.returncode, 0, result.stderr)
-        with open(path, encoding="utf-8") as file:
-            lines = file.read()
+        lines = simulate(path, seed=3, seconds=1)
         events = [json.loads(line) for line in lines.splitlines()]
         elected = [event for event in events
                    if event["type"] == "role.change" and event["d"]["to"] == "leader"][-1]

@@ -6,20 +6,12 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import Cluster, Ports, Vizor, clean_environment, graftd, wait_until
+from harness import Cluster, Ports, Vizor, clean_environment, graftd, simulate, wait_until
 
 
 def run(*arguments):
     return subprocess.run([graftd(), *arguments], stdin=subprocess.DEVNULL, capture_output=True,
                           text=True, timeout=60, check=False, env=clean_environment())
-
-
-def simulate(path, seed):
-    """Simulates 10 seconds of a cluster, writes the events to `path` and returns them as text."""
-    result = run("chaos", "sim", "-seed", str(seed), "-seconds", "10", "-events", path)
-    assert result.returncode == 0, result.stdout + result.stderr
-    with open(path, encoding="utf-8") as file:
-        return file.read()
 
 
 class Recordings(unittest.TestCase):

@@ -1,4 +1,4 @@
-// The modelcheck module implements `graftd client check etcd`, which tests whether a running store
+// The modelcheck module implements `graftd_modelcheck`, which tests whether a running store
 // behaves as the etcd API specifies. The workload (workload.hpp) runs concurrent clients and
 // records a History (history.hpp). The checker in this file is a pure function from that history to
 // a Report (report.hpp).

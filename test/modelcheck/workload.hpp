@@ -1,4 +1,4 @@
-// The workload of `graftd client check etcd`. It records a history on a running store and passes it
+// The workload of `graftd_modelcheck`. It records a history on a running store and passes it
 // to the checker (checker.hpp). Each client is a thread with one blocking gRPC connection:
 //
 // * KV clients send random requests (requests.hpp) for a dozen keys.

@@ -1,4 +1,5 @@
 #include "test/sim/formation/simulation.hpp"
+#include "test/sim/search/run_file.hpp"
 #include "test/sim/search/simulation.hpp"
 #include "test/sim/search/workers.hpp"
 #include "test/sim/store/real_storage.hpp"
@@ -35,7 +36,7 @@
 // random plans then fail to exercise that situation.
 //
 // The other files in test/sim:
-//   workers.hpp   distributes seeds over child processes
+//   search/       random plans, faults and workloads, and the worker processes
 //   store/        the simulated disk and SQLite VFS behind --storage real
 //   timeline/     graftd_timeline_sim, which checks vizor's incident timeline
 //   *_test.cpp    simulations of single failure cases (docs/internals/reliability.md)
@@ -186,7 +187,7 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
     // two leaders for one term, which the stream checker would count as a violation.
     plan.fault_weights[static_cast<std::size_t>(FaultKind::forged_messages)] = 0;
   }
-  std::ofstream events;
+  RunFile events;
   RunOptions run_options{.use_stream_checker = arguments.stream || arguments.stream_only,
                          .stream_checker_only = arguments.stream_only,
                          .event_faults = parse_event_faults(arguments.event_faults)};
@@ -197,10 +198,17 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
     run_options.on_trace_line = print_line;
   }
   if (!arguments.events.empty()) {
-    events.open(arguments.events, std::ios::trunc);
-    run_options.on_event_line = [&](const EventLine& line) { events << line.text << '\n'; };
+    run_options.on_event_line = [&](const EventLine& line) { events.add(line); };
   }
   RunResult result = run(plan, run_options);
+  if (!arguments.events.empty()) {
+    std::ofstream file(arguments.events);
+    events.write(file);
+    if (!file.flush()) {
+      std::perror(("cannot write " + arguments.events).c_str());
+      return {.seed = seed, .failed = true};
+    }
+  }
   if (arguments.twice && result.violation.empty()) {
     if (const RunResult rerun =
             run(plan, {.make_storage_factory = run_options.make_storage_factory});
@@ -406,7 +414,9 @@ int run_program(int argc, char** argv) {
   app.add_flag("--count-failures",
                arguments.count_failures,
                "with --seeds: continue after a failed seed, and do not print its trace");
-  app.add_option("--events", arguments.events, "with --seed: write the event lines to a file");
+  app.add_option("--events",
+                 arguments.events,
+                 "with --seed: write the events to a file for `graftd vizor replay`");
   app.add_option(
          "--storage", arguments.storage, "the disk model only, or also the real SQLite stores")
       ->capture_default_str()

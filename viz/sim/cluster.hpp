@@ -12,6 +12,31 @@
 #include <string>
 #include <utility>
 
+// The deterministic simulator. It runs a whole cluster in one thread and in simulated time. The
+// nodes run the production code of core/; only the network, disks and clocks are simulated. The
+// Raft lessons (cmd/vizor/lessons) run on it, and so do the tests in test/sim and test/scenarios.
+//
+// The main types are:
+//   Plan            all parameters of a run, including the seed (plan.hpp)
+//   Scheduler       the event queue and simulated time (schedule.hpp)
+//   Cluster         owns and connects the nodes, the network and the checker
+//   Node            one replica with its clock, its disk and its crash points
+//   Disk, Storage   a model of durable state, and optionally the real storage code as well
+//   Network         lossy links that can be cut
+//   Coverage        counts the situations that a run has exercised
+//   Checker         Raft invariants, checked on every message, disk write and event
+//   TraceHash       a hash of the run, for testing determinism
+//
+// describe.hpp formats a run as a trace, and event_lines.hpp as the events that vizor reads.
+//
+// Rules for this module: do not read real clocks or use unseeded randomness, and do not let the
+// iteration order of a hash table affect a run. An additional draw from a shared Rng changes the
+// run of every seed. Nothing here is thread-safe, but separate runs are independent. Scheduled
+// actions refer to the objects that scheduled them, so those objects must live as long as the
+// scheduler runs.
+//
+// Sockets, TLS, the HTTP and gRPC APIs, authentication and threads are not simulated.
+
 namespace graftd::sim {
 
 // A simulated cluster: the nodes, the network between them, the scheduler that drives them, and the

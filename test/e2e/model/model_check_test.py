@@ -1,4 +1,4 @@
-"""Runs `graftd client check etcd` against graftd and a real etcd while members fail.
+"""Runs `graftd_modelcheck` against graftd and a real etcd while members fail.
 
 GRAFTD_MODEL_CHECK_SECONDS sets the length of a run (default 10). ETCD names the etcd binary.
 """
@@ -15,7 +15,7 @@ import tempfile
 import time
 import unittest
 
-from harness import (Cluster, Ports, chaos, clean_environment, graftd, request, run_client, serial,
+from harness import (Cluster, Ports, chaos, clean_environment, request, serial, test_program,
                      wait_until)
 
 SECONDS = int(os.environ.get("GRAFTD_MODEL_CHECK_SECONDS", "10"))
@@ -126,8 +126,8 @@ class UnderFaults(unittest.TestCase):
         Each item in `expected_counts` must have been checked. Rules in `tolerated` may fail.
         """
         endpoints = ",".join(f"127.0.0.1:{member.http_port}" for member in members)
-        command = [graftd(), "client", "-endpoints", endpoints, "-timeout", "15s", "-o", "json",
-                   "check", "etcd", *flags, "-duration", f"{SECONDS}s"]
+        command = [test_program("graftd_modelcheck"), "-endpoints", endpoints, "-timeout", "15s", "-o", "json",
+                   *flags, "-duration", f"{SECONDS}s"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, env=clean_environment()) as process:
             try:
                 inject_faults(members, faults, SECONDS)
@@ -189,8 +189,8 @@ class CommandLine(unittest.TestCase):
     def test_two_checks_share_a_store_over_tls_and_delete_only_their_own_keys(self):
         with Cluster(1, secure=True) as cluster:
             cluster.start().client("put", "other", "1").check_returncode()
-            command = [graftd(), "client", "-endpoints", cluster.endpoints(), *cluster.credentials(),
-                       "check", "etcd", "-duration", "3s"]
+            command = [test_program("graftd_modelcheck"), "-endpoints", cluster.endpoints(), *cluster.credentials(),
+                       "-duration", "3s"]
             runs = [subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=clean_environment())
                     for _ in range(2)]
             outputs = [run.communicate(timeout=60)[0] for run in runs]
@@ -201,11 +201,7 @@ class CommandLine(unittest.TestCase):
             self.assertEqual(cluster.client("ls").stdout, b"other\n")
 
     def test_an_unreachable_store_does_not_pass(self):
-        run = run_client("-endpoints", f"127.0.0.1:{Ports.allocate()}", "-timeout", "100ms", "check", "etcd")
+        run = subprocess.run([test_program("graftd_modelcheck"), "-endpoints", f"127.0.0.1:{Ports.allocate()}",
+                              "-timeout", "100ms"], capture_output=True, env=clean_environment(), check=False)
         self.assertEqual(run.returncode, 3)
         self.assertIn(b"inconclusive: no endpoint accepted a write", run.stdout)
-
-    def test_flags_of_the_other_check_are_rejected(self):
-        self.assertEqual(run_client("check", "etcd", "-local").returncode, 2)
-        self.assertEqual(run_client("check", "linearizable", "-compact").returncode, 2)
-        self.assertEqual(run_client("check", "linearizable", "-quota", str(QUOTA_BYTES)).returncode, 2)

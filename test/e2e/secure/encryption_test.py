@@ -36,7 +36,7 @@ class Encryption(unittest.TestCase):
             self.assert_success(node.client("put", "small", "1"))
             self.assertEqual(node.request("PUT", "/v1/kv/large", large).status, 200)
             self.assertEqual(self.assert_success(cluster.client("-o", "raw", "get", "large")), large)
-            for subcommand in ("status -cluster", "lock a -- true", "check linearizable -duration 300ms",
+            for subcommand in ("status -cluster", "lock a -- true",
                                f"snapshot save {cluster.directory}/backup", "bench -count 200 -keys 9",
                                "bench -count 20 -keys 2 -value-size 900000 -reads 50 -connections 2"):
                 self.assert_success(cluster.client(*subcommand.split()))

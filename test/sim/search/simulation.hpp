@@ -15,11 +15,9 @@
 #include <string>
 #include <vector>
 
-// The deterministic simulator. It runs a whole cluster in one thread and in simulated time, injects
-// faults, and checks that Raft and the key-value store remain correct. The nodes run the production
-// code of core/; only the network, disks and clocks are simulated. All randomness comes from the
-// seed in the Plan, so a seed reproduces a failure exactly. The module is used by the tests in
-// test/sim and test/scenarios, by cmd/chaos and by the Raft lessons (cmd/vizor/lessons).
+// Searches for bugs on a simulated cluster (viz/sim/cluster.hpp, whose rules apply here too):
+// injects random faults, and checks that Raft and the key-value store remain correct. A seed
+// reproduces a failure exactly.
 //
 // run() executes a plan in three phases:
 //  1. Clients generate load while Nemesis injects faults, for Plan::duration.
@@ -28,36 +26,14 @@
 //  3. The clients' history is checked against the committed log.
 //
 // The main types are:
-//   Plan            all parameters of a run, usually derived from a seed (plan.hpp)
-//   Scheduler       the event queue and simulated time (schedule.hpp)
-//   Cluster         owns and connects the nodes, the network and the checker
-//   Node            one replica with its clock, its disk and its crash points
-//   Disk, Storage   a model of durable state, and optionally the real storage code as well
-//   Network         lossy links that can be cut
 //   Nemesis         the fault injector; Administrator performs the operator actions
 //   Clients         the workload: reads, writes, transactions, watches and leases
 //   AuthClients     an optional workload that changes the replicated users and roles
-//   Coverage        counts the situations that a run has exercised
-//
-// check/ contains the checkers:
-//   Checker         Raft invariants, checked on every message, disk write and event
 //   ClientHistory   linearizability and exactly-once writes; KeyModel is its MVCC reference model
 //   StreamChecker   feeds the event lines to vizor's checker, which is thereby tested too
-//   TraceHash       a hash of the run, for testing determinism
-//
-// output/ formats a run as a human-readable trace (describe.hpp) and as the JSON event lines that
-// vizor reads (event_lines.hpp, run_file.hpp).
 //
 // A failed check throws InvariantViolation, which ends the run. An ID such as "(V3)" at the end of
 // an invariant's text names a failure case in docs/internals/reliability.md.
-//
-// Rules for this module: do not read real clocks or use unseeded randomness, and do not let the
-// iteration order of a hash table affect a run. An additional draw from a shared Rng changes the
-// run of every seed. Nothing here is thread-safe, but separate runs are independent. Scheduled
-// actions refer to the objects that scheduled them, so those objects must live as long as the
-// scheduler runs.
-//
-// Sockets, TLS, the HTTP and gRPC APIs, authentication and threads are not simulated.
 
 namespace graftd::sim {
 
