@@ -13,7 +13,6 @@ import unittest
 
 from harness import Cluster, Vizor, serial, simulate, wait_until
 from ui_clients import SECONDS, UiClient, EventSender, cpu_s, load_average, percentile, resident_bytes
-from vizor_test import run
 
 RATE = 5000
 measured = unittest.skipUnless(SECONDS or os.environ.get("GRAFTD_GOALS") == "1",
