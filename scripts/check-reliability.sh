@@ -54,8 +54,8 @@ for my $path (glob("$root/test/e2e/*_test.py")) {
   my $text = read_file($path);
   record_test($1, $file) while $text =~ /\bdef test_((?:${id}_)+)/g;
 }
-for my $path (glob("$root/{cmd,test}/sim/*.cpp $root/{cmd,test}/sim/*/*.cpp")) {
-  my ($file) = $path =~ m{/(?:cmd|test)/sim/(.+)$};
+for my $path (glob("$root/{viz,test}/sim/*.cpp $root/{viz,test}/sim/*/*.cpp")) {
+  my ($file) = $path =~ m{/(?:viz|test)/sim/(.+)$};
   my $text = read_file($path);
   record_test($1, "sim/$file") while $text =~ /"[^"\n]*\(((?:$id(?:, )?)+)\)"/g;
 }

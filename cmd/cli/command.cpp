@@ -47,9 +47,22 @@ Flag& Command::option(const std::string& name,
   return add(parser_->add_option("--" + name, target, help)->take_all()->allow_extra_args(false));
 }
 
-Flag& Command::option(const std::string& name, std::string& target, const std::string& help) {
+template <class Value>
+Flag& Command::option(const std::string& name, Value& target, const std::string& help) {
   return add(parser_->add_option("--" + name, target, help));
 }
+
+template Flag& Command::option(const std::string&, std::string&, const std::string&);
+template Flag& Command::option(const std::string&, std::uint64_t&, const std::string&);
+template Flag& Command::option(const std::string&,
+                               std::optional<std::uint16_t>&,
+                               const std::string&);
+template Flag& Command::option(const std::string&,
+                               std::optional<std::uint32_t>&,
+                               const std::string&);
+template Flag& Command::option(const std::string&,
+                               std::optional<std::uint64_t>&,
+                               const std::string&);
 
 Flag& Command::text_option(const std::string& name,
                            const std::string& help,

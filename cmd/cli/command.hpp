@@ -93,8 +93,9 @@ class Command {
   // Declares the boolean flag -json, stored in `target`, for which `-o json` is also accepted.
   Flag& json_flag(bool& target, const std::string& help);
 
-  // Declares a flag with a string value.
-  Flag& option(const std::string& name, std::string& target, const std::string& help);
+  // Declares a flag with a string or integer value. command.cpp lists the supported types.
+  template <class Value>
+  Flag& option(const std::string& name, Value& target, const std::string& help);
 
   // Declares a repeatable flag. `target` receives one element for each occurrence.
   Flag& option(const std::string& name, std::vector<std::string>& target, const std::string& help);

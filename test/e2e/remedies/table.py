@@ -197,7 +197,7 @@ NOT_REMEDIES = {
         "cmd/node: can impersonate this node", "cmd/node: from -listen-client", "cmd/node: -insecure accepts",
         "cmd/node/preflight.cpp: replace the file", "net/grpc: the Origin header"],
     "A test tool speaks of its own faults and keys.": [
-        "cmd/chaos/", "viz/sim/", "test/modelcheck/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
+        "cmd/chaos/", "viz/sim/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
     "The caller is asked to make its own request smaller.": ["core/replica/admission_control.cpp: delete some of them"],
     "The text concerns only Consul, Nomad, Vault or etcd.": [
         "viz/explain/catalog.cpp: |", "viz/explain: If it was reinstalled"],
