@@ -1,6 +1,6 @@
 #include "viz/check/check_files.hpp"
 
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/monotonic_resource.hpp>

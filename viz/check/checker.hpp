@@ -1,7 +1,7 @@
 #pragma once
 
-#include "viz/check/event.hpp"
 #include "viz/check/property.hpp"
+#include "viz/event.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 
 #include <cstddef>
 #include <cstdint>

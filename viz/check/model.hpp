@@ -1,7 +1,7 @@
 #pragma once
 
 #include "viz/check/entries.hpp"
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 
 #include <cstddef>
 #include <cstdint>

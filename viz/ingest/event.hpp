@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 #include "viz/timeline/observation.hpp"
 
 #include <cstdint>

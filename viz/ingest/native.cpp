@@ -1,7 +1,7 @@
 #include "viz/ingest/native.hpp"
 
 #include "core/json_writer.hpp"
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 #include "viz/ingest/event_description.hpp"
 #include "viz/ingest/fault_description.hpp"
 #include "viz/json_value.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/sim/random.hpp"
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 
 #include <cstdint>
 #include <map>

@@ -1,7 +1,7 @@
 #include "cmd/sim/check/stream_checker.hpp"
 
 #include "cmd/sim/violation.hpp"
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/monotonic_resource.hpp>

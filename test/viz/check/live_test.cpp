@@ -1,6 +1,6 @@
 #include "test/viz/check/fixture.hpp"
 #include "viz/check/checker.hpp"
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 
 #include <boost/json.hpp>
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "viz/check/event.hpp"
+#include "viz/event.hpp"
 
 #include "viz/json_value.hpp"
 
