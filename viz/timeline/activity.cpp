@@ -5,10 +5,24 @@
 
 namespace graftd::viz::timeline {
 
+namespace {
+
+// A member that traces every message is silent after this many of its typical gaps, so that one
+// missed heartbeat does not count.
+constexpr double typical_gaps_per_silence = 2.5;
+// The time constant of the typical gap's exponential decay.
+constexpr double typical_gap_decay_us = 10 * second;
+// A single long gap must not become the typical one. It raises the typical gap at most by this
+// factor, or to ordinary_gap_us_max if that is more.
+constexpr double typical_gap_growth_max = 1.2;
+constexpr double ordinary_gap_us_max = 100 * ms;
+
+}  // namespace
+
 void ActivityTracker::observe(const Observation& obs) {
   latest_us_ = std::max(latest_us_, obs.when.from_us);
   const auto found = members_.find(obs.member);
-  if (found == members_.end() && members_.size() >= 2 * members_max_) {
+  if (found == members_.end() && members_.size() >= names_per_member * members_max_) {
     return;
   }
   MemberActivity& activity = found == members_.end() ? members_[obs.member] : found->second;
@@ -66,12 +80,11 @@ void ActivityTracker::record_gap(MemberActivity& activity, std::int64_t until_us
       activity.last_active_us >= activity.baselines.back().to_us + baseline_interval_us) {
     save_baseline(activity, activity.last_active_us);
   }
-  constexpr double decay_us = 10e6;
   const double gap_us = static_cast<double>(length_us);
-  activity.typical_gap_us *= std::exp(-gap_us / decay_us);
-  // Limit the growth, so that a single long gap does not become the typical one.
-  activity.typical_gap_us = std::max(
-      activity.typical_gap_us, std::min(gap_us, std::max(1.2 * activity.typical_gap_us, 100e3)));
+  activity.typical_gap_us *= std::exp(-gap_us / typical_gap_decay_us);
+  const double limit_us =
+      std::max(typical_gap_growth_max * activity.typical_gap_us, ordinary_gap_us_max);
+  activity.typical_gap_us = std::max(activity.typical_gap_us, std::min(gap_us, limit_us));
 }
 
 // Splits the silence that contains `at_us`: a late observation proves that the member was active.
@@ -90,9 +103,9 @@ void ActivityTracker::split_silence(MemberActivity& activity, std::int64_t at_us
 }
 
 std::int64_t ActivityTracker::silence_threshold_us(const MemberActivity& activity) {
-  return activity.full_trace
-             ? std::max(threshold_us_min, static_cast<std::int64_t>(2.5 * activity.typical_gap_us))
-             : default_threshold_us;
+  const auto adaptive_us =
+      static_cast<std::int64_t>(typical_gaps_per_silence * activity.typical_gap_us);
+  return activity.full_trace ? std::max(threshold_us_min, adaptive_us) : default_threshold_us;
 }
 
 bool ActivityTracker::emits_regularly(const std::string& member) const {

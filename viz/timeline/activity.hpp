@@ -71,6 +71,8 @@ class ActivityTracker {
                                          std::int64_t to_us) const;
 
  private:
+  // Leaves room for the names of members that have been replaced.
+  static constexpr std::size_t names_per_member = 2;
   static constexpr std::size_t silences_max = 64;
   static constexpr std::size_t baselines_max = 64;
   static constexpr std::int64_t threshold_us_min = 60'000;
