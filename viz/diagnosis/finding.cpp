@@ -4,75 +4,71 @@
 #include <boost/json/value.hpp>
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 
 namespace graftd::viz::diagnosis {
 
-std::string_view name_of(CauseCode cause) {
-  switch (cause) {
-    case CauseCode::data_corrupt:
-      return "data-corrupt";
-    case CauseCode::data_lost:
-      return "data-lost";
-    case CauseCode::cluster_id_mismatch:
-      return "cluster-id-mismatch";
-    case CauseCode::disk_full:
-      return "disk-full";
-    case CauseCode::quota_exceeded:
-      return "quota-exceeded";
-    case CauseCode::out_of_memory:
-      return "out-of-memory";
-    case CauseCode::peer_certificate:
-      return "peer-certificate";
-    case CauseCode::client_certificate:
-      return "client-certificate";
-    case CauseCode::member_removed:
-      return "member-removed";
-    case CauseCode::wrong_address:
-      return "wrong-address";
-    case CauseCode::dns:
-      return "dns";
-    case CauseCode::sealed:
-      return "sealed";
-    case CauseCode::disk_filling:
-      return "disk-filling";
-    case CauseCode::slow_disk:
-      return "slow-disk";
-    case CauseCode::process_paused:
-      return "process-paused";
-    case CauseCode::cpu_starvation:
-      return "cpu-starvation";
-    case CauseCode::network_partition:
-      return "network-partition";
-    case CauseCode::lossy_link:
-      return "lossy-link";
-    case CauseCode::slow_requests:
-      return "slow-requests";
-    case CauseCode::expensive_client:
-      return "expensive-client";
-    case CauseCode::stalled_watcher:
-      return "stalled-watcher";
-    case CauseCode::lease_pileup:
-      return "lease-pileup";
-    case CauseCode::clock_skew:
-      return "clock-skew";
-    case CauseCode::replication_lag:
-      return "replication-lag";
-    case CauseCode::leader_churn:
-      return "leader-churn";
-    case CauseCode::version_skew:
-      return "version-skew";
-    case CauseCode::process_stopped:
-      return "process-stopped";
-    case CauseCode::peer_unreachable:
-      return "peer-unreachable";
-    case CauseCode::unknown:
-      return "unknown";
-    case CauseCode::planned:
-      return "planned";
-  }
-  return "unknown";
+namespace {
+
+struct CauseText {
+  CauseCode cause = CauseCode::unknown;
+  std::string_view name;
+  std::string_view problem = "a problem";
+};
+
+constexpr std::array cause_texts = {
+    CauseText{CauseCode::data_corrupt, "data-corrupt", "corrupt data"},
+    CauseText{CauseCode::data_lost, "data-lost", "lost data"},
+    CauseText{CauseCode::cluster_id_mismatch, "cluster-id-mismatch", "a different cluster ID"},
+    CauseText{CauseCode::disk_full, "disk-full", "too little disk space"},
+    CauseText{CauseCode::quota_exceeded, "quota-exceeded", "too little storage quota"},
+    CauseText{CauseCode::out_of_memory, "out-of-memory", "too little memory"},
+    CauseText{CauseCode::peer_certificate, "peer-certificate", "a peer certificate problem"},
+    CauseText{CauseCode::client_certificate, "client-certificate", "a client certificate problem"},
+    CauseText{CauseCode::member_removed, "member-removed", "been removed"},
+    CauseText{CauseCode::wrong_address, "wrong-address", "a wrong address"},
+    CauseText{CauseCode::dns, "dns", "a DNS problem"},
+    CauseText{CauseCode::sealed, "sealed", "been sealed"},
+    CauseText{CauseCode::disk_filling, "disk-filling", "little disk space left"},
+    CauseText{CauseCode::slow_disk, "slow-disk", "a slow disk"},
+    CauseText{CauseCode::process_paused, "process-paused", "been paused"},
+    CauseText{CauseCode::cpu_starvation, "cpu-starvation", "too little CPU time"},
+    CauseText{CauseCode::network_partition, "network-partition", "a network problem"},
+    CauseText{CauseCode::lossy_link, "lossy-link", "a lossy network link"},
+    CauseText{CauseCode::slow_requests, "slow-requests", "slow requests"},
+    CauseText{CauseCode::expensive_client, "expensive-client", "an expensive client"},
+    CauseText{CauseCode::stalled_watcher, "stalled-watcher", "a watcher that does not read"},
+    CauseText{CauseCode::lease_pileup, "lease-pileup", "leases that pile up"},
+    CauseText{CauseCode::clock_skew, "clock-skew", "clock skew"},
+    CauseText{CauseCode::replication_lag, "replication-lag", "fallen behind"},
+    CauseText{CauseCode::leader_churn, "leader-churn", "frequent leader changes"},
+    CauseText{CauseCode::version_skew, "version-skew", "a version mismatch"},
+    CauseText{CauseCode::process_stopped, "process-stopped", "stopped"},
+    CauseText{CauseCode::peer_unreachable, "peer-unreachable", "become unreachable"},
+    CauseText{CauseCode::unknown, "unknown"},
+    CauseText{CauseCode::planned, "planned"},
+    CauseText{CauseCode::shutdown, "shutdown"},
+    CauseText{CauseCode::transferred, "transferred"},
+    CauseText{CauseCode::process_failed, "process-failed"},
+    CauseText{CauseCode::quorum_lost, "quorum-lost"},
+    CauseText{CauseCode::stepped_down, "stepped-down"},
+    CauseText{CauseCode::deposed, "deposed"},
+};
+
+static_assert(cause_texts.size() == static_cast<std::size_t>(CauseCode::deposed) + 1 &&
+                  std::ranges::is_sorted(cause_texts, {}, &CauseText::cause),
+              "cause_texts needs one row for each CauseCode, in the same order");
+
+const CauseText& text_of(CauseCode cause) {
+  return cause_texts.at(static_cast<std::size_t>(cause));
 }
+
+}  // namespace
+
+std::string_view name_of(CauseCode cause) { return text_of(cause).name; }
+
+std::string_view describe_problem(CauseCode cause) { return text_of(cause).problem; }
 
 std::string_view name_of(Severity severity) {
   switch (severity) {

@@ -21,7 +21,7 @@
 
 namespace graftd::viz::diagnosis {
 
-// The machine-readable cause of a finding or an incident. docs/reference/causes.md describes each.
+// The cause of a finding or an incident. docs/reference/causes.md describes those in the output.
 enum class CauseCode : std::uint8_t {
   data_corrupt,
   data_lost,
@@ -53,10 +53,20 @@ enum class CauseCode : std::uint8_t {
   peer_unreachable,  // A member cannot be reached, for an unknown reason.
   unknown,
   planned,  // A clean shutdown, rolling restart, step-down or leadership transfer.
+
+  // These causes select the wording of an incident. The output has one of the codes above instead.
+  shutdown,        // The process was asked to stop and exited cleanly.
+  transferred,     // The leader transferred leadership.
+  process_failed,  // The process logged an exit that was not requested.
+  quorum_lost,     // Too many voters were unavailable.
+  stepped_down,    // The leader could not reach a quorum, for reasons not fully known.
+  deposed,         // Another member started a higher term.
 };
 
 // Returns the code as it appears in the output, such as "slow-disk".
 std::string_view name_of(CauseCode cause);
+// Returns the words that follow "has" in a headline, such as "a slow disk" or "fallen behind".
+std::string_view describe_problem(CauseCode cause);
 
 // How urgent a finding is. `critical` means that requests fail or a member cannot take part in the
 // cluster, `warning` that service is degraded or at risk, and `info` that no action may be needed.

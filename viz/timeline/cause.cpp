@@ -17,9 +17,10 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-using Kind = Cause::Kind;
-
-Cause make_cause(const CauseInput& input, Kind kind, const Observation& obs, bool likely = false) {
+Cause make_cause(const CauseInput& input,
+                 CauseCode kind,
+                 const Observation& obs,
+                 bool likely = false) {
   return {.kind = kind,
           .likely = likely,
           .since = input.raw.from,
@@ -35,7 +36,7 @@ bool lacks_own_log(const CauseInput& input) {
 
 // Builds a cause from the injected fault `obs`. The cause starts at the injection if that precedes
 // the start of the incident by at most a second.
-Cause make_injected_cause(const CauseInput& input, Kind kind, const Observation& obs) {
+Cause make_injected_cause(const CauseInput& input, CauseCode kind, const Observation& obs) {
   Cause cause = make_cause(input, kind, obs);
   cause.detail = std::get<Fault>(obs.body).kind;
   if (obs.when.from_us >= input.from_us - second) {
@@ -70,8 +71,8 @@ std::optional<Cause> detect_shutdown(const CauseInput& input) {
     return std::nullopt;
   }
   // A late exit is only a likely cause: the transfer and the stop may have been separate requests.
-  Cause cause =
-      make_cause(input, Kind::shutdown, *exited, exited->when.from_us > input.until_us + 200 * ms);
+  Cause cause = make_cause(
+      input, CauseCode::shutdown, *exited, exited->when.from_us > input.until_us + 200 * ms);
   cause.request = std::get<Exited>(exited->body).request;
   return cause;
 }
@@ -103,13 +104,14 @@ std::optional<Cause> detect_transfer(const CauseInput& input) {
   const bool has_no_space =
       transfer != nullptr && is_disk_full(input, input.member, transfer->when.from_us);
   if (still_leading && has_no_space) {
-    return make_cause(input, Kind::full_disk, *transfer);  // The transfer target was not elected.
+    return make_cause(
+        input, CauseCode::disk_full, *transfer);  // The transfer target was not elected.
   }
   // Vault logs a request to step down, but not the successor.
   if (transfer != nullptr && transfer->inferred &&
       std::get<LeadershipTransfer>(transfer->body).to.empty() &&
       input.raw.category == RawIncident::Category::leader) {
-    Cause cause = make_cause(input, Kind::transferred, *transfer);
+    Cause cause = make_cause(input, CauseCode::transferred, *transfer);
     cause.successor =
         input.raw.leader_after && !still_leading ? input.raw.leader_after->leader : "";
     return cause;
@@ -117,11 +119,13 @@ std::optional<Cause> detect_transfer(const CauseInput& input) {
   if (!input.raw.leader_after || still_leading || (transfer == nullptr && campaign == nullptr)) {
     return std::nullopt;
   }
-  Cause cause = make_cause(
-      input, Kind::transferred, transfer == nullptr ? *campaign : *transfer, transfer == nullptr);
+  Cause cause = make_cause(input,
+                           CauseCode::transferred,
+                           transfer == nullptr ? *campaign : *transfer,
+                           transfer == nullptr);
   cause.successor = input.raw.leader_after->leader;
   if (has_no_space) {
-    cause.kind = Kind::full_disk;
+    cause.kind = CauseCode::disk_full;
   }
   const bool target_won =
       transfer != nullptr &&
@@ -144,7 +148,7 @@ std::optional<Cause> detect_removal(const CauseInput& input) {
         });
   }
   return change == nullptr ? std::nullopt
-                           : std::optional(make_cause(input, Kind::removed, *change));
+                           : std::optional(make_cause(input, CauseCode::member_removed, *change));
 }
 
 std::optional<Cause> detect_failure(const CauseInput& input) {
@@ -155,7 +159,7 @@ std::optional<Cause> detect_failure(const CauseInput& input) {
   if (exited == nullptr) {
     return std::nullopt;
   }
-  Cause cause = make_cause(input, Kind::failed, *exited);
+  Cause cause = make_cause(input, CauseCode::process_failed, *exited);
   cause.detail = std::get<Exited>(exited->body).error;
   return cause;
 }
@@ -165,7 +169,7 @@ std::optional<Cause> detect_quorum_loss(const CauseInput& input) {
       input.raw.quorum_lost_at->from_us > input.until_us || was_elected_without_missing(input)) {
     return std::nullopt;
   }
-  Cause cause{.kind = Kind::quorum_lost, .since = *input.raw.quorum_lost_at, .evidence = {}};
+  Cause cause{.kind = CauseCode::quorum_lost, .since = *input.raw.quorum_lost_at, .evidence = {}};
   return cause;
 }
 
@@ -180,14 +184,15 @@ bool returned_without_restart(const CauseInput& input) {
 
 std::optional<Cause> detect_unlogged_restart(const CauseInput& input) {
   const Observation* exited = find_unlogged_exit(input.raw, input.member);
-  return exited == nullptr ? std::nullopt
-                           : std::optional(make_cause(input, Kind::stopped, *exited, true));
+  return exited == nullptr
+             ? std::nullopt
+             : std::optional(make_cause(input, CauseCode::process_stopped, *exited, true));
 }
 
 // Detects an injected kill, or a refused or reset connection to the member.
 std::optional<Cause> detect_stop(const CauseInput& input) {
   if (const Observation* killed = find_fault(input, is_kill)) {
-    return make_injected_cause(input, Kind::stopped, *killed);
+    return make_injected_cause(input, CauseCode::process_stopped, *killed);
   }
   const Observation* timeout = find_peer_timeout(input);
   const Observation* refused =
@@ -205,8 +210,8 @@ std::optional<Cause> detect_stop(const CauseInput& input) {
     return std::nullopt;
   }
   // A firewall can refuse connections too. Only the member's own log shows the difference.
-  Cause cause =
-      make_cause(input, Kind::stopped, *refused, refused->inferred && lacks_own_log(input));
+  Cause cause = make_cause(
+      input, CauseCode::process_stopped, *refused, refused->inferred && lacks_own_log(input));
   cause.evidence = lost_connection_evidence(input);
   return cause;
 }
@@ -228,8 +233,10 @@ std::optional<Cause> detect_likely_stop(const CauseInput& input) {
       (lost_connections.empty() && exited_after_failover(input))) {
     return std::nullopt;
   }
-  Cause cause{
-      .kind = Kind::stopped, .likely = true, .since = input.raw.from, .evidence = lost_connections};
+  Cause cause{.kind = CauseCode::process_stopped,
+              .likely = true,
+              .since = input.raw.from,
+              .evidence = lost_connections};
   if (started != nullptr) {
     cause.evidence.push_back(started->evidence);
     cause.likely = started->when.from_us > input.until_us;
@@ -252,10 +259,10 @@ std::optional<Cause> detect_slow_disk(const CauseInput& input) {
           find_first_by_member<RoleChanged>(input, [](const Observation&, const RoleChanged& body) {
             return body.reason == RoleChanged::Reason::disk_stalled;
           })) {
-    return make_cause(
-        input,
-        is_disk_full(input, input.member, role->when.from_us) ? Kind::full_disk : Kind::slow_disk,
-        *role);
+    return make_cause(input,
+                      is_disk_full(input, input.member, role->when.from_us) ? CauseCode::disk_full
+                                                                            : CauseCode::slow_disk,
+                      *role);
   }
   // A slow write alone explains an incident only in text logs: a graftd leader keeps sending
   // heartbeats while it writes, but an etcd leader does not.
@@ -272,7 +279,7 @@ std::optional<Cause> detect_slow_disk(const CauseInput& input) {
   if (slow == nullptr || find_first_by_member<Paused>(input, covers_write) != nullptr) {
     return std::nullopt;
   }
-  Cause cause = make_cause(input, Kind::slow_disk, *slow);
+  Cause cause = make_cause(input, CauseCode::slow_disk, *slow);
   cause.duration_us = std::get<SlowDisk>(slow->body).duration_us;
   cause.since = slow->when.from_us < input.from_us ? slow->when : input.raw.from;
   return cause;
@@ -294,16 +301,16 @@ std::optional<Cause> detect_likely_disk_stall(const CauseInput& input) {
   const bool emits_nothing =
       silence && silence->to_us - silence->from_us > ActivityTracker::default_threshold_us &&
       at_us > silence->from_us + in_flight_us;
-  return emits_nothing ? std::optional(make_cause(input, Kind::slow_disk, *reply, true))
+  return emits_nothing ? std::optional(make_cause(input, CauseCode::slow_disk, *reply, true))
                        : std::nullopt;
 }
 
 std::optional<Cause> detect_injected_fault(const CauseInput& input) {
   if (const Observation* paused = find_fault(input, is_pause)) {
-    return make_injected_cause(input, Kind::paused, *paused);
+    return make_injected_cause(input, CauseCode::process_paused, *paused);
   }
   if (const Observation* partition = find_fault(input, is_partition)) {
-    return make_injected_cause(input, Kind::partitioned, *partition);
+    return make_injected_cause(input, CauseCode::network_partition, *partition);
   }
   return std::nullopt;
 }
@@ -329,7 +336,7 @@ std::optional<Cause> detect_pause(const CauseInput& input) {
           find_first_by_member<Paused>(input, [&](const Observation& obs, const Paused&) {
             return obs.when.from_us <= input.until_us;
           })) {
-    Cause cause = make_cause(input, Kind::paused, *pause_obs, pause_obs->inferred);
+    Cause cause = make_cause(input, CauseCode::process_paused, *pause_obs, pause_obs->inferred);
     const auto& paused = std::get<Paused>(pause_obs->body);
     cause.duration_us = paused.is_lower_bound ? 0 : paused.duration_us;
     return cause;
@@ -342,7 +349,7 @@ std::optional<Cause> detect_pause(const CauseInput& input) {
   // that time point to a pause.
   if (late != nullptr && input.cluster.has_enough_logs() && input.cluster.voter_count() > 1 &&
       !was_active_between(input, late->when.to_us + 500 * ms, end_time_us(*late) - 100 * ms)) {
-    Cause cause = make_cause(input, Kind::paused, *late, true);
+    Cause cause = make_cause(input, CauseCode::process_paused, *late, true);
     cause.duration_us = std::get<LateHeartbeat>(late->body).delay_us;
     return cause;
   }
@@ -364,8 +371,10 @@ std::optional<Cause> detect_pause(const CauseInput& input) {
   if (was_leader && silence->to_us - silence->from_us < leader_pause_us_min) {
     return std::nullopt;
   }
-  Cause cause{
-      .kind = Kind::paused, .likely = true, .since = input.raw.from, .evidence = {input.raw.id}};
+  Cause cause{.kind = CauseCode::process_paused,
+              .likely = true,
+              .since = input.raw.from,
+              .evidence = {input.raw.id}};
   // If the process exited instead of resuming, the length of the pause is unknown.
   if (!exited_after_failover(input)) {
     measure_pause(cause, *silence, was_leader);
@@ -401,19 +410,22 @@ std::optional<Cause> detect_likely_pause(const CauseInput& input) {
       resumed_us - input.from_us < unnoticed_us_max) {
     return std::nullopt;
   }
-  Cause cause = make_cause(input, Kind::paused, *timeout, true);
+  Cause cause = make_cause(input, CauseCode::process_paused, *timeout, true);
   cause.duration_us = resumed_us - input.from_us;
   return cause;
 }
 
 // Infers a partition when both the member and its peers kept running but could not communicate.
-// Returns Kind::stepped_down for a leader that stepped down without such evidence about its peers.
+// Returns CauseCode::stepped_down for a leader that stepped down without such evidence about its
+// peers.
 std::optional<Cause> detect_likely_partition(const CauseInput& input) {
   if (const Observation* step_down = find_step_down(input)) {
     const bool isolated = was_quorum_available(input, step_down->when.from_us) &&
                           were_peers_running(input, *step_down);
-    return make_cause(
-        input, isolated ? Kind::partitioned : Kind::stepped_down, *step_down, isolated);
+    return make_cause(input,
+                      isolated ? CauseCode::network_partition : CauseCode::stepped_down,
+                      *step_down,
+                      isolated);
   }
   const std::optional<std::int64_t> next_active_us =
       input.activity.next_active_us(input.member, input.from_us);
@@ -429,7 +441,7 @@ std::optional<Cause> detect_likely_partition(const CauseInput& input) {
                obs.when.from_us <= observed_until_us - second;
       });
   if (timeout != nullptr && campaign != nullptr) {
-    return make_cause(input, Kind::partitioned, *campaign, true);
+    return make_cause(input, CauseCode::network_partition, *campaign, true);
   }
   if (!input.activity.emits_regularly(input.member) || !next_active_us ||
       *next_active_us >= input.until_us) {
@@ -448,8 +460,9 @@ std::optional<Cause> detect_likely_partition(const CauseInput& input) {
                obs.when.from_us <= input.until_us &&
                (role.role == Role::candidate || role.role == Role::pre_candidate);
       });
-  return election == nullptr ? std::nullopt
-                             : std::optional(make_cause(input, Kind::partitioned, *election, true));
+  return election == nullptr
+             ? std::nullopt
+             : std::optional(make_cause(input, CauseCode::network_partition, *election, true));
 }
 
 // Detects a leader that stepped down on seeing a higher term, which can happen without any fault.
@@ -469,7 +482,7 @@ std::optional<Cause> detect_higher_term(const CauseInput& input) {
         return role.role == Role::candidate && obs.member != input.member &&
                obs.term > input.raw.leader_before->term;
       });
-  Cause cause = make_cause(input, Kind::deposed, *step_down);
+  Cause cause = make_cause(input, CauseCode::deposed, *step_down);
   cause.successor = campaign != nullptr ? campaign->member : term_source;
   return cause.successor.empty() ? std::nullopt : std::optional(cause);
 }
@@ -492,7 +505,7 @@ std::optional<Cause> detect_likely_transfer(const CauseInput& input) {
   if (closed == nullptr) {
     return std::nullopt;
   }
-  Cause cause = make_cause(input, Kind::transferred, *closed, true);
+  Cause cause = make_cause(input, CauseCode::transferred, *closed, true);
   cause.successor = raw.leader_after->leader;
   return cause;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "viz/diagnosis/finding.hpp"
 #include "viz/timeline/activity.hpp"
 #include "viz/timeline/raw_incident.hpp"
 
@@ -9,26 +10,12 @@
 
 namespace graftd::viz::timeline {
 
+using diagnosis::CauseCode;
+
 // The diagnosed reason why a member became unavailable or lost leadership, with the supporting
 // evidence. Produced by find_cause().
 struct Cause {
-  // The category of the failure or of the operator action.
-  enum class Kind : std::uint8_t {
-    unknown,
-    shutdown,      // The process was asked to stop and exited cleanly.
-    transferred,   // The leader transferred leadership.
-    removed,       // The member was removed from the cluster.
-    failed,        // The process logged an exit that was not requested.
-    quorum_lost,   // Too many voters were unavailable.
-    stepped_down,  // The leader could not reach a quorum, for reasons not fully known.
-    stopped,       // The process disappeared without a shutdown message (kill or crash).
-    slow_disk,     // A disk write stalled.
-    full_disk,     // The disk ran out of space.
-    paused,        // The process was suspended or starved of CPU.
-    partitioned,   // The process kept running but was cut off from its peers.
-    deposed,       // Another member started a higher term.
-  };
-  Kind kind = Kind::unknown;
+  CauseCode kind = CauseCode::unknown;
   bool likely = false;  // True if the cause only fits the evidence; false if it is proven.
   TimeRange since;      // When the member stopped serving.
   // The Observation::evidence references that support the cause.
@@ -37,12 +24,12 @@ struct Cause {
   std::int64_t uncertainty_us = 0;  // The true duration may be shorter by up to this much.
   std::string detail;     // The exit error, or the kind of the injected fault; may be empty.
   std::string successor;  // The member that deposed the leader or was the target of its transfer.
-  Exited::Request request = Exited::Request::stop;  // For Kind::shutdown.
+  Exited::Request request = Exited::Request::stop;  // For CauseCode::shutdown.
 };
 
 // Determines why `member` became unavailable or lost leadership in the incident `raw`. Tries a
 // fixed list of rules, roughly from direct evidence to inference, and returns the first match.
-// Returns Kind::unknown rather than guessing if no rule matches.
+// Returns CauseCode::unknown rather than guessing if no rule matches.
 Cause find_cause(const RawIncident& raw,
                  const std::string& member,
                  const Cluster& cluster,

@@ -10,8 +10,6 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-using Kind = Cause::Kind;
-
 // Returns true if the incident is a false alarm, such as a leader that was missed only for a
 // moment, or a member that seemed silent only because its events arrived late.
 bool is_spurious(const IncidentAnalysis& analysis) {
@@ -25,13 +23,14 @@ bool is_spurious(const IncidentAnalysis& analysis) {
   constexpr std::int64_t duration_us_min = 100'000;
   const bool is_short = raw.to->from_us - raw.from.from_us < duration_us_min;
   const bool is_delivery_delay =
-      analysis.cause.kind == Kind::unknown &&
+      analysis.cause.kind == CauseCode::unknown &&
       analysis.ctx.activity.emits_regularly(analysis.subject) &&
       !analysis.ctx.activity.longest_silence(analysis.subject, raw.from.from_us, raw.to->from_us);
   // With few logs, a short outage may mean that the reporting member was itself partitioned and
   // lost its peers one after another.
   constexpr std::int64_t doubtful_us_max = 2'000'000;
-  const bool is_doubtful = !analysis.is_leader_incident() && analysis.cause.kind == Kind::unknown &&
+  const bool is_doubtful = !analysis.is_leader_incident() &&
+                           analysis.cause.kind == CauseCode::unknown &&
                            !analysis.ctx.cluster.has_enough_logs() &&
                            raw.to->from_us - raw.from.from_us < doubtful_us_max;
   return (is_short && !is_start_unobserved(analysis)) || is_delivery_delay || is_doubtful;
@@ -43,8 +42,9 @@ Level incident_level(const IncidentAnalysis& analysis) {
                            (raw.quorum_lost_at && !raw.quorum_restored_at))) {
     return Level::bad;
   }
-  return analysis.cause.kind == Kind::transferred || analysis.cause.kind == Kind::shutdown ||
-                 analysis.cause.kind == Kind::removed
+  return analysis.cause.kind == CauseCode::transferred ||
+                 analysis.cause.kind == CauseCode::shutdown ||
+                 analysis.cause.kind == CauseCode::member_removed
              ? Level::ok
              : Level::warn;
 }
@@ -57,19 +57,21 @@ void override_state(const IncidentAnalysis& analysis, MemberState& state, std::i
       (recovery != nullptr && at_us >= recovery->obs.when.from_us)) {
     return;
   }
-  if (analysis.cause.kind == Kind::stopped || analysis.cause.kind == Kind::failed) {
-    const bool is_gone = cause_code(analysis) == diagnosis::CauseCode::process_stopped;
+  if (analysis.cause.kind == CauseCode::process_stopped ||
+      analysis.cause.kind == CauseCode::process_failed) {
+    const bool is_gone = cause_code(analysis) == CauseCode::process_stopped;
     state = {.role = is_gone ? MemberState::Role::down : MemberState::Role::unreachable,
              .term = state.term};
-  } else if (analysis.cause.kind == Kind::paused) {
+  } else if (analysis.cause.kind == CauseCode::process_paused) {
     state.paused = true;
     state.partitioned = false;
-  } else if (analysis.cause.kind == Kind::partitioned) {
+  } else if (analysis.cause.kind == CauseCode::network_partition) {
     state.partitioned = true;
   }
   // The peers' connection errors suggested an exit, which the diagnosis has not confirmed.
   if (state.role == MemberState::Role::down &&
-      (analysis.cause.kind == Kind::unknown || analysis.cause.kind == Kind::partitioned)) {
+      (analysis.cause.kind == CauseCode::unknown ||
+       analysis.cause.kind == CauseCode::network_partition)) {
     state.role = MemberState::Role::unreachable;
   }
 }
@@ -91,7 +93,7 @@ bool has_all_voter_logs(const IncidentAnalysis& analysis) {
 bool is_election_time_unknown(const IncidentAnalysis& analysis) {
   const RawIncident& raw = analysis.raw;
   return analysis.term_changed() && raw.leader_after->leader != analysis.subject &&
-         analysis.cause.kind != Kind::shutdown &&
+         analysis.cause.kind != CauseCode::shutdown &&
          std::any_of(raw.records.begin(), raw.records.end(), [&](const ObservationRecord& record) {
            return record.obs.inferred && record.obs.member == analysis.subject &&
                   record.obs.evidence == raw.leader_after->evidence;
@@ -127,7 +129,7 @@ const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const s
   const std::uint64_t term = raw.leader_after ? raw.leader_after->term : 0;
   // A leader that is shut down follows its successor before it exits, which is not a recovery.
   bool was_unavailable = analysis.is_leader_incident() && name == analysis.subject &&
-                         analysis.cause.kind != Kind::shutdown;
+                         analysis.cause.kind != CauseCode::shutdown;
   for (const ObservationRecord& record : raw.records) {
     if (slot >= record.states.size() || record.obs.when.from_us < analysis.cause.since.from_us) {
       continue;

@@ -44,7 +44,7 @@ struct IncidentAnalysis {
   // Returns true if the leader transferred leadership in an orderly way, on request or because its
   // disk was full. A transfer does not count as a write outage.
   bool is_transfer() const {
-    return (cause.kind == Cause::Kind::transferred || cause.kind == Cause::Kind::full_disk) &&
+    return (cause.kind == CauseCode::transferred || cause.kind == CauseCode::disk_full) &&
            !cause.successor.empty();
   }
 
@@ -84,7 +84,7 @@ Text render_impact(const IncidentAnalysis& analysis);
 // `explanation` becomes the reason of the step that shows the failure.
 std::vector<Step> render_steps(const IncidentAnalysis& analysis, const Text& explanation);
 // Returns the code of the diagnosed cause, or of the symptom if the cause is unknown.
-diagnosis::CauseCode cause_code(const IncidentAnalysis& analysis);
+CauseCode cause_code(const IncidentAnalysis& analysis);
 // Returns what a finding would have to explain to be the cause of the incident.
 Symptom describe_symptom(const IncidentAnalysis& analysis);
 // Returns a sentence that says which logs would show what happened to the members `names`.
@@ -119,7 +119,7 @@ std::vector<std::string> missing_members(const IncidentAnalysis& analysis);
 // Returns one word for the state of the voters that were missing from the quorum: "down",
 // "partitioned" or "paused" if all shared that state, otherwise "unavailable".
 std::string describe_missing(const IncidentAnalysis& analysis);
-// Returns the predicate for a Cause::Kind::shutdown, such as "was shut down" or "was sealed".
+// Returns the predicate for a CauseCode::shutdown, such as "was shut down" or "was sealed".
 std::string describe_shutdown(const Cause& cause);
 // Returns the state of every member at time `at_us` of the incident, in the order of
 // Cluster::members(). The state of `analysis.subject`, the member that the incident is about,

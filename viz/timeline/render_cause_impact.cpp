@@ -9,8 +9,6 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-using Kind = Cause::Kind;
-
 Text render_injected_cause(const Cause& cause) {
   const std::string command = cause.detail == "partition" ? "isolate" : cause.detail;
   return format_text("Injected fault: {}.",
@@ -147,7 +145,7 @@ Text render_write_outage(const IncidentAnalysis& analysis) {
   if (!outage) {
     return kept_quorum(analysis) ? render_kept_quorum(analysis) : Text{};
   }
-  if (analysis.cause.kind == Kind::quorum_lost && analysis.term_changed()) {
+  if (analysis.cause.kind == CauseCode::quorum_lost && analysis.term_changed()) {
     return {};  // The title already states the outage.
   }
   constexpr std::int64_t simultaneous_us = 1000;
@@ -181,9 +179,9 @@ Text render_write_outage(const IncidentAnalysis& analysis) {
 Text render_cause(const IncidentAnalysis& analysis) {
   const Cause& cause = analysis.cause;
   switch (cause.kind) {
-    case Kind::shutdown:
+    case CauseCode::shutdown:
       return render_shutdown_cause(cause);
-    case Kind::transferred:
+    case CauseCode::transferred:
       if (cause.likely) {
         return format_text(
             analysis.ctx.cluster.is_inferred()
@@ -192,13 +190,13 @@ Text render_cause(const IncidentAnalysis& analysis) {
       }
       return format_text("It was {}.",
                          {with_evidence("asked to transfer leadership", cause.evidence)});
-    case Kind::removed:
+    case CauseCode::member_removed:
       return format_text("It was {}.", {with_evidence("removed from the cluster", cause.evidence)});
-    case Kind::failed:
+    case CauseCode::process_failed:
       return cause.detail.empty()
                  ? format_text("Its log gives no reason.")
                  : format_text("{}.", {with_evidence(capitalize(cause.detail), cause.evidence)});
-    case Kind::quorum_lost:
+    case CauseCode::quorum_lost:
       if (is_start_unobserved(analysis)) {
         return format_text("The start of the outage is unknown: their logs end {}.",
                            {with_evidence("without a shutdown message", cause.evidence)});
@@ -207,17 +205,17 @@ Text render_cause(const IncidentAnalysis& analysis) {
                          {with_evidence(format_list(missing_members(analysis)), cause.evidence),
                           plain(missing_members(analysis).size() > 1 ? "were" : "was"),
                           plain(describe_missing(analysis))});
-    case Kind::stepped_down:
+    case CauseCode::stepped_down:
       return format_text("It {} because too few voters responded.",
                          {with_evidence("stepped down", cause.evidence)});
-    case Kind::stopped:
+    case CauseCode::process_stopped:
       return render_stop_cause(analysis);
-    case Kind::slow_disk:
+    case CauseCode::slow_disk:
       return render_slow_disk_cause(analysis);
-    case Kind::full_disk:
+    case CauseCode::disk_full:
       return format_text("There was {}.",
                          {with_evidence("no space left on its disk", cause.evidence)});
-    case Kind::paused:
+    case CauseCode::process_paused:
       if (!cause.likely && cause.detail.empty()) {
         return format_text("Its process {}: it was suspended or starved of CPU.",
                            {with_evidence("did not run", cause.evidence)});
@@ -230,20 +228,19 @@ Text render_cause(const IncidentAnalysis& analysis) {
                              "resumed.",
                        {with_evidence("logged nothing", cause.evidence)})
                  : render_injected_cause(cause);
-    case Kind::partitioned:
+    case CauseCode::network_partition:
       return cause.likely
                  ? format_text(
                        "Likely a network partition: it and its peers {} but could not communicate.",
                        {with_evidence("kept running", cause.evidence)})
                  : render_injected_cause(cause);
-    case Kind::deposed:
+    case CauseCode::deposed:
       return format_text(
           "It had missed the leader's heartbeats and started an election. {}.",
           {with_evidence("A higher term forces the leader to step down", cause.evidence)});
-    case Kind::unknown:
+    default:
       return render_unknown_cause(analysis);
   }
-  return {};
 }
 
 std::vector<Election> failed_elections(const IncidentAnalysis& analysis,

@@ -207,73 +207,6 @@ class HealthRenderer {
   std::vector<std::string> candidates_;
 };
 
-// Returns the words that follow "has" in a headline, such as "a slow disk" or "fallen behind".
-const char* describe_problem(diagnosis::CauseCode cause) {
-  using Code = diagnosis::CauseCode;
-  switch (cause) {
-    case Code::data_corrupt:
-      return "corrupt data";
-    case Code::data_lost:
-      return "lost data";
-    case Code::cluster_id_mismatch:
-      return "a different cluster ID";
-    case Code::disk_full:
-      return "too little disk space";
-    case Code::quota_exceeded:
-      return "too little storage quota";
-    case Code::out_of_memory:
-      return "too little memory";
-    case Code::peer_certificate:
-      return "a peer certificate problem";
-    case Code::client_certificate:
-      return "a client certificate problem";
-    case Code::member_removed:
-      return "been removed";
-    case Code::wrong_address:
-      return "a wrong address";
-    case Code::dns:
-      return "a DNS problem";
-    case Code::sealed:
-      return "been sealed";
-    case Code::disk_filling:
-      return "little disk space left";
-    case Code::cpu_starvation:
-      return "too little CPU time";
-    case Code::stalled_watcher:
-      return "a watcher that does not read";
-    case Code::lease_pileup:
-      return "leases that pile up";
-    case Code::slow_disk:
-      return "a slow disk";
-    case Code::process_paused:
-      return "been paused";
-    case Code::network_partition:
-      return "a network problem";
-    case Code::lossy_link:
-      return "a lossy network link";
-    case Code::slow_requests:
-      return "slow requests";
-    case Code::expensive_client:
-      return "an expensive client";
-    case Code::clock_skew:
-      return "clock skew";
-    case Code::replication_lag:
-      return "fallen behind";
-    case Code::leader_churn:
-      return "frequent leader changes";
-    case Code::version_skew:
-      return "a version mismatch";
-    case Code::process_stopped:
-      return "stopped";
-    case Code::peer_unreachable:
-      return "become unreachable";
-    case Code::unknown:
-    case Code::planned:
-      break;
-  }
-  return "a problem";
-}
-
 // Returns a headline for `worst` that also names the members of ongoing findings with its cause.
 Text render_ongoing_problem(const diagnosis::Finding& worst,
                             const std::vector<diagnosis::Finding>& findings) {
@@ -291,7 +224,7 @@ Text render_ongoing_problem(const diagnosis::Finding& worst,
       names.size() > 1 ? "{} have {}." : "{} has {}.",
       {plain(names.empty() ? "The cluster"
                            : format_list(std::vector<std::string>(names.begin(), names.end()))),
-       plain(describe_problem(worst.cause))});
+       plain(std::string(describe_problem(worst.cause)))});
 }
 
 // Returns a headline such as "The logs show two incidents and one finding.", or an empty text if

@@ -9,8 +9,6 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-using Kind = Cause::Kind;
-
 // Returns the members, other than the subject, that reported having no leader or changed to a role
 // other than leader.
 std::vector<std::string> members_that_lost_leader(const IncidentAnalysis& analysis) {
@@ -61,14 +59,14 @@ bool is_leader_unobserved(const IncidentAnalysis& analysis) {
   const MemberInfo* leader =
       analysis.raw.leader_before ? cluster.find(analysis.raw.leader_before->leader) : nullptr;
   return !cluster.has_enough_logs() && !has_subject_log(analysis) &&
-         analysis.cause.kind == Kind::unknown && (leader == nullptr || !leader->has_log);
+         analysis.cause.kind == CauseCode::unknown && (leader == nullptr || !leader->has_log);
 }
 
 bool is_loss_time_unknown(const IncidentAnalysis& analysis) {
   // Followers wait for an election timeout. If a failover seems much faster, the logs show only the
   // election and not the silence before it.
   const bool shows_only_election =
-      analysis.ctx.cluster.is_inferred() && analysis.cause.kind == Kind::unknown &&
+      analysis.ctx.cluster.is_inferred() && analysis.cause.kind == CauseCode::unknown &&
       analysis.term_changed() &&
       elapsed(analysis.raw.from, analysis.raw.leader_after->since).max_us < 100 * ms;
   return (analysis.raw.start_unknown || shows_only_election) && analysis.term_changed() &&
@@ -92,15 +90,15 @@ bool is_impact_known(const IncidentAnalysis& analysis) {
     // A leader that loses its quorum steps down, so an unchanged term shows that writes continued.
     return before && after && before->term == after->term;
   }
-  return !analysis.cause.likely && analysis.cause.kind != Kind::unknown &&
-         analysis.cause.kind != Kind::slow_disk && analysis.cause.kind != Kind::deposed;
+  return !analysis.cause.likely && analysis.cause.kind != CauseCode::unknown &&
+         analysis.cause.kind != CauseCode::slow_disk && analysis.cause.kind != CauseCode::deposed;
 }
 
 // If the leader's own log is missing, only the members that lost it can be named.
 Text render_loss_by_followers(const IncidentAnalysis& analysis) {
   const MemberInfo* leader = analysis.ctx.cluster.find(analysis.subject);
   const std::vector<std::string> names = members_that_lost_leader(analysis);
-  if (!analysis.ctx.cluster.is_inferred() || analysis.cause.kind != Kind::unknown ||
+  if (!analysis.ctx.cluster.is_inferred() || analysis.cause.kind != CauseCode::unknown ||
       names.empty() || leader == nullptr || leader->has_log) {
     return {};
   }

@@ -9,7 +9,6 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-using Kind = Cause::Kind;
 using MemberRoleState = MemberState::Role;
 
 Step make_step_at(const TimeRange& at, Icon icon, std::string member, Text text, Text reason = {}) {
@@ -25,62 +24,53 @@ Step make_step_at(const TimeRange& at, Icon icon, std::string member, Text text,
 
 // ---- Failures and step-downs ----
 
-Icon icon_for(Kind kind) {
+Icon icon_for(CauseCode kind) {
   switch (kind) {
-    case Kind::shutdown:
-    case Kind::failed:
-    case Kind::stopped:
-    case Kind::quorum_lost:
+    case CauseCode::shutdown:
+    case CauseCode::process_failed:
+    case CauseCode::process_stopped:
+    case CauseCode::quorum_lost:
       return Icon::stop;
-    case Kind::partitioned:
+    case CauseCode::network_partition:
       return Icon::partition;
-    case Kind::slow_disk:
-    case Kind::full_disk:
+    case CauseCode::slow_disk:
+    case CauseCode::disk_full:
       return Icon::slow;
-    case Kind::transferred:
-    case Kind::removed:
-    case Kind::paused:
-    case Kind::deposed:
-    case Kind::stepped_down:
-    case Kind::unknown:
+    default:
       return Icon::info;
   }
-  return Icon::info;
 }
 
 std::string describe_loss(const Cause& cause, bool was_leader) {
   switch (cause.kind) {
-    case Kind::shutdown:
+    case CauseCode::shutdown:
       return describe_shutdown(cause);
-    case Kind::transferred:
+    case CauseCode::transferred:
       return "transferred leadership";
-    case Kind::removed:
+    case CauseCode::member_removed:
       return "was removed";
-    case Kind::failed:
+    case CauseCode::process_failed:
       return "exited unexpectedly";
-    case Kind::stopped:
+    case CauseCode::process_stopped:
       return cause.likely ? "stopped responding" : "stopped";
-    case Kind::slow_disk:
+    case CauseCode::slow_disk:
       return "waited for its disk";
-    case Kind::full_disk:
+    case CauseCode::disk_full:
       return "ran out of disk space";
-    case Kind::paused:
+    case CauseCode::process_paused:
       return "was paused";
-    case Kind::partitioned:
+    case CauseCode::network_partition:
       return cause.likely ? "became unreachable" : "was partitioned";
-    case Kind::quorum_lost:
-    case Kind::deposed:
-    case Kind::stepped_down:
-    case Kind::unknown:
+    default:
       return was_leader ? "lost its followers" : "became unreachable";
   }
-  return "";
 }
 
 void add_loss_step(const IncidentAnalysis& analysis,
                    const Text& explanation,
                    std::vector<Step>& steps) {
-  const bool was_leader = analysis.is_leader_incident() && analysis.cause.kind != Kind::quorum_lost;
+  const bool was_leader =
+      analysis.is_leader_incident() && analysis.cause.kind != CauseCode::quorum_lost;
   if (was_leader || analysis.raw.members.size() == 1) {
     const TextSpan subject = member_span(analysis, analysis.subject);
     Step step = make_step_at(analysis.cause.since,
@@ -144,8 +134,8 @@ void add_unavailable_steps(const IncidentAnalysis& analysis, std::vector<Step>& 
 
 void add_step_down_step(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
   constexpr std::int64_t simultaneous_us = 50'000;
-  if (!analysis.is_leader_incident() || analysis.cause.kind == Kind::transferred ||
-      analysis.cause.kind == Kind::stopped) {
+  if (!analysis.is_leader_incident() || analysis.cause.kind == CauseCode::transferred ||
+      analysis.cause.kind == CauseCode::process_stopped) {
     return;
   }
   for (const ObservationRecord& record : analysis.raw.records) {
@@ -226,24 +216,16 @@ void add_election_steps(const IncidentAnalysis& analysis, std::vector<Step>& ste
 
 std::string describe_recovery(const Cause& cause) {
   switch (cause.kind) {
-    case Kind::shutdown:
-    case Kind::failed:
-    case Kind::stopped:
-    case Kind::quorum_lost:
+    case CauseCode::shutdown:
+    case CauseCode::process_failed:
+    case CauseCode::process_stopped:
+    case CauseCode::quorum_lost:
       return "came back";
-    case Kind::partitioned:
+    case CauseCode::network_partition:
       return "reconnected";
-    case Kind::transferred:
-    case Kind::removed:
-    case Kind::slow_disk:
-    case Kind::full_disk:
-    case Kind::paused:
-    case Kind::deposed:
-    case Kind::stepped_down:
-    case Kind::unknown:
+    default:
       return "recovered";
   }
-  return "";
 }
 
 // Returns the record to show as the recovery of `name`, and sets `leader` to the leader that the
@@ -272,7 +254,7 @@ const ObservationRecord* resolve_recovery(const IncidentAnalysis& analysis,
 
 void add_recovery_steps(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
   // A leader that transferred leadership or was deposed was never unavailable.
-  if (analysis.cause.kind == Kind::transferred || analysis.cause.kind == Kind::deposed ||
+  if (analysis.cause.kind == CauseCode::transferred || analysis.cause.kind == CauseCode::deposed ||
       is_end_unobserved(analysis)) {
     return;
   }
@@ -318,8 +300,8 @@ void add_states_and_durations(const IncidentAnalysis& analysis, std::vector<Step
     Step& step = steps[i];
     step.states = states_at(analysis, step.at.from_us);
     if (i == 0 && step.writes_unavailable && analysis.term_changed()) {
-      const bool leader_down =
-          analysis.cause.kind == Kind::stopped || analysis.cause.kind == Kind::failed;
+      const bool leader_down = analysis.cause.kind == CauseCode::process_stopped ||
+                               analysis.cause.kind == CauseCode::process_failed;
       step.until_next =
           format_text("{} {}",
                       {plain(format_duration(elapsed(step.at, analysis.raw.leader_after->since))),

@@ -9,8 +9,6 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-using Kind = Cause::Kind;
-
 TextSpan elapsed_span(const TimeRange& from,
                       const TimeRange& to,
                       const std::vector<std::string>& evidence) {
@@ -62,55 +60,54 @@ Text render_pause(const IncidentAnalysis& analysis) {
 Text render_leader_loss(const IncidentAnalysis& analysis) {
   const TextSpan subject = member_span(analysis, analysis.subject);
   switch (analysis.cause.kind) {
-    case Kind::shutdown:
+    case CauseCode::shutdown:
       return format_text("{} {}.", {subject, plain(describe_shutdown(analysis.cause))});
-    case Kind::transferred:
+    case CauseCode::transferred:
       return format_text(!analysis.is_transfer() ? "{} stepped down on request."
                          : analysis.cause.likely ? "{} transferred leadership to {}."
                                                  : "{} transferred leadership to {} on request.",
                          {subject, member_span(analysis, analysis.cause.successor)});
-    case Kind::full_disk:
+    case CauseCode::disk_full:
       return analysis.cause.successor.empty()
                  ? format_text("The disk of {} is full.", {subject})
                  : format_text("The disk of {} is full. It transferred leadership to {}.",
                                {subject, member_span(analysis, analysis.cause.successor)});
-    case Kind::removed:
+    case CauseCode::member_removed:
       return format_text("{} was removed on request.", {subject});
-    case Kind::failed:
+    case CauseCode::process_failed:
       return render_exit(analysis);
-    case Kind::quorum_lost:
+    case CauseCode::quorum_lost:
       return render_quorum_loss(analysis);
-    case Kind::stepped_down:
+    case CauseCode::stepped_down:
       return format_text("{} lost quorum.", {subject});
-    case Kind::stopped:
+    case CauseCode::process_stopped:
       return format_text(is_start_unobserved(analysis) ? "{} was restarted."
                          : analysis.cause.likely       ? "{} stopped responding."
                                                        : "{} stopped.",
                          {subject});
-    case Kind::slow_disk:
+    case CauseCode::slow_disk:
       return format_text("The disk of {} became slow.", {subject});
-    case Kind::paused:
+    case CauseCode::process_paused:
       return render_pause(analysis);
-    case Kind::partitioned:
+    case CauseCode::network_partition:
       return analysis.cause.likely
                  ? format_text("{} lost contact with the other nodes.", {subject})
                  : format_text("{} {} partitioned.", {subject, plain(verb_to_be(analysis, 1))});
-    case Kind::deposed:
+    case CauseCode::deposed:
       if (is_election_time_unknown(analysis)) {
         return format_text("{} lost leadership.", {subject});
       }
       return format_text("{} appeared with a higher term.",
                          {member_span(analysis, analysis.cause.successor)});
-    case Kind::unknown:
+    default:
       return format_text("{} lost leadership.", {subject});
   }
-  return {};
 }
 
 // Returns the second sentence of the title, which says which member took over and when.
 Text render_succession(const IncidentAnalysis& analysis) {
   const std::optional<KnownLeader>& after = analysis.raw.leader_after;
-  if (!after && analysis.ongoing && analysis.cause.kind == Kind::quorum_lost) {
+  if (!after && analysis.ongoing && analysis.cause.kind == CauseCode::quorum_lost) {
     return {};  // The old leader may keep its role for a moment.
   }
   if (!after) {
@@ -142,7 +139,7 @@ Text render_succession(const IncidentAnalysis& analysis) {
   if (!analysis.term_changed()) {
     return format_text("It resumed as leader after {}.", {time});
   }
-  if (analysis.cause.kind == Kind::quorum_lost) {
+  if (analysis.cause.kind == CauseCode::quorum_lost) {
     return format_text(is_start_unobserved(analysis) ? "Writes were unavailable for at least {}."
                                                      : "Writes were unavailable for {}.",
                        {time});
@@ -167,27 +164,19 @@ Text render_leader_title(const IncidentAnalysis& analysis) {
 // Returns the state of an unavailable follower, such as "down" or "partitioned".
 std::string describe_outage(const IncidentAnalysis& analysis) {
   switch (analysis.cause.kind) {
-    case Kind::partitioned:
+    case CauseCode::network_partition:
       return analysis.cause.likely ? "unreachable" : "partitioned";
-    case Kind::stopped:
+    case CauseCode::process_stopped:
       return !analysis.cause.likely || has_subject_log(analysis) ? "down"
              : analysis.ongoing                                  ? "no longer reachable"
                                                                  : "unreachable";
-    case Kind::failed:
-    case Kind::shutdown:
-    case Kind::quorum_lost:
+    case CauseCode::process_failed:
+    case CauseCode::shutdown:
+    case CauseCode::quorum_lost:
       return "down";
-    case Kind::slow_disk:
-    case Kind::full_disk:
-    case Kind::paused:
-    case Kind::transferred:
-    case Kind::removed:
-    case Kind::deposed:
-    case Kind::stepped_down:
-    case Kind::unknown:
+    default:
       return "unreachable";
   }
-  return "";
 }
 
 Text render_member_names(const IncidentAnalysis& analysis) {
@@ -222,9 +211,9 @@ Text render_current_leader(const IncidentAnalysis& analysis) {
 Text render_follower_title(const IncidentAnalysis& analysis) {
   const std::size_t count = analysis.raw.members.size();
   Text text = render_member_names(analysis);
-  if (analysis.cause.kind == Kind::failed && count == 1) {
+  if (analysis.cause.kind == CauseCode::process_failed && count == 1) {
     text = render_exit(analysis);
-  } else if (analysis.cause.kind == Kind::shutdown && count == 1) {
+  } else if (analysis.cause.kind == CauseCode::shutdown && count == 1) {
     add_sentence(
         text,
         analysis.raw.to
@@ -236,7 +225,7 @@ Text render_follower_title(const IncidentAnalysis& analysis) {
     const Text suffix = format_text(count > 1 ? " were restarted." : " was restarted.");
     text.insert(text.end(), suffix.begin(), suffix.end());
   } else if (analysis.raw.to && !is_end_unobserved(analysis)) {
-    const bool paused = analysis.cause.kind == Kind::paused;
+    const bool paused = analysis.cause.kind == CauseCode::process_paused;
     const char* const paused_format = count > 1 ? " were paused for {}." : " was paused for {}.";
     const Text suffix =
         format_text(paused ? paused_format : " {} {} for {}.",
@@ -265,36 +254,36 @@ Text render_title(const IncidentAnalysis& analysis) {
 
 std::string incident_kind(const IncidentAnalysis& analysis) {
   if (!analysis.is_leader_incident()) {
-    return analysis.cause.kind == Kind::failed ? "process-exited" : "follower-unavailable";
+    return analysis.cause.kind == CauseCode::process_failed ? "process-exited"
+                                                            : "follower-unavailable";
   }
   switch (analysis.cause.kind) {
-    case Kind::shutdown:
+    case CauseCode::shutdown:
       return "leader-shutdown";
-    case Kind::transferred:
+    case CauseCode::transferred:
       return "leader-transferred";
-    case Kind::removed:
+    case CauseCode::member_removed:
       return "leader-removed";
-    case Kind::failed:
+    case CauseCode::process_failed:
       return "leader-failed";
-    case Kind::quorum_lost:
-    case Kind::stepped_down:
+    case CauseCode::quorum_lost:
+    case CauseCode::stepped_down:
       return "quorum-lost";
-    case Kind::stopped:
+    case CauseCode::process_stopped:
       return "leader-stopped";
-    case Kind::slow_disk:
+    case CauseCode::slow_disk:
       return "leader-disk-slow";
-    case Kind::full_disk:
+    case CauseCode::disk_full:
       return "leader-disk-full";
-    case Kind::paused:
+    case CauseCode::process_paused:
       return "leader-paused";
-    case Kind::partitioned:
+    case CauseCode::network_partition:
       return "leader-partitioned";
-    case Kind::deposed:
+    case CauseCode::deposed:
       return "leader-deposed";
-    case Kind::unknown:
+    default:
       return "leader-lost";
   }
-  return "";
 }
 
 }  // namespace graftd::viz::timeline

@@ -9,9 +9,6 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-using diagnosis::CauseCode;
-using Kind = Cause::Kind;
-
 CauseCode quorum_loss_code(const MissingVoters& missing) {
   return missing.all_shut_down     ? CauseCode::planned
          : missing.all_down        ? CauseCode::process_stopped
@@ -22,8 +19,9 @@ CauseCode quorum_loss_code(const MissingVoters& missing) {
 
 Symptom::Kind symptom_kind(const Cause& cause, CauseCode code) {
   if (code == CauseCode::planned) {
-    return cause.kind == Kind::shutdown || cause.kind == Kind::quorum_lost ? Symptom::Kind::shutdown
-                                                                           : Symptom::Kind::none;
+    return cause.kind == CauseCode::shutdown || cause.kind == CauseCode::quorum_lost
+               ? Symptom::Kind::shutdown
+               : Symptom::Kind::none;
   }
   if (code == CauseCode::process_stopped) {
     return Symptom::Kind::exit;
@@ -55,32 +53,25 @@ void add_peers(const IncidentAnalysis& analysis, Symptom& symptom) {
 
 CauseCode cause_code(const IncidentAnalysis& analysis) {
   switch (analysis.cause.kind) {
-    case Kind::shutdown:
-    case Kind::transferred:
-    case Kind::removed:
+    case CauseCode::shutdown:
+    case CauseCode::transferred:
+    case CauseCode::member_removed:
       return CauseCode::planned;
-    case Kind::failed:
+    case CauseCode::process_failed:
       return CauseCode::process_stopped;
-    case Kind::stopped:
+    case CauseCode::process_stopped:
       return analysis.cause.likely && !has_subject_log(analysis) ? CauseCode::peer_unreachable
                                                                  : CauseCode::process_stopped;
-    case Kind::quorum_lost:
+    case CauseCode::quorum_lost:
       return quorum_loss_code(analysis.raw.missing);
-    case Kind::stepped_down:
+    case CauseCode::stepped_down:
       return CauseCode::peer_unreachable;
-    case Kind::slow_disk:
-      return CauseCode::slow_disk;
-    case Kind::full_disk:
-      return CauseCode::disk_full;
-    case Kind::paused:
-      return CauseCode::process_paused;
-    case Kind::partitioned:
-      return CauseCode::network_partition;
-    case Kind::deposed:
-    case Kind::unknown:
-      break;
+    case CauseCode::deposed:
+    case CauseCode::unknown:
+      return analysis.is_leader_incident() ? CauseCode::unknown : CauseCode::peer_unreachable;
+    default:
+      return analysis.cause.kind;
   }
-  return analysis.is_leader_incident() ? CauseCode::unknown : CauseCode::peer_unreachable;
 }
 
 Text render_log_advice(const Cluster& cluster, const std::vector<std::string>& names) {
@@ -106,9 +97,10 @@ Symptom describe_symptom(const IncidentAnalysis& analysis) {
   const CauseCode code = cause_code(analysis);
   Symptom symptom;
   symptom.kind = symptom_kind(cause, code);
-  symptom.members = cause.kind == Kind::quorum_lost ? missing_members(analysis)
-                                                    : std::vector<std::string>{analysis.subject};
-  if (cause.kind == Kind::deposed) {
+  symptom.members = cause.kind == CauseCode::quorum_lost
+                        ? missing_members(analysis)
+                        : std::vector<std::string>{analysis.subject};
+  if (cause.kind == CauseCode::deposed) {
     symptom.members.push_back(cause.successor);
   }
   if (analysis.is_leader_incident() && symptom.kind == Symptom::Kind::no_contact) {
@@ -117,20 +109,21 @@ Symptom describe_symptom(const IncidentAnalysis& analysis) {
   const bool is_unexplained_exit =
       code == CauseCode::process_stopped && cause.detail.empty() && !has_subject_log(analysis);
   if (code == CauseCode::unknown || code == CauseCode::peer_unreachable || is_unexplained_exit) {
-    symptom.advice = render_log_advice(
-        analysis.ctx.cluster, cause.kind == Kind::stepped_down ? symptom.peers : symptom.members);
+    symptom.advice =
+        render_log_advice(analysis.ctx.cluster,
+                          cause.kind == CauseCode::stepped_down ? symptom.peers : symptom.members);
   }
   // In text logs, only a restart proves that a member which refused connections had exited.
   const bool is_presumed_exit =
-      cause.kind == Kind::stopped && analysis.ctx.cluster.is_inferred() &&
+      cause.kind == CauseCode::process_stopped && analysis.ctx.cluster.is_inferred() &&
       std::ranges::none_of(analysis.raw.records, [&](const ObservationRecord& record) {
         return record.obs.member == analysis.subject &&
                std::holds_alternative<Started>(record.obs.body);
       });
-  if (is_presumed_exit ||
-      (cause.likely && (symptom.kind == Symptom::Kind::stall || cause.kind == Kind::partitioned))) {
+  if (is_presumed_exit || (cause.likely && (symptom.kind == Symptom::Kind::stall ||
+                                            cause.kind == CauseCode::network_partition))) {
     IncidentAnalysis neutral = analysis;
-    neutral.cause.kind = Kind::unknown;
+    neutral.cause.kind = CauseCode::unknown;
     symptom.neutral_kind = incident_kind(neutral);
     symptom.neutral_title = render_title(neutral);
     symptom.neutral_steps = render_steps(neutral, render_cause(analysis));
