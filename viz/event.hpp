@@ -6,14 +6,18 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
-// The parts of an event that the safety checker reads (see docs/reference/events.md). These types
-// are independent of core/event, so that the checker works with any program that emits the same
-// format.
+// The typed form of a graftd event (docs/reference/events.md), and its only parser. The checker,
+// the cluster view and the incident timeline all work from it. These types are independent of
+// core/event, so that vizor works with any program that emits the same format.
+//
+// The input is untrusted. A missing or malformed field gets its default value, names, texts and
+// lists are truncated, and timestamps and durations are clamped so that sums cannot overflow.
 
-namespace graftd::viz::check {
+namespace graftd::viz {
 
 // A hybrid logical clock timestamp. A message is normally received at a later time than it was
 // sent, even if the nodes' wall clocks differ.
@@ -38,7 +42,7 @@ struct Voter {
   auto operator<=>(const Voter&) const = default;
 };
 
-// The body of an event whose details the checker does not use.
+// The body of an event whose details vizor only displays.
 struct Other {};
 
 // A `node.start` event: the node has started, with the state that it restored from disk.
@@ -47,12 +51,27 @@ struct Start {
   std::uint64_t storage_id = 0;    // The random ID of the data directory; 0 if unknown.
   // The number of the node's previous run, according to the data directory; 0 if unknown.
   std::uint64_t previous_incarnation = 0;
-  std::vector<Voter> voters;       // The voters of the restored configuration, sorted.
-  std::uint64_t config_index = 0;  // The log index of that configuration.
+  std::vector<Voter> voters;             // The voters of the restored configuration, sorted.
+  std::vector<std::string> voter_names;  // Their names, in the order of the event.
+  std::uint64_t config_index = 0;        // The log index of that configuration.
+  std::string http_address;
+  std::string raft_address;
+  bool has_restored = false;  // True if the event reports the fields below.
   std::uint64_t term = 0;
   std::string voted_for;  // Empty if the node has not voted in `term`.
   EntryId last_entry;
   std::optional<EntryId> snapshot;  // The snapshot's last entry; nullopt if there is no snapshot.
+};
+
+// A `node.stop` event: the node is exiting.
+struct Stop {
+  bool requested = false;
+  std::string error;
+};
+
+// A `node.stall` event: the process has resumed after a pause.
+struct Stall {
+  std::int64_t duration_us = 0;
 };
 
 // A `trace.gap` event: the node dropped its events with sequence numbers `from` through `to`,
@@ -62,20 +81,44 @@ struct Gap {
   std::uint64_t to = 0;
 };
 
-// A `node.stat` event: the node's periodic report of its log position and state machine hash.
+// A `node.stat` event: the node's periodic report of its log, state machine and leader.
 struct Stat {
-  std::uint64_t applied = 0;  // The applied index.
-  std::uint64_t last_index = 0;
-  std::optional<std::uint64_t> log_hash;    // The log hash at `last_index`.
+  std::optional<std::uint64_t> commit;
+  std::optional<std::uint64_t> applied;
+  std::optional<std::uint64_t> last_index;
   std::optional<std::uint64_t> state_hash;  // The hash of the state machine at `applied`.
+  std::string role;                         // Empty if not reported.
+  std::string leader;                       // Empty if the node knows no leader.
+  std::int64_t leader_us = 0;               // How long the node has known this leader.
+  std::vector<std::string> voters;
+  std::int64_t sync_us_max = 0;  // The slowest log write since the previous report.
 };
 
 // A `role.change` event: the node has changed its Raft role.
 struct RoleChange {
   std::string to;  // "follower", "pre-candidate", "candidate" or "leader".
+  std::string reason;
+  std::optional<std::uint64_t> commit;
   EntryId last_entry;
   std::vector<std::string> votes;             // For a new leader, the nodes that voted for it.
   std::optional<std::uint64_t> config_index;  // The log index of the current configuration.
+};
+
+// A `leader.seen` event: the node has learned who leads its term.
+struct LeaderSeen {
+  std::string leader;
+};
+
+// A `timer.fire` event: the election timer or the heartbeat timer has expired.
+struct TimerFire {
+  bool is_election = false;
+  std::int64_t waited_us = 0;
+};
+
+// A `transfer` event: a leadership transfer has progressed.
+struct Transfer {
+  std::string to;
+  bool aborted = false;
 };
 
 // A `vote` event: the node has granted or rejected a vote or pre-vote, or voted for itself.
@@ -84,12 +127,14 @@ struct VoteCast {
   std::uint64_t term = 0;  // The term that the candidate is campaigning for.
   bool granted = false;
   bool pre_vote = false;
+  std::string reason;  // Why the vote was rejected.
 };
 
 // An `hs.persist` event: the node has written its term and vote to disk.
 struct HardState {
   std::uint64_t term = 0;
   std::string voted_for;  // Empty if the node has not voted in `term`.
+  std::int64_t duration_us = 0;
 };
 
 // A `log.append` event: the node has appended entries to its log. They may not be on disk yet.
@@ -97,6 +142,7 @@ struct Append {
   std::uint64_t first = 0;          // The index of the first new entry.
   std::uint64_t prev_log_hash = 0;  // The log hash at index `first` - 1.
   std::vector<EntryId> entries;
+  std::uint64_t count = 0;  // The number of new entries, including those that are not listed.
   // False if `entries` is empty or was truncated to fit the event's size limit.
   bool complete = true;
 };
@@ -104,12 +150,14 @@ struct Append {
 // A `log.truncate` event: the node has removed a suffix of its log.
 struct Truncate {
   std::uint64_t from = 0;          // The first removed index.
+  std::uint64_t to = 0;            // The last removed index.
   std::uint64_t new_log_hash = 0;  // The log hash of the new last entry.
 };
 
 // A `log.persist` event: the node's log is on disk through `last_entry`.
 struct Persist {
   EntryId last_entry;
+  std::int64_t duration_us = 0;
 };
 
 // A `commit` event: the node's commit index has advanced. If it advanced because of a snapshot,
@@ -139,14 +187,30 @@ struct ConfigChange {
   std::uint64_t index = 0;  // The log index of the configuration entry.
   std::string kind;         // "add", "remove", "promote", "snapshot" and so on; may be empty.
   Phase phase = Phase::other;
-  std::vector<Voter> voters;            // The voters after the event, sorted.
+  std::vector<Voter> voters;             // The voters after the event, sorted.
+  std::vector<std::string> voter_names;  // Their names, in the order of the event.
+  std::vector<std::string> learners;
   std::vector<std::string> old_voters;  // The voters before the event; may be empty.
+};
+
+// A `peer.conn` event: the node's connection to `peer` has changed.
+struct PeerConnection {
+  std::string peer;
+  std::string state;  // "up", "down", "refused" or "unreachable".
+  std::string error;
 };
 
 // A `msg.send` or `msg.recv` event: the node has sent or received a Raft message.
 struct MessageEvent {
-  // The message type: AppendEntries, RequestVote, the reply to one of them, or any other.
-  enum class Kind : std::uint8_t { append, append_reply, vote, vote_reply, other };
+  enum class Kind : std::uint8_t {
+    append,
+    append_reply,
+    vote,
+    vote_reply,
+    pre_vote_reply,
+    snapshot,
+    other
+  };
   bool received = false;  // False for `msg.send`.
   // The three parts of the message ID, "sender.incarnation.seq".
   std::string sender;
@@ -171,6 +235,16 @@ struct Snapshot {
   std::optional<std::uint64_t> state_hash;
   bool installed = false;    // True for `snap.install`.
   bool kept_suffix = false;  // The installation kept the log entries after `last_entry`.
+  std::string from;          // The leader that sent an installed snapshot.
+};
+
+// A `client.resp` event: the node has answered a request.
+struct ClientResponse {
+  std::string op;  // The request's ID.
+  std::string status;
+  std::uint64_t index = 0;  // A write's log index, or a read's revision.
+  bool has_value = false;
+  std::int64_t duration_us = 0;
 };
 
 // An `op.invoke` event: a client has started an operation on a key.
@@ -192,13 +266,33 @@ struct Return {
   std::string value;   // The value that a get returned, as "LENGTH:TEXT".
 };
 
-// The type-specific part of an event. It is `Other` for the types that the checker does not
-// interpret.
+// A `fault.begin` or `fault.end` event, from `graftd chaos` or from the affected node.
+struct FaultEvent {
+  bool begins = false;
+  std::string id;
+  std::string kind;
+  std::vector<std::string> nodes;  // The targets; empty if the event names none.
+  std::string peer;                // The other end of the affected link; empty for all links.
+  std::string detail;              // Free text; for a full disk, the space left: "low" or "none".
+};
+
+// A `check.violation` event: an earlier vizor has found that an invariant is violated.
+struct CheckViolation {
+  std::string property;
+  std::string message;
+};
+
+// The type-specific part of an event.
 using Body = std::variant<Other,
                           Start,
+                          Stop,
+                          Stall,
                           Gap,
                           Stat,
                           RoleChange,
+                          LeaderSeen,
+                          TimerFire,
+                          Transfer,
                           VoteCast,
                           HardState,
                           Append,
@@ -207,20 +301,33 @@ using Body = std::variant<Other,
                           Commit,
                           Apply,
                           ConfigChange,
+                          PeerConnection,
                           MessageEvent,
                           Snapshot,
+                          ClientResponse,
                           Invoke,
-                          Return>;
+                          Return,
+                          FaultEvent,
+                          CheckViolation>;
 
-// One event of a node or client, reduced to the fields that the checker needs. `node`,
-// `incarnation` and `seq` identify it.
+// One event of a node, client or tool. `node`, `incarnation` and `seq` identify it.
 struct Event {
   std::string cluster_id;  // Empty if the emitter does not belong to a cluster.
   std::string node;        // The name of the node or client that emitted the event.
   // Identifies one start of the emitter; increases with each restart.
   std::uint64_t incarnation = 0;
-  std::uint64_t seq = 0;  // Consecutive within an incarnation, starting at 1.
+  std::uint64_t seq = 0;  // Consecutive within an incarnation, starting at 1; 0 if unsequenced.
+  bool has_id = false;    // True if the event states both `incarnation` and `seq`.
+  std::string type;
+  std::string module;
+  std::string level;
+  std::string caller;  // The source location, "file:line".
+  // If the hybrid logical clock or the wall clock is missing, the other takes its place.
   HlcTime hlc;
+  std::optional<std::int64_t> wall_us;
+  // The position ("n") and time ("at") of the event in an ordered recording, such as vizor's.
+  std::optional<std::uint64_t> recorded_number;
+  std::optional<std::int64_t> recorded_us;
   // Monotonic time in microseconds, comparable only within one machine; nullopt if absent.
   std::optional<std::int64_t> mono_us;
   std::uint64_t term = 0;  // The node's Raft term; 0 if absent.
@@ -229,12 +336,14 @@ struct Event {
   bool implies_full_trace = false;
   // True if the event was pulled, so that any of the events before it may be missing.
   bool is_excerpt = false;
+  bool has_details =
+      false;  // False if the object "d" is missing, so that `body` has only defaults.
   Body body;
   // The number of this node's events that were lost immediately before this one. Set by
-  // ReorderBuffer.
+  // check::ReorderBuffer.
   std::uint64_t lost_before = 0;
   // True if two processes, such as a node and a clone of its data directory, were just found to
-  // emit events under this node name and incarnation. Set by ReorderBuffer.
+  // emit events under this node name and incarnation. Set by check::ReorderBuffer.
   bool duplicate_incarnation = false;
 };
 
@@ -250,9 +359,13 @@ bool is_client_event(const Event& event);
 // "name/incarnation", because several client processes may use one name at the same time.
 std::string stream_key(const Event& event);
 
-// Parses one JSON object of the event stream. Returns nullopt if `seq` is missing or 0. Other
-// missing or malformed fields get default values, overlong names and lists are truncated, and an
-// unknown event type gets the body `Other`.
-std::optional<Event> parse_event(const boost::json::object& line);
+// Converts one JSON object of the event stream. An unknown type gets the body `Other`.
+Event parse_event(const boost::json::object& line);
+// Parses one line of the event stream. Returns nullopt if `text` is not a JSON object.
+std::optional<Event> parse_event_text(std::string_view text);
 
-}  // namespace graftd::viz::check
+// Returns the strings in the array `field` of an event's details, skipping other elements: at most
+// 64 strings, each truncated to 128 bytes.
+std::vector<std::string> get_names(const boost::json::object& details, std::string_view field);
+
+}  // namespace graftd::viz

@@ -23,10 +23,10 @@
 //   timeline/   groups events into incidents and describes them in English
 //   server/     serves the HTTP API and the web UI (ui/)
 //
-// The files directly in viz/ are utilities that these modules share: gzip.hpp (decompression),
-// scanner.hpp (parsing of log messages), timestamp.hpp (dates and times), log_notice.hpp (vizor's
-// own log) and this file. The parsers among them accept untrusted input and report malformed data
-// through their return values.
+// The files directly in viz/ are shared by these modules: event.hpp (graftd's events), gzip.hpp
+// (decompression), scanner.hpp (parsing of log messages), log_notice.hpp (vizor's own log) and this
+// file. The parsers among them accept untrusted input and report malformed data through their
+// return values.
 //
 // This file has helpers for reading untrusted JSON, which never throw on unexpected types, and for
 // building JSON. Returned pointers and string views point into the JSON object that was passed in.

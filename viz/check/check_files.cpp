@@ -1,10 +1,6 @@
 #include "viz/check/check_files.hpp"
 
 #include "viz/event.hpp"
-#include "viz/json_value.hpp"
-
-#include <boost/json/monotonic_resource.hpp>
-#include <boost/json/object.hpp>
 
 #include <algorithm>
 #include <map>
@@ -30,24 +26,15 @@ struct RecordedLine {
 
 using LinesByNode = std::map<std::string, std::vector<RecordedLine>>;
 
-// The field `n`, which is an event's position in an ordered recording; nullopt if it is absent.
-using RecordNumber = std::optional<std::uint64_t>;
-
 // Parses a line for ordering. The `node.stat` events that bypassed a slow disk have no sequence
 // number, so they form a separate stream that is ordered by monotonic time.
-std::optional<Event> parse_event_line(std::string_view text, RecordNumber& number) {
-  boost::json::monotonic_resource storage;
-  auto value = parse_json(text, &storage);
-  if (!value || !value->is_object()) {
-    return std::nullopt;
+std::optional<Event> parse_event_line(std::string_view text) {
+  std::optional<Event> event = parse_event_text(text);
+  if (event && event->has_id && event->seq == 0 && std::holds_alternative<Stat>(event->body)) {
+    event->node += "/unsequenced";
+    event->seq = static_cast<std::uint64_t>(event->mono_us.value_or(0));
   }
-  boost::json::object& line = value->get_object();
-  number = get_uint(line, "n");
-  if (get_uint(line, "seq") == 0U && get_string(line, "type") == "node.stat") {
-    line["node"] = std::string(get_string(line, "node")) + "/unsequenced";
-    line["seq"] = get_uint(line, "mono").value_or(0);
-  }
-  return parse_event(line);
+  return event;
 }
 
 bool is_blank(std::string_view text) {
@@ -58,7 +45,7 @@ bool is_blank(std::string_view text) {
 LinesByNode index_lines(std::string_view text, FileStats& stats) {
   LinesByNode nodes;
   bool numbered = true;
-  RecordNumber last;
+  std::optional<std::uint64_t> last;
   std::uint64_t line_number = 0;
   while (!text.empty()) {
     const std::size_t end = std::min(text.find('\n'), text.size());
@@ -68,8 +55,8 @@ LinesByNode index_lines(std::string_view text, FileStats& stats) {
     if (is_blank(line) || is_arrival_marker(line)) {
       continue;
     }
-    RecordNumber record_number;
-    if (const std::optional<Event> event = parse_event_line(line, record_number)) {
+    if (const std::optional<Event> event = parse_event_line(line); event && event->seq != 0) {
+      const std::optional<std::uint64_t> record_number = event->recorded_number;
       numbered = numbered && record_number && (!last || *last < *record_number);
       last = record_number;
       nodes[stream_key(*event)].push_back(
@@ -123,12 +110,7 @@ FileStats for_each_event_line(std::string_view text,
 
 FileStats check_lines(std::string_view text, Checker& checker) {
   const FileStats stats = for_each_event_line(text, [&](std::string_view line) {
-    boost::json::monotonic_resource storage;
-    const auto value = parse_json(line, &storage);
-    if (!value || !value->is_object()) {
-      return;
-    }
-    if (auto event = parse_event(value->get_object())) {
+    if (std::optional<Event> event = parse_event_text(line)) {
       checker.add(std::move(*event), 0);
     }
   });

@@ -177,8 +177,11 @@ Checker::Checker(bool recorded)
     : recorded_(recorded), reorder_buffer_(!recorded), properties_(all_properties()) {}
 
 void Checker::add(Event event, std::int64_t now_us) {
-  if (!select_cluster(event)) {
+  if (event.seq == 0 || !select_cluster(event)) {
     return;
+  }
+  if (!event.has_details) {
+    event.body = Other{};  // Default values are not evidence.
   }
   model_.set_now(now_us);
   reorder_buffer_.add(std::move(event), now_us, [this](const Event& next) { process(next); });

@@ -20,7 +20,7 @@
 //
 // Each event passes through these stages:
 //
-//   parse_event()   event.hpp      extracts the fields that the checks need.
+//   parse_event()   viz/event.hpp  converts the JSON to a typed event.
 //   ReorderBuffer   checker.hpp    restores each node's order and detects lost events.
 //   Model           model.hpp      tracks what is known about each node, and merges all
 //                                  Raft logs into one EntryTree (entries.hpp).
@@ -144,7 +144,7 @@ class Checker {
   // Adds an event, which is checked as soon as the earlier events of its node have arrived or count
   // as lost. `now_us` is the arrival time in microseconds and is used only for timeouts; pass 0 for
   // a recording. An event with a new cluster ID resets the checker; later events with the old ID
-  // are ignored.
+  // are ignored, as are events without a sequence number.
   void add(Event event, std::int64_t now_us);
   // Advances the time to `now_us` (microseconds): counts overdue events as lost, and retries the
   // checks that are waiting for another node's events. Call it periodically on a live stream.

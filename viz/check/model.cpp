@@ -115,7 +115,7 @@ void Model::record_entries(const Event& event) {
     record_state(apply->last, apply->state_hash, ref);
   } else if (const auto* stat = std::get_if<Stat>(&event.body)) {
     if (stat->state_hash) {
-      record_state(stat->applied, *stat->state_hash, ref);
+      record_state(stat->applied.value_or(0), *stat->state_hash, ref);
     }
   } else if (const auto* snapshot = std::get_if<Snapshot>(&event.body)) {
     record_commit(snapshot->last_entry, ref);
@@ -178,7 +178,7 @@ void Model::update(NodeModel& node, const Event& event, const Start& start) {
 }
 
 void Model::update(NodeModel& node, const Event&, const Stat& stat) {
-  node.applied = std::max(node.applied.value_or(0), stat.applied);
+  node.applied = std::max(node.applied.value_or(0), stat.applied.value_or(0));
   if (++applies_ % compact_every == 0) {
     compact();
   }

@@ -1,10 +1,8 @@
 #include "viz/explain/correlator.hpp"
 
-#include "viz/json_value.hpp"
+#include "viz/event.hpp"
 #include "viz/logformat/log_time.hpp"
 #include "viz/timeline/timeline_builder.hpp"
-
-#include <boost/json/monotonic_resource.hpp>
 
 #include <algorithm>
 #include <limits>
@@ -390,11 +388,8 @@ void Correlator::emit_violation(const LogRecord& record,
 
 // Converts a graftd event, which needs no context, directly into an observation.
 void Correlator::on_native(const LogRecord& record) {
-  boost::json::monotonic_resource storage;
-  const auto value = parse_json(record.text, &storage);
-  if (value && value->is_object()) {
-    if (std::optional<timeline::Observation> observation =
-            timeline::parse_observation(value->get_object())) {
+  if (const std::optional<Event> event = parse_event_text(record.text)) {
+    if (std::optional<timeline::Observation> observation = timeline::to_observation(*event)) {
       sorter_.add(std::move(*observation), logged_us_);
     }
   }

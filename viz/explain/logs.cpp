@@ -1,19 +1,18 @@
 #include "viz/explain/logs.hpp"
 
 #include "viz/diagnosis/monitor.hpp"
+#include "viz/event.hpp"
 #include "viz/explain/correlator.hpp"
 #include "viz/explain/etcd.hpp"
 #include "viz/explain/events.hpp"
 #include "viz/explain/graftd.hpp"
 #include "viz/explain/hashicorp.hpp"
 #include "viz/explain/hashicorp_inference.hpp"
-#include "viz/json_value.hpp"
 #include "viz/logformat/format_detection.hpp"
 #include "viz/logformat/log_time.hpp"
 #include "viz/scanner.hpp"
 #include "viz/timeline/timeline_builder.hpp"
 
-#include <boost/json/monotonic_resource.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -274,18 +273,11 @@ void LogAnalyzer::parse_bare_hashicorp_line() {
 // Adds a record for the graftd event in line_ if the event is needed later. Returns false if the
 // line is not a JSON object or repeats an earlier event.
 bool LogAnalyzer::parse_native_line() {
-  boost::json::monotonic_resource storage;
-  const auto value = parse_json(line_.text, &storage);
-  if (!value || !value->is_object()) {
+  const std::optional<Event> event = parse_event_text(line_.text);
+  if (!event || !seen_.insert(std::string(line_.source), event->incarnation, event->seq)) {
     return false;
   }
-  const boost::json::object& event = value->get_object();
-  if (!seen_.insert(std::string(line_.source),
-                    get_uint(event, "inc").value_or(0),
-                    get_uint(event, "seq").value_or(0))) {
-    return false;
-  }
-  if (options_.keep_lines || timeline::parse_observation(event)) {
+  if (options_.keep_lines || timeline::to_observation(*event)) {
     has_native_events_ = true;
     parsed_.add(RecordKind::native).text = line_.text;
   }

@@ -117,7 +117,7 @@ struct StoredEvent {
   std::optional<DroppedRange> dropped;  // Set for `trace.gap`.
   // The input for the safety checker; nullopt for a log line. The event log moves it out when the
   // event arrives.
-  std::optional<check::Event> check_event;
+  std::optional<Event> check_event;
   // The input for the incident timeline, which consumes it in event-log order. nullopt for a log
   // line, whose observations depend on the earlier lines and are derived later
   // (viz/eventlog/log_observations.hpp).

@@ -1,8 +1,8 @@
 #include "viz/ingest/event_description.hpp"
 
 #include "core/json_writer.hpp"
+#include "viz/event.hpp"
 #include "viz/ingest/fault_description.hpp"
-#include "viz/ingest/native.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/array.hpp>

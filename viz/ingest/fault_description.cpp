@@ -1,7 +1,7 @@
 #include "viz/ingest/fault_description.hpp"
 
 #include "core/json_writer.hpp"
-#include "viz/ingest/native.hpp"
+#include "viz/event.hpp"
 #include "viz/json_value.hpp"
 
 #include <fmt/core.h>

@@ -31,9 +31,4 @@ std::optional<StoredEvent> parse_native_event(const boost::json::object& object,
 // nullopt if it is not valid JSON or not an event. For tools and tests.
 std::optional<StoredEvent> parse_event_line(std::string_view line);
 
-// Returns the strings in the array field `name` of `object`, skipping other elements: at most 64
-// strings, each truncated to 128 bytes. Returns an empty vector if the field is missing or is not
-// an array.
-std::vector<std::string> get_names(const boost::json::object& object, std::string_view name);
-
 }  // namespace graftd::viz::ingest

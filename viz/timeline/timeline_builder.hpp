@@ -1,9 +1,8 @@
 #pragma once
 
+#include "viz/event.hpp"
 #include "viz/timeline/observation.hpp"
 #include "viz/timeline/timeline.hpp"
-
-#include <boost/json/object.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -55,10 +54,9 @@ class Builder {
   std::unique_ptr<Impl> impl_;
 };
 
-// Converts a graftd event to an observation. `event` is the whole JSON line, not only the details
-// in its "d" field. A member's event of a type that the timeline does not interpret yields an Alive
-// observation. Returns nullopt if such an event comes from a non-member, or if an event lacks a
-// type or time or has invalid details.
-std::optional<Observation> parse_observation(const boost::json::object& event);
+// Converts a graftd event to an observation. A member's event of a type that the timeline does not
+// interpret yields an Alive observation. Returns nullopt if such an event comes from a non-member,
+// or if an event lacks a type or time or has invalid details.
+std::optional<Observation> to_observation(const Event& event);
 
 }  // namespace graftd::viz::timeline

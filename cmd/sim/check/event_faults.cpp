@@ -71,8 +71,8 @@ std::vector<std::pair<std::string, std::string>> EventChannel::drain() {
   return arriving;
 }
 
-void EventChannel::skew_clock(viz::check::Event& event) {
-  if (clock_skew_ppm_ == 0 || viz::check::is_client_event(event)) {
+void EventChannel::skew_clock(viz::Event& event) {
+  if (clock_skew_ppm_ == 0 || viz::is_client_event(event)) {
     return;
   }
   const auto [offset, inserted] = clock_offsets_us_.try_emplace({event.node, event.incarnation}, 0);

@@ -41,7 +41,7 @@ class EventChannel {
   // Shifts the event's hybrid logical clock forward or back by one hour if its node was randomly
   // chosen to have a wrong clock. The choice is made once per start of a node. Client events are
   // never changed.
-  void skew_clock(viz::check::Event& event);
+  void skew_clock(viz::Event& event);
 
  private:
   struct DelayedLine {

@@ -2,9 +2,7 @@
 
 #include "cmd/sim/violation.hpp"
 #include "viz/event.hpp"
-#include "viz/json_value.hpp"
 
-#include <boost/json/monotonic_resource.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -51,11 +49,9 @@ void StreamChecker::deliver_some() {
 }
 
 void StreamChecker::deliver_next(std::deque<std::string>& lines) {
-  boost::json::monotonic_resource storage;
-  const auto value = viz::parse_json(lines.front(), &storage);
-  require(value && value->is_object(), "an event line is JSON", [&] { return lines.front(); });
-  auto event = viz::check::parse_event(value->get_object());
-  require(event.has_value(), "an event line has a sequence number", [&] { return lines.front(); });
+  auto event = viz::parse_event_text(lines.front());
+  require(event.has_value(), "an event line is JSON", [&] { return lines.front(); });
+  require(event->seq != 0, "an event line has a sequence number", [&] { return lines.front(); });
   channel_.skew_clock(*event);
   checker_.add(std::move(*event), now_us_);
   lines.pop_front();

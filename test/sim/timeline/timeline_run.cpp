@@ -60,7 +60,7 @@ void EventCollector::add_line(const EventLine& line) {
   record_leader(event, line.time);
   record_connection_loss(event, line.time);
   if (const std::optional<viz::timeline::Observation> observation =
-          viz::timeline::parse_observation(event)) {
+          viz::timeline::to_observation(viz::parse_event(event))) {
     builder_.add(*observation);
   }
 }

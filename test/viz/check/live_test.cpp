@@ -2,7 +2,6 @@
 #include "viz/check/checker.hpp"
 #include "viz/event.hpp"
 
-#include <boost/json.hpp>
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -36,8 +35,7 @@ TEST_CASE("the commit quorum is verified even if the voters' events are sparse a
   }
   Checker checker;
   for (const std::string& line : trace.lines) {
-    const boost::json::value value = boost::json::parse(line);
-    checker.add(parse_event(value.as_object()).value(), 0);
+    checker.add(viz::parse_event_text(line).value(), 0);
   }
   checker.finish();
   const auto& all = checker.properties();
@@ -46,6 +44,20 @@ TEST_CASE("the commit quorum is verified even if the voters' events are sparse a
   for (const Property& property : all) {
     CHECK(property.report.violations() == 0);
   }
+}
+
+TEST_CASE("an event without details or without a sequence number is not evidence") {
+  const auto is_violation = [](const std::string& fields) {
+    Checker checker;
+    checker.add(
+        viz::parse_event_text(R"({"node":"n1","inc":1,"type":"commit",)" + fields + "}").value(),
+        0);
+    checker.finish();
+    return checker.verdict() == Verdict::violated;
+  };
+  CHECK(is_violation(R"("seq":1,"d":{"from":0,"to":0})"));
+  CHECK_FALSE(is_violation(R"("seq":0,"d":{"from":0,"to":0})"));
+  CHECK_FALSE(is_violation(R"("seq":1)"));
 }
 
 }  // namespace

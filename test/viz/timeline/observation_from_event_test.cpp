@@ -20,7 +20,7 @@ std::optional<Observation> observe_event(const std::string& type,
                                    type + R"(","d":{)" + details + "}}",
                                {});
   REQUIRE(line);
-  return parse_observation(line->get_object());
+  return to_observation(parse_event(line->get_object()));
 }
 
 template <class Expected>
@@ -133,7 +133,7 @@ TEST_CASE("Malformed and client events yield no observation, and unknown types a
   CHECK_FALSE(observe_event("role.change", R"("to":7)"));
   CHECK_FALSE(observe_event("trace.gap", R"("from":9,"to":3)"));
   CHECK_FALSE(observe_event("op.invoke", R"("kind":"put")", "client"));
-  CHECK_FALSE(parse_observation({}));
+  CHECK_FALSE(to_observation(parse_event({})));
   CHECK(observe_event("anything.new", ""));
 }
 
