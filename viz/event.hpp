@@ -336,8 +336,8 @@ struct Event {
   bool implies_full_trace = false;
   // True if the event was pulled, so that any of the events before it may be missing.
   bool is_excerpt = false;
-  bool has_details =
-      false;  // False if the object "d" is missing, so that `body` has only defaults.
+  // False if the object "d" is missing, so that `body` has only defaults.
+  bool has_details = true;
   Body body;
   // The number of this node's events that were lost immediately before this one. Set by
   // check::ReorderBuffer.

@@ -10,6 +10,7 @@
 
 // Tests that the checker detects violations of each Raft safety property in scripted event traces.
 
+using namespace graftd::viz;
 using namespace graftd::viz::check;
 
 namespace graftd::test {

@@ -7,6 +7,7 @@
 
 // Tests the linearizability check of client histories recorded as op.invoke and op.return events.
 
+using namespace graftd::viz;
 using namespace graftd::viz::check;
 
 namespace graftd::test {
