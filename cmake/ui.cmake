@@ -5,7 +5,6 @@ find_program(ZOPFLI zopfli REQUIRED)
 set(ui_directory ${PROJECT_SOURCE_DIR}/viz/ui)
 file(GLOB_RECURSE ui_files CONFIGURE_DEPENDS ${ui_directory}/*.html ${ui_directory}/*.css
      ${ui_directory}/*.js)
-list(FILTER ui_files EXCLUDE REGEX "/ui/test/")
 set(ui_assets ${PROJECT_BINARY_DIR}/ui_assets.cpp)
 add_custom_command(
   OUTPUT ${ui_assets}

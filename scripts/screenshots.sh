@@ -12,10 +12,11 @@ cmake --preset release >/dev/null
 cmake --build --preset release --target graftd | tail -n 1
 [ -n "$(fc-list Inter)" ] ||
   echo 'screenshots: the font Inter is missing, so another is used; apt-get install fonts-inter' >&2
-python3 test/e2e/screenshots.py
+test/ui/run.sh --install
+PYTHONPATH=test/e2e python3 test/ui/screenshots.py
 
 # The browser tests leave the other screenshots in build/ui.
-viz/ui/test/run.sh console lessons
+test/ui/run.sh console lessons
 to_palette() { pngquant --force --nofs --strip --output "docs/images/$2" "build/ui/$1"; }
 to_palette cluster-key-1440-light.png keys.png
 to_palette cluster-clients-1440-light.png clients.png

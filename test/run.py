@@ -139,7 +139,7 @@ def docs_jobs(build):
 def timing_jobs(_build):
     measured = {"GRAFTD_GOALS": "1"}
     return [Job("timings_vizor", ["test/e2e/run.py", "vizor_load"], environment=measured),
-            Job("timings_ui", ["viz/ui/test/run.sh", "performance", "frames", "live"], environment=measured)]
+            Job("timings_ui", ["test/ui/run.sh", "performance", "frames", "live"], environment=measured)]
 
 
 def compat_jobs(name, script, exclusive=False):
@@ -155,7 +155,7 @@ ALL = ("all",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 SUITES = [
     Suite("e2e", "default", "real processes on loopback", e2e_jobs, ("e2e",)),
-    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/ui/test/run.sh", exclusive=False), ("e2e",)),
+    Suite("ui", "default", "the web UI in a browser", command("ui", "test/ui/run.sh", exclusive=False), ("e2e",)),
     Suite("sim", "default", "a fixed sample of simulator seeds", in_background(ctest_jobs("sim")),
           targets=SIMULATORS),
     Suite("docs", "default", "the commands in the documentation", docs_jobs, ("e2e",)),

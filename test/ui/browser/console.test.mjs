@@ -1,0 +1,312 @@
+// Tests attaching to a real cluster, and the views Keys, Clients, Space and Leases on it.
+
+import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { STORE_VIEWS, VIEWS } from "../../../viz/ui/core/view_registry.js";
+import { recordedText } from "../recorded.mjs";
+import { axeViolations } from "./axe.mjs";
+import { ARTIFACTS } from "./browser.mjs";
+import { ADMIN, API_SERVER, EtcdCluster, kubernetesObject } from "./etcd_cluster.mjs";
+import { newTab } from "./fixtures.mjs";
+import { until } from "./helpers.mjs";
+import { SKIP_IF_NOT_BUILT as skip, temporaryDirectory, Vizor } from "./vizor.mjs";
+
+const HOSTILE = "<img src=x onerror=alert(1)>";
+
+// Opens a tab that must have had no problems when the test ends.
+async function openPage(t, url) {
+  const { page, problems } = await newTab(url, { viewport: { width: 1440, height: 900 } });
+  t.after(async () => {
+    assert.deepEqual(await problems(), []);
+    await page.close();
+  });
+  return page;
+}
+
+async function see(page, pattern, selector = "#console", timeoutMs = 20_000) {
+  const text = () => page.locator(selector).innerText();
+  await until("show it", async () => pattern.test(await text()), timeoutMs)
+    .catch(async () => assert.match(await text(), pattern));
+}
+
+const press = (page, name) => page.getByRole("button", { name, exact: true }).last().click();
+const go = (page, hash) => page.evaluate((to) => (location.hash = to), hash);
+
+async function storeRequest(url, request, headers = {}) {
+  const response = await fetch(`${url}api/store`, { method: "POST", body: JSON.stringify(request),
+    headers: { "Content-Type": "application/json", ...headers } });
+  return `${response.status} ${await response.text()}`;
+}
+
+async function fillLikeKubernetes(cluster) {
+  const put = (resource, kind, name, data) => cluster.put(`/registry/${resource}/shop/${name}`,
+    kubernetesObject(kind, "shop", name, data), { as: API_SERVER });
+  for (let i = 0; i < 40; i += 1) await put("pods", "Pod", `web-${i}`, { spec: "x".repeat(100_000) });
+  for (let i = 0; i < 20; i += 1) await put("events", "Event", `web.${i % 4}`, { note: "y".repeat(50_000 + i) });
+  await put("secrets", "Secret", "db", { password: "hunter2" });
+  await put("configmaps", "ConfigMap", "settings", { color: "blue", currency: "EUR" });
+  await put("configmaps", "ConfigMap", "settings", { color: "green", currency: "EUR" });
+  await cluster.put("/registry/masterleases/10.0.0.1?ttl=10m", "{}", { as: API_SERVER });
+  await cluster.send("DELETE", "/v1/kv//registry/configmaps/shop/settings", "", { as: "cleanup-job" });
+}
+
+// Saves a picture of every view on a desktop and a phone in both themes, and checks the console's.
+async function checkViews(page) {
+  const hashes = [["health", "story"], ...[...STORE_VIEWS, ...VIEWS].map((view) => [view, `view=${view}`]),
+    ["key", "view=keys&key=/registry/configmaps/shop/settings"]];
+  for (const [name, hash] of hashes) {
+    await go(page, hash);
+    const isStore = name === "key" || STORE_VIEWS.includes(name);
+    await until(`show ${name}`, async () => await page.getAttribute("body", "data-view") ===
+      (/view=(\w+)/.exec(hash)?.[1] ?? "story") && !/Loading/.test(await page.innerText("main")));
+    if (name === "key") await page.click(".versions summary >> nth=2");
+    for (const [width, height] of [[390, 844], [1440, 900]]) {
+      await page.setViewportSize({ width, height });
+      for (const colorScheme of ["dark", "light"]) {
+        await page.emulateMedia({ colorScheme });
+        await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
+        await page.screenshot({ path: join(ARTIFACTS, `cluster-${name}-${width}-${colorScheme}.png`), animations: "disabled" });
+        if (isStore && (width === 390) === (colorScheme === "dark")) assert.deepEqual(await axeViolations(page), [], name);
+      }
+      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, name);
+    }
+  }
+}
+
+test("an operator attaches after a failover, restores a deleted key and finds a heavy client", { skip }, async (t) => {
+  const cluster = await EtcdCluster.start(t, 3, [ADMIN, API_SERVER, "cleanup-job", "inventory"]);
+  await fillLikeKubernetes(cluster);
+  const old = await cluster.leader();
+  old.process.kill("SIGKILL");
+  cluster.members = cluster.members.filter((member) => member !== old);
+  await until("elect a leader", async () => (await cluster.send("PUT", "/v1/kv/compact_rev_key", "1")).status === 200);
+  const leader = await cluster.leader();
+
+  const etcdctl = { ETCDCTL_ENDPOINTS: cluster.members[0].url, ETCDCTL_CACERT: "ca.crt" };
+  const vizor = await cluster.attach([`--cert=${ADMIN}.crt`, `--key=${ADMIN}.key`, "-allow-writes"], etcdctl);
+  const stranger = await openPage(t, `${vizor.url}#view=keys`);
+  await see(stranger, /requires a client certificate/);
+  assert.doesNotMatch(await stranger.innerText("body"), /registry/);
+  assert.match(await storeRequest(vizor.url, { method: "GET", target: "/v1/top" },
+    { "X-Graftd-Startup-Token": "guessed" }), /^403/);
+
+  const page = await openPage(t, await vizor.link());
+  await see(page, new RegExp(`${old.name} stopped. ${leader.name} took over`), "#story");
+  await see(page, new RegExp(cluster.members.map(({ name }) => `(?=[^]*${name})`).join("")), "vizor-members");
+  assert.doesNotMatch(await page.innerText("#story"), /events (are missing|were lost)/i);
+  assert.doesNotMatch(page.url(), /token/);
+
+  await page.click('#tabs [data-view="keys"]');
+  await page.getByLabel("Only deleted keys").check();
+  await page.click(".details-pane td a >> text=settings");
+  await see(page, /Deleted at .* by cleanup-job at 127.0.0.1[^]*ConfigMap shop\/settings \(v1\)/);
+  await press(page, "Restore");
+  await press(page, "Restore");
+  await see(page, new RegExp(`Edit[^]*created\\s.*\\s${ADMIN} at`));
+  assert.match((await cluster.send("GET", "/v1/kv//registry/configmaps/shop/settings")).text, /^k8s.*green/s);
+  await page.click(".versions summary >> nth=2");
+  await see(page, /-2: color = blue\n\+2: color = green/);
+
+  await go(page, "view=keys&key=/registry/secrets/shop/db");
+  await see(page, /Secret shop\/db/);
+  await page.click(".versions summary");
+  assert.doesNotMatch(await page.content(), /hunter2/);
+  await page.getByText("Show this Secret").first().click();
+  await see(page, /hunter2/);
+
+  let isListing = true;
+  t.after(() => (isListing = false));
+  void (async () => {
+    const options = { as: "inventory", headers: { "User-Agent": "inventory-sync/1.4" }, member: cluster.members[1] };
+    while (isListing) await cluster.send("GET", "/v1/kv?prefix=/registry/pods/", "", options).then(() => sleep(150), () => sleep(150));
+  })();
+  await go(page, "story");
+  await see(page, /busy with large requests/, "#story", 60_000);
+  assert.doesNotMatch(await page.innerText("#story"), /inventory|registry/);
+  await page.click('[data-cause="expensive-client"] a');
+  await see(page, /inventory at 127.0.0.1\s+inventory-sync\/1.4\s+\/registry\/pods\//, "#console tbody tr >> nth=0");
+  isListing = false;
+  await page.click('#tabs [data-view="space"]');
+  await see(page, /in use[^]*pods\/ \d+%[^]*events\//);
+
+  for (let i = 0; i < 2; i += 1) {
+    cluster.spawn(["client", `--cert=${ADMIN}.crt`, `--key=${ADMIN}.key`, "lock", "jobs/backup", "--", "cat"], etcdctl);
+  }
+  await page.click('#tabs [data-view="leases"]');
+  await see(page, /jobs\/backup\s+holder[^]*jobs\/backup\s+waiter 1/);
+  await checkViews(page);
+});
+
+test("a viewer sees and changes only what their own user may, and hostile text stays text", { skip }, async (t) => {
+  const cluster = await EtcdCluster.start(t, 1);
+  await cluster.put("payroll/ada", "9000");
+  await cluster.put(`shop/${encodeURIComponent(HOSTILE)}?ttl=10m`, HOSTILE, { headers: { "User-Agent": HOSTILE } });
+  await cluster.put("payroll/leased?ttl=10m", "1");
+  const auth = (path, body) => cluster.send("POST", `/v3/auth/${path}`, JSON.stringify(body));
+  for (const name of ["root", "shop"]) {
+    await auth("role/add", { name });
+    await auth("user/add", { name, password: `${name}-password` });
+    await auth("user/grant", { user: name, role: name });
+  }
+  await auth("role/grant", { name: "shop", perm: { permType: "READWRITE", key: btoa("shop/"), range_end: btoa("shop0") } });
+  assert.equal((await auth("enable", {})).status, 200);
+  const vizor = await cluster.attach(["--endpoints", cluster.members[0].url, "--user=root:root-password", "-allow-writes"]);
+
+  const page = await openPage(t, vizor.url);
+  await see(page, /cp1/, "vizor-members");
+  await go(page, "view=keys");
+  await press(page, "Sign in");
+  await page.getByLabel("User").fill("shop");
+  await page.getByLabel("Password or token").fill("shop-password");
+  await page.keyboard.press("Enter");
+  await page.click(".tree a >> text=onerror");
+  await see(page, /Text.*\s+<img src=x onerror=alert\(1\)>/);
+  await press(page, "Edit");
+  await page.getByLabel("Value").fill("edited");
+  await press(page, "Save");
+  await see(page, /Text.*\s+edited/);
+  for (const hash of ["keys&key=payroll/ada", "keys&prefix=pay", "clients", "space", "leases"]) {
+    await go(page, `view=${hash}`);
+    await see(page, /do not have the permission|Sign in to/);
+    assert.doesNotMatch(await page.innerText("body"), /9000|leased/, hash);
+  }
+  await go(page, "view=keys");
+  await press(page, "New key");
+  await page.getByLabel("Key", { exact: true }).fill("payroll/eve");
+  await press(page, "Create");
+  await see(page, /do not have the permission/, "dialog");
+  for (const path of ["events?n=5000", "story", "members", "status"]) {
+    assert.doesNotMatch(await (await fetch(`${vizor.url}api/${path}`)).text(), /payroll/, path);
+  }
+  const put = { method: "POST", target: "/v1/txn", body: '{"then":[{"put":"payroll/eve","value":""}]}' };
+  assert.match(await storeRequest(vizor.url, put), /^40[13]/);
+
+  const admin = await openPage(t, await vizor.link());
+  await go(admin, "view=keys");
+  await see(admin, /onerror.*\s.*\s+shop at 127.0.0.1/);
+  assert.doesNotMatch(await admin.innerText("#console"), /\beve\b/);
+  for (const view of ["clients", "leases", "space&prefix=shop/"]) {
+    await go(admin, `view=${view}`);
+    await see(admin, new RegExp(`^${view.slice(0, 5)}[^]*<img src=x onerror`, "i"));
+    assert.equal(await admin.locator("img").count() + await page.locator("img").count(), 0);
+  }
+});
+
+test("changes never overwrite a concurrent one, and need -allow-writes and vizor's own page", { skip }, async (t) => {
+  const cluster = await EtcdCluster.start(t, 3);
+  const value = async (key) => (await cluster.send("GET", `/v1/kv/${key}`)).text;
+  const pairs = Array.from({ length: 250 }, (_, i) => [`app/${String(i).padStart(3, "0")}`, "old"]);
+  await cluster.send("POST", "/key", JSON.stringify(Object.fromEntries(pairs)));
+  await cluster.put("app/%FF", Buffer.from([0, 255]));
+  await cluster.send("POST", "/v3/lease/grant", JSON.stringify({ ID: "9007199254740993", TTL: 600 }));
+  await cluster.put("held/20000000000001?lease=9007199254740993", '{"n":9007199254740993}');
+  const nodes = ["-nodes", cluster.members[0].url];
+  const put = { method: "POST", target: "/v1/txn", body: '{"then":[{"put":"planted","value":""}]}' };
+  assert.match(await storeRequest((await cluster.attach(nodes)).url, put), /^403.*-allow-writes/);
+  const { url } = await cluster.attach([...nodes, "-allow-writes"]);
+  assert.match(await storeRequest(url, { method: "GET", target: "/v1/snapshot" }), /^400/);
+
+  const site = createServer((_, response) => response.end("another site")).listen(0, "127.0.0.1");
+  t.after(() => site.close());
+  t.after(() => site.closeAllConnections());
+  await until("listen", () => site.listening);
+  const { page: attacker } = await newTab(`http://127.0.0.1:${site.address().port}/`);
+  await attacker.evaluate(([to, body]) => Promise.allSettled([fetch(to, { method: "POST", body, mode: "no-cors" }),
+    fetch(to, { method: "POST", body, headers: { "Content-Type": "application/json" } })]),
+  [`${url}api/store`, JSON.stringify(put)]);
+  await attacker.close();
+  assert.match(await value("planted"), /not_found/);
+
+  const page = await openPage(t, `${url}#view=keys&key=app/000`);
+  await press(page, "Edit");
+  await page.getByLabel("Value").fill("mine");
+  await cluster.put("app/000", "theirs");
+  await press(page, "Save");
+  await see(page, /has changed since you opened it/, "dialog");
+  assert.equal(await value("app/000"), "theirs");
+  await press(page, "Close");
+  await see(page, /theirs/);
+  await press(page, "Show more");
+  await page.click(".tree a >> text=xff");
+  await see(page, /Binary.*\s+00 ff/);
+  await press(page, "Delete");
+  await press(page, "Delete");
+  await see(page, /Deleted at/);
+
+  await cluster.send("DELETE", "/v1/kv?prefix=app/");
+  await cluster.put("app/new", "1");
+  await go(page, "view=keys&prefix=app/");
+  await press(page, "Revert…");
+  await page.getByLabel("Back to").fill("3");
+  await press(page, "Preview");
+  await see(page, /251 to restore, 0 to change, 1 to delete/, "dialog");
+  await page.screenshot({ path: join(ARTIFACTS, "cluster-revert.png") });
+  await cluster.put("app/007", "concurrent");
+  await press(page, "Revert 252 keys");
+  await see(page, /Reverted 251 of 252 keys[^]*app\/007: it has changed/, "dialog");
+  assert.deepEqual([await value("app/007"), await value("app/249"), await value("app/%FF")], ["concurrent", "old", "\0\xff"]);
+  await press(page, "Close");
+
+  await cluster.put("jobs/released?lease=9007199254740993", "old");
+  const { revision } = JSON.parse((await cluster.send("GET", "/v1/kv?prefix=jobs/")).text);
+  await cluster.send("DELETE", "/v1/kv/jobs/released");
+  await cluster.put("jobs/acquired?lease=9007199254740993", "new");
+  await cluster.put("jobs/setting", "new");
+  const jobs = async () => JSON.parse((await cluster.send("GET", "/v1/kv?prefix=jobs/")).text).keys.map(({ key }) => key);
+  await go(page, "view=keys&prefix=jobs/");
+  await see(page, /All keysjobs/);
+  await press(page, "Revert…");
+  await page.getByLabel("Back to").fill(String(revision));
+  await press(page, "Preview");
+  await see(page, /1 to delete, 2 to skip[^]*acquired: it has a lease[^]*released: it had a lease/, "dialog");
+  await page.screenshot({ path: join(ARTIFACTS, "cluster-revert-leases.png") });
+  await press(page, "Revert 1 keys");
+  await see(page, /Reverted 1 of 1/, "dialog");
+  assert.deepEqual(await jobs(), ["jobs/acquired"]);
+  await page.getByLabel("Also revert keys with a lease").check();
+  await press(page, "Preview");
+  await press(page, "Revert 2 keys");
+  await see(page, /Reverted 2 of 2/, "dialog");
+  assert.deepEqual(await jobs(), ["jobs/released"]);
+  await press(page, "Close");
+
+  await go(page, "view=keys&key=held/20000000000001");
+  await see(page, /Lease 9007199254740993 · expires[^]*"n": 9007199254740993/);
+  await press(page, "Edit");
+  await press(page, "Save");
+  await see(page, /Lease 9007199254740993[^]*changed/);
+  await go(page, "view=leases");
+  await see(page, /held\s+holder/);
+  await press(page, "Revoke");
+  await press(page, "Revoke");
+  await see(page, /There are no leases/);
+
+  await go(page, "story");
+  await press(page, "Transfer leadership");
+  const chosen = await page.getByLabel("New leader").inputValue();
+  await press(page, "Transfer");
+  await until("change the leader", async () => (await cluster.leader())?.name === chosen);
+  await until("close the dialog", async () => await page.locator("dialog").count() === 0);
+
+  for (const member of cluster.members.slice(0, 2)) member.process.kill("SIGKILL");
+  await go(page, "view=keys&key=app/249");
+  await see(page, /may be stale[^]*old/);
+});
+
+test("a recording has no store, the lessons have one, and a wrong address is explained", { skip }, async (t) => {
+  const { path, remove } = await temporaryDirectory();
+  t.after(remove);
+  await writeFile(join(path, "run.ndjson"), recordedText());
+  const [replay, lessons, lost] = await Promise.all(
+    [["replay", join(path, "run.ndjson")], ["lessons"], ["serve", "-nodes", "127.0.0.1:1"]].map((args) => Vizor.start(args)));
+  t.after(() => Promise.all([replay, lessons, lost].map((vizor) => vizor.stop())));
+  await see(await openPage(t, `${replay.url}#view=keys`), /There is no store to read/);
+  await see(await openPage(t, lost.url), /reaches no member.*127.0.0.1:1/, "#banner");
+  await fetch(`${lessons.url}api/command`,
+    { method: "POST", body: JSON.stringify({ action: "put", key: "color", value: "blue" }) });
+  await see(await openPage(t, `${lessons.url}#view=keys&key=color`), /blue/);
+});

@@ -1,0 +1,168 @@
+// Tests the UI features that need a real `graftd vizor`: searching all stored events, the timeline
+// of events that are not loaded, and commands to a real node.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { recordedText } from "../recorded.mjs";
+import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
+import { newTab } from "./fixtures.mjs";
+import { until, waitForLeader, waitForText } from "./helpers.mjs";
+import {
+  freePort, PROGRAM, SKIP_IF_NOT_BUILT, temporaryDirectory, UI_DIR, Vizor,
+} from "./vizor.mjs";
+
+const skip = SKIP_IF_NOT_BUILT;
+
+/** Returns the ordinal of the event at the cursor, or -1 if the timeline shows none. */
+async function cursorOf(page) {
+  const match = /event ([\d,]+) of/.exec(await page.textContent("#scrub-text"));
+  return match ? Number(match[1].replaceAll(",", "")) - 1 : -1;
+}
+
+async function waitForCursor(page, n) {
+  await until(`move the cursor to ${n}`, async () => (await cursorOf(page)) === n);
+}
+
+// Replays the recording in a real vizor and calls `run` with a tab that has loaded only its end.
+async function withReplay(run) {
+  const directory = await temporaryDirectory();
+  const path = join(directory.path, "five.ndjson");
+  await writeFile(path, recordedText());
+  const vizor = await Vizor.start(["replay", path, "-assets", UI_DIR]);
+  const tab = await newTab(vizor.url + OVERVIEW);
+  try {
+    await waitForLeader(tab.page);
+    const { journal } = await vizor.getJson("/api/status");
+    await until("load the end", async () => (await cursorOf(tab.page)) === journal.next - 1);
+    assert.match(await tab.page.innerText("#source"), /a recording/);
+    await run({ page: tab.page, vizor });
+    assert.deepEqual(await tab.problems(), []);
+  } finally {
+    await tab.page.close();
+    await vizor.stop();
+    await directory.remove();
+  }
+}
+
+test("search covers all stored events, forward and backward", { skip }, async () => {
+  await withReplay(async ({ page, vizor }) => {
+    const { numbers } = await vizor.getJson(`/api/search?q=${encodeURIComponent('"to":"leader"')}`);
+    assert.ok(numbers.length >= 2 && numbers[0] < 1000, String(numbers));
+    await page.keyboard.press("F");
+    await page.keyboard.type('"to":"LEADER"');
+    for (const n of [...numbers].reverse()) {
+      await page.keyboard.press("Shift+Enter");
+      await waitForCursor(page, n);
+    }
+    await waitForText(page, "vizor-inspector", /node0 leads term 2/);
+    await page.keyboard.press("Shift+Enter");
+    await waitForCursor(page, numbers.at(-1));
+    await until("report that the search wrapped", async () =>
+      /“"to":"LEADER"”: search wrapped to the end/.test(await page.textContent("#banner")));
+    await page.keyboard.press("Escape");
+    for (const n of numbers.slice(0, 2)) {
+      await page.keyboard.press("n");
+      await waitForCursor(page, n);
+    }
+    await until("hide the banner", () => page.isHidden("#banner"));
+    await page.click('[aria-keyshortcuts="N"]');
+    await waitForCursor(page, numbers[0]);
+    await page.screenshot({ path: join(ARTIFACTS, "found.png") });
+  });
+});
+
+test("the timeline covers all stored events and can jump to unloaded ones", { skip }, async () => {
+  await withReplay(async ({ page }) => {
+    const batchRequests = await page.evaluate(async () => {
+      const names = () => performance.getEntriesByType("resource").map((one) => one.name);
+      while (!names().some((name) => name.includes("/api/histogram?all"))) {
+        await new Promise((done) => setTimeout(done, 20));
+      }
+      // Ignore requests for single events, which look up the terms of entries that are not loaded.
+      return names().filter((name) => /\/api\/events.*&n=(?!1$)/.test(name)).length;
+    });
+    assert.ok(batchRequests <= 1, "only the last batch of events was loaded");
+    const { width } = await page.locator(".slider").boundingBox();
+    // Retry, because the timeline covers only the loaded events until the histogram is drawn.
+    await until("go to the beginning", async () => {
+      await page.click(".slider", { position: { x: 2, y: 20 } });
+      return (await cursorOf(page)) < 200;
+    });
+    await page.click(".slider", { position: { x: width / 2, y: 20 } });
+    await until("go to the middle", async () => {
+      const n = await cursorOf(page);
+      return n > 400 && n < 3000;
+    });
+    await page.screenshot({ path: join(ARTIFACTS, "timeline.png") });
+  });
+});
+
+test("vizor rejects commands unless it runs with -allow-chaos", { skip }, async () => {
+  await withReplay(async ({ page, vizor }) => {
+    assert.equal(await page.isHidden("vizor-chaos"), true);
+    const response = await fetch(`${vizor.url}api/command`, { method: "POST", body: "{}" });
+    assert.equal(response.status, 403);
+    assert.match((await response.json()).error.message, /start vizor with -allow-chaos/);
+  });
+});
+
+// Starts a vizor with -allow-chaos and a one-node cluster, and calls `run` with a tab on the faults
+// view.
+async function withChaos(run) {
+  const directory = await temporaryDirectory();
+  const vizor = await Vizor.start(["serve", "-allow-chaos", "-assets", UI_DIR]);
+  const [http, raft] = [await freePort(), await freePort()];
+  const args = ["node", "-id", "n0", "-haddr", `127.0.0.1:${http}`, "-raddr", `127.0.0.1:${raft}`,
+    "-vizor", vizor.url.slice(0, -1), "-trace", "full", "-chaos", join(directory.path, "n0")];
+  const node = spawn(PROGRAM, args, { stdio: "ignore" });
+  const tab = await newTab(vizor.url + OVERVIEW);
+  try {
+    await waitForLeader(tab.page, (name) => name === "n0", 30_000);
+    await tab.page.click('.menu [data-view="faults"]');
+    await run({ page: tab.page, node, http });
+    assert.deepEqual(await tab.problems(), []);
+  } finally {
+    await tab.page.close();
+    node.kill("SIGKILL");
+    await vizor.stop();
+    await directory.remove();
+  }
+}
+
+const waitForOutput = (page, pattern) => waitForText(page, "vizor-chaos pre", pattern);
+
+const aliveOf = (page) => page.getAttribute('[data-node="n0"]', "data-alive");
+
+test("the UI can pause, isolate and kill a node", { skip }, async () => {
+  await withChaos(async ({ page, node, http }) => {
+    await page.click('[data-do="pause"]');
+    await waitForOutput(page,
+      new RegExp(`^\\$ graftd chaos pause -on node:127.0.0.1:${http}\npaused node`));
+    await until("show the node as silent", async () => (await aliveOf(page)) === "silent");
+    await page.click('[data-do="resume"]');
+    await waitForOutput(page, /resumed node/);
+    await until("show the node as up", async () => (await aliveOf(page)) === "up");
+
+    await page.click('[data-do="isolate"]');
+    await waitForOutput(page,
+      new RegExp(`^\\$ graftd chaos isolate -on node:127.0.0.1:${http}\nfault `));
+    const faults = () => page.textContent("#faults");
+    await until("show the fault", async () => (await faults()) !== "");
+    await page.click('[data-do="clear"]');
+    await waitForOutput(page, /all faults in node 127.0.0.1:\d+ ended/);
+    await until("show no fault", async () => (await faults()) === "");
+    await page.screenshot({ path: join(ARTIFACTS, "chaos.png") });
+
+    await page.click('[data-do="cut"]');
+    await waitForOutput(page, /^cut requires the name of another node as peer$/);
+    const exited = once(node, "exit");
+    await page.click('[data-do="kill"]');
+    await waitForOutput(page,
+      new RegExp(`^\\$ graftd chaos kill -on node:127.0.0.1:${http}\nkilled node`));
+    assert.deepEqual(await exited, [null, "SIGKILL"]);
+  });
+});
