@@ -21,7 +21,7 @@
 // changed. Older events are fetched over HTTP when a view needs them.
 //
 // The Store keeps a compact index of up to a million events (core/journal.js) and caches the
-// complete events that were used recently (core/payloads.js). To show the cluster at an earlier
+// complete events that were used recently (core/source.js). To show the cluster at an earlier
 // event, it replays events from the nearest keyframe (core/replay.js, core/model.js).
 //
 // Terms and units used in all files:

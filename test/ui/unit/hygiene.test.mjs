@@ -62,7 +62,7 @@ test("nothing is loaded from another origin", () => {
   for (const { name, text } of FILES) {
     const urls = text.match(/https?:\/\/[^\s"'`)]+/g) ?? [];
     assert.deepEqual(urls.filter((one) => !one.startsWith("http://www.w3.org/")), [], name);
-    assert.doesNotMatch(text, /@import(?! "vendor\/)|url\((?!#)/, name);
+    assert.doesNotMatch(text, /@import(?! "\w[\w/.]*")|url\((?!#)/, name);
   }
 });
 

@@ -1,9 +1,9 @@
-// Tests the browser's event storage: core/journal.js and the payload cache in core/payloads.js.
+// Tests the browser's event storage: core/journal.js and the payload cache in core/source.js.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CHUNK_ROWS, CHUNKS_MAX, Journal, StringTable } from "../../../viz/ui/core/journal.js";
-import { PayloadCache } from "../../../viz/ui/core/payloads.js";
+import { PayloadCache } from "../../../viz/ui/core/source.js";
 import { ELECTION, FOLD, GAP, LATE, PRESENT } from "../../../viz/ui/core/schema.js";
 import { Rows } from "../../../viz/ui/core/table.js";
 import { event, journalOf } from "./support.mjs";

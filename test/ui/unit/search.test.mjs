@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createSeeker } from "../../../viz/ui/core/cursor.js";
 import { findNearest, findNearestRemote, searchPatterns } from "../../../viz/ui/core/search.js";
-import { source } from "../../../viz/ui/core/payloads.js";
+import { source } from "../../../viz/ui/core/source.js";
 
 // Fakes /api/search for an event log [first, end) in which the ordinals `matches` match. Each
 // request scans at most `reach` events. Returns the fetch function and the requested paths.

@@ -2,7 +2,7 @@
 
 import { Heartbeats } from "../../../viz/ui/core/causes.js";
 import { Journal } from "../../../viz/ui/core/journal.js";
-import { PayloadCache } from "../../../viz/ui/core/payloads.js";
+import { PayloadCache } from "../../../viz/ui/core/source.js";
 import { Replay } from "../../../viz/ui/core/replay.js";
 
 /** Returns a commit event of node n1 with ordinal `n`; `more` overrides its fields. */

@@ -2,7 +2,7 @@
 // NDJSON, as a ShiViz log with vector clocks, or as a self-contained HTML file.
 
 import { PROTOCOL_VERSION } from "./net.js";
-import { source } from "./payloads.js";
+import { source } from "./source.js";
 import { EMPTY } from "./reduce.js";
 import { stateOf } from "./replay.js";
 import { summaryOf } from "./schema.js";

@@ -1,5 +1,5 @@
 // A compact, column-oriented index of up to a million events. Each event takes about 45 bytes plus
-// its searchable text, in chunks addressed by ordinal. Complete events are in payloads.js.
+// its searchable text, in chunks addressed by ordinal. Complete events are in source.js.
 
 import {
   FOLD, GAP, indexOf, INFERRED, keysOf, kindOf, LATE, LEVELS, notableFlags, PRESENT, REPEATED,

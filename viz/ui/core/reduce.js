@@ -15,7 +15,7 @@ export const EMPTY = { verdict: { level: "warn", text: "" }, leader: null, term:
 /**
  * @typedef {object} EventLog The fields of the Store that these functions update.
  * @property {import("./journal.js").Journal} journal
- * @property {import("./payloads.js").PayloadCache} payloads
+ * @property {import("./source.js").PayloadCache} payloads
  * @property {Heartbeats} heartbeats
  * @property {Replay} replay
  * @property {ClusterState|null} state

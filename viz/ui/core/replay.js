@@ -13,7 +13,7 @@ const REPLAY_MAX = 4096;
 /** @typedef {import("./types.js").ClusterState} ClusterState */
 /** @typedef {import("./types.js").NodeState} NodeState */
 /** @typedef {import("./journal.js").Journal} Journal */
-/** @typedef {import("./payloads.js").PayloadCache} PayloadCache */
+/** @typedef {import("./source.js").PayloadCache} PayloadCache */
 /** @typedef {{end: number, model: ClusterModel}} Keyframe The model before event `end`. */
 
 /**

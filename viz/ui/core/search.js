@@ -1,7 +1,7 @@
 // Searches the entire event log, including events that are not loaded. A query is a text, a Raft
 // term ("T3") or a time of day ("14:56", "14:56:25.70"). vizor matches against the events' JSON.
 
-import { fetchEvents, fetchJson, source } from "./payloads.js";
+import { fetchEvents, fetchJson, source } from "./source.js";
 import { timeOfDay } from "./time.js";
 
 const TIME = /^(\d\d):(\d\d)(?::(\d\d)(\.\d{1,4})?)?$/;

@@ -6,7 +6,7 @@ import { compileFilter, DEFAULT_FILTER, parseFilter } from "./filter.js";
 import { causalChain, Heartbeats } from "./causes.js";
 import { PRESENT } from "./schema.js";
 import { CHUNKS_MAX, Journal } from "./journal.js";
-import { FETCH_MAX, fetchEvents, PayloadCache } from "./payloads.js";
+import { FETCH_MAX, fetchEvents, PayloadCache } from "./source.js";
 import { Replay, stateOf } from "./replay.js";
 import { addHistory, reduce } from "./reduce.js";
 import { Rows } from "./table.js";

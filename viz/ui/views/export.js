@@ -2,7 +2,7 @@
 
 import { byId, createDialog, el, muted, setText, toggleDialog } from "../core/dom.js";
 import { toLines, toShiviz, toStandaloneHtml } from "../core/files.js";
-import { FETCH_MAX, fetchEvents, fetchOk } from "../core/payloads.js";
+import { FETCH_MAX, fetchEvents, fetchOk } from "../core/source.js";
 import { timeline } from "../core/shell.js";
 import { formatCount } from "../core/time.js";
 

@@ -4,7 +4,7 @@
 import { delegateClick, el, muted, panelHead, scrollBox, setAttribute, setText }
   from "../core/dom.js";
 import { sizeOf, syncTheme, themeColor } from "../core/paint.js";
-import { fetchJson, source } from "../core/payloads.js";
+import { fetchJson, source } from "../core/source.js";
 import { formatValue, membersOf, samplesOf, seriesOf } from "../core/series.js";
 import { timeline } from "../core/shell.js";
 import { clamp, clockTime } from "../core/time.js";

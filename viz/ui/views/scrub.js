@@ -6,7 +6,7 @@ import { el, icon, iconPath, setAttribute, setIcon, setText } from "../core/dom.
 import { ELECTION, FAULT, NOTABLE, PRESENT, VIOLATION } from "../core/schema.js";
 import { keyButton } from "../core/shortcuts.js";
 import { CanvasBox, fillCircle, sizeOf, themeColor } from "../core/paint.js";
-import { fetchJson } from "../core/payloads.js";
+import { fetchJson } from "../core/source.js";
 import { clamp, formatCount, timeOfDay } from "../core/time.js";
 
 const BAR_PX = 3;
