@@ -117,7 +117,7 @@ let notice = "";
 function publishCursor() {
   const { selected, paused, shownState } = store;
   const past = selected >= 0 || paused !== null;
-  const key = past ? `${selected} ${paused?.n} ${store.waiting}` : shownState?.verdict.text ?? "";
+  const key = past ? `${selected} ${paused?.n}` : shownState?.verdict.text ?? "";
   if (key !== summaryKey) {
     summaryKey = key;
     timeline.setCursorSummary(summarizeCursor(store));

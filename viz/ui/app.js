@@ -20,9 +20,9 @@
 // Most views keep a `key` that identifies the data they drew last, and return early if it has not
 // changed. Older events are fetched over HTTP when a view needs them.
 //
-// The Store keeps a compact index of up to a million events (core/journal.js) and caches the
-// complete events that were used recently (core/source.js). To show the cluster at an earlier
-// event, it replays events from the nearest keyframe (core/replay.js, core/model.js).
+// The Store keeps a bounded number of events (core/journal.js); vizor searches all of them
+// (core/search.js). To show the cluster at an earlier event, the Store replays events from the
+// nearest keyframe (core/replay.js, core/model.js).
 //
 // Terms and units used in all files:
 //

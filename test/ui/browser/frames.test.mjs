@@ -1,16 +1,17 @@
-// Measures the frame rate of the web UI while it receives 5,000 mixed events per second on top of a
-// million stored ones (U5 in docs/internals/web-ui.md). Other load on the machine delays frames but
+// Measures the frame rate of the web UI while it receives 5,000 mixed events per second in a tab
+// that is already full (U5 in docs/internals/web-ui.md). Other load on the machine delays frames but
 // does not increase their CPU time, so the test limits CPU time and prints the frame times.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
+import { ROWS_MAX } from "../../../viz/ui/core/journal.js";
 import { OVERVIEW } from "./browser.mjs";
 import { openCdpBrowser } from "./cdp_browser.mjs";
 import { until } from "./helpers.mjs";
 import { measureFrames, sendAll, sendAtRate, throttleCpu } from "./measure.mjs";
 import {
-  idleLines, INTERVAL_US, MILLION, nextIncarnation, runSimulator, SKIP_PERFORMANCE,
+  idleLines, INTERVAL_US, nextIncarnation, runSimulator, SKIP_PERFORMANCE,
   temporaryDirectory, UI_DIR, Vizor,
 } from "./vizor.mjs";
 
@@ -35,13 +36,13 @@ function withTimestamp(line, us) {
   return line.replace(/"hlc":\[\d+,\d+\],"wall":\d+/, `"hlc":[${us},0],"wall":${us}`);
 }
 
-test("U5: frame times at 5,000 live events per second, after a million events",
+test("U5: frame times at 5,000 live events per second in a full tab",
   { skip: SKIP_PERFORMANCE }, async () => {
     const live = RATE * (WARMUP_SECONDS + 2 * SECONDS);
-    const begin = Date.now() * 1000 - MILLION * INTERVAL_US;
     const run = await simulatedLines();
     assert.ok(run.length > live);
-    const idle = MILLION - (run.length - live);
+    const idle = ROWS_MAX;
+    const begin = Date.now() * 1000 - (idle + run.length - live) * INTERVAL_US;
     const lines = run.map((line, at) => withTimestamp(line, begin + (idle + at) * INTERVAL_US));
     const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
     const browser = await openCdpBrowser();
@@ -62,7 +63,7 @@ test("U5: frame times at 5,000 live events per second, after a million events",
         await throttleCpu(page, slowdown);
         const frames = await measureFrames(page, () => sendLive(RATE * SECONDS));
         const us = (frames.cpuMs * frames.count * 1000) / (RATE * SECONDS);
-        console.log(`# U5: ${RATE} live events/s after a million, CPU throttled ${slowdown}x: ` +
+        console.log(`# U5: ${RATE} live events/s, CPU throttled ${slowdown}x: ` +
           `${frames.text}; the goal is ${goal}; ${us.toFixed(1)} us of CPU time per event`);
         assert.ok(us < CPU_US_MAX, `${us} us of CPU time per event`);
         assert.ok(frames.p50 < 250);

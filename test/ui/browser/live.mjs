@@ -1,16 +1,17 @@
 // Helpers for live.test.mjs: send 5,000 events per second to vizor, and measure how many of them a
 // tab receives and how late it shows them.
 
+import { ROWS_MAX } from "../../../viz/ui/core/journal.js";
 import { OVERVIEW } from "./browser.mjs";
 import { until } from "./helpers.mjs";
 import { sendAtRate } from "./measure.mjs";
 
 /** Events per second. */
 export const RATE = 5000;
-/** The number of events that vizor and the web UI retain. */
+/** The number of events that vizor retains. */
 export const RETAINED_MAX = 1_000_000;
 /** A full tab evicts its oldest events in large chunks, so it may have as few as this. */
-const RETAINED_MIN = 0.9 * RETAINED_MAX;
+const RETAINED_MIN = 0.8 * ROWS_MAX;
 
 const PAGE_MAX = 5000;
 /** Generous, because a tab that comes to the front must redraw and only completeness is checked. */
@@ -73,7 +74,7 @@ function setFilter(text) {
 function countEvents() {
   const numberIn = (text, pattern) => Number((pattern.exec(text)?.[1] ?? "0").replaceAll(",", ""));
   const folds = [...document.querySelectorAll(".layer > .row:not([hidden])")]
-    .map((row) => numberIn(row.textContent, /([\d,]+) events are folded here/))
+    .map((row) => numberIn(row.textContent, /([\d,]+) events collapsed/))
     .filter((count) => count > 0);
   const rows = numberIn(document.querySelector("#events-summary").textContent, / of ([\d,]+)/);
   return { loaded: rows - folds.length, folded: folds.reduce((sum, count) => sum + count, 0) };
@@ -136,6 +137,6 @@ export async function waitForEventCount(page, count) {
   return until(`account for ${count} events`, async () => {
     const { loaded, folded } = await page.evaluate(countEvents);
     const total = loaded + folded;
-    return (count > RETAINED_MAX ? total >= RETAINED_MIN : total === count) && { loaded, folded };
+    return (count > ROWS_MAX ? total >= RETAINED_MIN : total === count) && { loaded, folded };
   }, DRAWN_WITHIN_MS);
 }

@@ -15,7 +15,7 @@ import { SKIP_PERFORMANCE, UI_DIR, Vizor } from "./vizor.mjs";
 const SECONDS = Number(process.env.GRAFTD_LIVE_SECONDS ?? 8);
 /** Warm-up time before measuring, in which the browser compiles the scripts. */
 const WARMUP_SECONDS = 1;
-/** The memory limit of one tab, including typed arrays. */
+/** The memory limit of one tab. */
 const MEMORY_MB_MAX = 200;
 /** The CPU time limit per event in the visible tab. Other load on the machine hardly affects it. */
 const CPU_US_MAX = 150;

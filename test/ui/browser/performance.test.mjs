@@ -115,10 +115,10 @@ async function scrollAndPan(slowdown) {
   }
 }
 
-test("U5: frame times while scrolling and panning through a million events", { skip }, async () => {
+test("U5: frame times while scrolling and panning", { skip }, async () => {
   for (const [slowdown, goal] of [[1, "p95 16.8, p99 33.4"], [4, "30 fps"]]) {
     for (const [action, frames] of await scrollAndPan(slowdown)) {
-      console.log(`# U5: ${action} through a million events, CPU throttled ${slowdown}x: ` +
+      console.log(`# U5: ${action}, CPU throttled ${slowdown}x: ` +
         `${frames.text}; the goal is ${goal}; ${frames.cpuMs.toFixed(1)} ms of CPU time per frame`);
       assert.ok(frames.cpuMs < 30 * slowdown, `${frames.cpuMs} ms of CPU time per frame`);
       assert.ok(frames.p50 < 250);

@@ -7,12 +7,13 @@ import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { ROWS_MAX } from "../../../viz/ui/core/journal.js";
 import { recordedText } from "../recorded.mjs";
 import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
 import { newTab } from "./fixtures.mjs";
 import { until, waitForLeader, waitForText } from "./helpers.mjs";
 import {
-  freePort, PROGRAM, SKIP_IF_NOT_BUILT, temporaryDirectory, UI_DIR, Vizor,
+  freePort, idleLines, PROGRAM, SKIP_IF_NOT_BUILT, temporaryDirectory, UI_DIR, Vizor,
 } from "./vizor.mjs";
 
 const skip = SKIP_IF_NOT_BUILT;
@@ -73,6 +74,44 @@ test("search covers all stored events, forward and backward", { skip }, async ()
     await waitForCursor(page, numbers[0]);
     await page.screenshot({ path: join(ARTIFACTS, "found.png") });
   });
+});
+
+test("a full tab drops events, and search and links still find them", { skip }, async () => {
+  const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
+  const tab = await newTab(`${vizor.url}#view=events`);
+  const { page } = tab;
+  const begin = Date.now() * 1000;
+  const slider = async (name) => Number(await page.getAttribute(".slider", `aria-value${name}`));
+  let sent = 0;
+  // Waits for each batch, because vizor would skip events for a tab that lags behind.
+  const sendUpTo = async (end) => {
+    while (sent < end) {
+      await vizor.ingest(idleLines(sent, 2500, begin));
+      sent += 2500;
+      await until(`receive ${sent} events`, async () => (await slider("max")) === sent - 1);
+    }
+    const [, rows] = / of ([\d,]+)/.exec(await page.textContent("#events-summary"));
+    assert.ok(Number(rows.replaceAll(",", "")) <= ROWS_MAX, rows);
+  };
+  try {
+    await sendUpTo(ROWS_MAX + 5000);
+    assert.ok(await slider("min") > 5000);
+    await page.click("#heartbeats");
+    await page.fill("#find", '"seq":101,');
+    await page.press("#find", "Enter");
+    await waitForCursor(page, 300);
+    await sendUpTo(ROWS_MAX + 30_000);
+    assert.equal(await cursorOf(page), 300);
+    assert.ok(await page.isVisible('.row[data-n="300"][aria-selected="true"]'));
+    await page.screenshot({ path: join(ARTIFACTS, "found-dropped.png") });
+    // This event is inside a fold, and the link has no ordinal, like those in the home view.
+    await page.evaluate(() => (location.hash = "view=events&at=n0/1/3001"));
+    await waitForCursor(page, 9000);
+    assert.deepEqual(await tab.problems(), []);
+  } finally {
+    await page.close();
+    await vizor.stop();
+  }
 });
 
 test("the timeline covers all stored events and can jump to unloaded ones", { skip }, async () => {

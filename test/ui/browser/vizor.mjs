@@ -91,7 +91,7 @@ export class Vizor {
 
 // ---- Generated recordings ----
 
-export const MILLION = 1_000_000;
+const MILLION = 1_000_000;
 const WRITE_BATCH = 50_000;
 /** The time between generated events, which corresponds to 5,000 events per second. */
 export const INTERVAL_US = 200;

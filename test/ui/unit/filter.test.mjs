@@ -14,10 +14,16 @@ const EVENTS = [
     d: { first: 7, entries: [{ key: "k1" }, { key: "a b" }] } }),
 ];
 
+/** Returns a predicate on the journal's ordinals. */
+function compile(parsed, journal) {
+  const passes = compileFilter(parsed);
+  return (n) => passes(journal.row(n));
+}
+
 function matches(text, journal = journalOf(...EVENTS)) {
   const parsed = parseFilter(text);
   assert.equal(parsed.error, "");
-  const passes = compileFilter(parsed, journal);
+  const passes = compile(parsed, journal);
   return EVENTS.map((one) => one.n).filter(passes);
 }
 
@@ -81,21 +87,21 @@ test("a minus sign negates a filter term", () => {
 test("hb matches the rows that are flagged as heartbeats", () => {
   const journal = journalOf(...EVENTS);
   journal.put(event(5), true);
-  const passes = compileFilter(parseFilter("-hb"), journal);
+  const passes = compile(parseFilter("-hb"), journal);
   assert.equal(passes(5), false);
   assert.equal(passes(4), true);
-  assert.equal(compileFilter(parseFilter("hb"), journal)(5), true);
+  assert.equal(compile(parseFilter("hb"), journal)(5), true);
 });
 
 test("a fold passes every filter, so missing events are never hidden", () => {
   const journal = journalOf(...EVENTS);
   journal.putFold({ from: 5, to: 50, counts: {} });
-  assert.equal(compileFilter(parseFilter("node:nobody"), journal)(5), true);
+  assert.equal(compile(parseFilter("node:nobody"), journal)(5), true);
 });
 
 test("a filter matches a name that first appears after it was compiled", () => {
   const journal = journalOf(event(0, { node: "n1" }));
-  const passes = compileFilter(parseFilter("node:n9"), journal);
+  const passes = compile(parseFilter("node:n9"), journal);
   assert.equal(passes(0), false);
   journal.put(event(1, { node: "n9" }), false);
   assert.equal(passes(1), true);
@@ -114,7 +120,7 @@ test("malformed input never makes the parser throw", () => {
   const texts = ['"', "-", "--", ":", "a:", '""', 'key:"', "-hb -hb", "🙂:1", "x".repeat(9999)];
   for (const text of texts) {
     const parsed = parseFilter(text);
-    compileFilter(parsed, journalOf(...EVENTS))(0);
+    compile(parsed, journalOf(...EVENTS))(0);
   }
 });
 

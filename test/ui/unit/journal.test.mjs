@@ -1,9 +1,8 @@
-// Tests the browser's event storage: core/journal.js and the payload cache in core/source.js.
+// Tests core/journal.js, which holds a tab's events.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CHUNK_ROWS, CHUNKS_MAX, Journal, StringTable } from "../../../viz/ui/core/journal.js";
-import { PayloadCache } from "../../../viz/ui/core/source.js";
+import { Journal, ROWS_MAX } from "../../../viz/ui/core/journal.js";
 import { ELECTION, FOLD, GAP, LATE, PRESENT } from "../../../viz/ui/core/schema.js";
 import { Rows } from "../../../viz/ui/core/table.js";
 import { event, journalOf } from "./support.mjs";
@@ -29,25 +28,25 @@ test("a second event with the same ordinal is ignored", () => {
   assert.equal(journal.count, 1);
 });
 
-test("earlier events can be inserted before existing ones, across chunks", () => {
-  const journal = journalOf(event(CHUNK_ROWS + 1), event(CHUNK_ROWS));
-  journal.put(event(CHUNK_ROWS - 1), false);
-  assert.equal(journal.first, CHUNK_ROWS - 1);
-  assert.equal(journal.end, CHUNK_ROWS + 2);
+test("earlier events can be inserted before existing ones", () => {
+  const journal = journalOf(event(101), event(100));
+  journal.put(event(99), false);
+  assert.equal(journal.first, 99);
+  assert.equal(journal.end, 102);
 });
 
-test("the nearest event with a flag is found across chunks, folds and unloaded ranges", () => {
-  const far = 5 * CHUNK_ROWS + 7;
+test("the nearest event with a flag is found across folds and unloaded ranges", () => {
+  const far = 5000;
   const leads = { type: "role.change", d: { to: "leader" } };
-  const journal = journalOf(event(3, leads), event(CHUNK_ROWS - 1), event(CHUNK_ROWS), event(far),
+  const journal = journalOf(event(3, leads), event(99), event(100), event(far),
     event(far + 1, leads));
-  journal.putFold({ from: CHUNK_ROWS + 1, to: far, counts: {} });
+  journal.putFold({ from: 101, to: far, counts: {} });
   const steps = (n, step, flags) => {
     const found = [];
     while ((n = journal.nearest(n, step, flags)) >= 0) found.push(n);
     return found;
   };
-  const all = [3, CHUNK_ROWS - 1, CHUNK_ROWS, far, far + 1];
+  const all = [3, 99, 100, far, far + 1];
   assert.deepEqual(steps(2, 1, PRESENT), all);
   assert.deepEqual(steps(far + 2, -1, PRESENT), [...all].reverse());
   assert.deepEqual(steps(2, 1, ELECTION), [3, far + 1]);
@@ -59,10 +58,8 @@ test("lost events are marked as a gap", () => {
   assert.ok(journalOf(event(0, { type: "trace.gap" })).row(0).flags & GAP);
 });
 
-test("long text is truncated, and the internal separator is removed from it", () => {
-  const journal = journalOf(event(0, { text: "\u001fa\u001f".repeat(1000) }));
-  assert.ok(journal.row(0).text.length <= 400);
-  assert.match(journal.row(0).text, /^a+$/);
+test("long text is truncated", () => {
+  assert.equal(journalOf(event(0, { text: "a".repeat(1000) })).row(0).text.length, 400);
 });
 
 test("fields of the wrong type are tolerated", () => {
@@ -72,76 +69,40 @@ test("fields of the wrong type are tolerated", () => {
   assert.equal(journal.row(1).term, 0);
 });
 
-test("beyond a million events, the oldest chunk is evicted as a whole", () => {
-  const journal = new Journal();
-  for (let chunk = 0; chunk <= CHUNKS_MAX; chunk += 1) {
-    journal.put(event(chunk * CHUNK_ROWS), true);
-    journal.put(event(chunk * CHUNK_ROWS + 7), false);
-  }
-  journal.putFold({ from: 9, to: 20, counts: {} });
-  assert.equal(journal.trim(), true);
-  assert.equal(journal.trim(), false);
-  assert.equal(journal.first, CHUNK_ROWS);
-  assert.equal(journal.count, CHUNKS_MAX * 2);
-  assert.equal(journal.routine, CHUNKS_MAX);
-  assert.equal(journal.folds.size, 0);
-  assert.equal(journal.row(0), null);
-  const rows = new Rows();
-  rows.refilter(journal, ALL);
-  assert.equal(rows.length, CHUNKS_MAX * 2);
-});
-
 test("a fold is one row that stands for its whole range of ordinals", () => {
   const journal = journalOf(event(0));
   journal.putFold({ from: 1, to: 100, counts: {} });
   journal.put(event(100), false);
   const rows = new Rows();
   rows.refilter(journal, ALL);
-  assert.deepEqual([...rows.list.slice(0, rows.length)], [0, 1, 100]);
+  assert.deepEqual(rows.list.map(({ n }) => n), [0, 1, 100]);
   assert.ok(journal.row(1).flags & FOLD);
   assert.equal(journal.count, 2);
 });
 
-test("strings beyond the table's limit share its last index", () => {
-  const names = new StringTable();
-  for (let i = 0; i < 6000; i += 1) names.intern(`name ${i}`);
-  assert.equal(names.list.length, 4096);
-  assert.equal(names.intern("one more"), 4095);
-  assert.equal(names.intern("name 17"), 17);
-});
-
-test("the payload cache keeps recently used events and stays within its limit", () => {
-  const payloads = new PayloadCache(4);
-  for (let n = 0; n < 100; n += 1) {
-    payloads.put(event(n));
-    assert.equal(payloads.get(0)?.n, 0);
-    assert.ok(payloads.recent.size + payloads.older.size <= 4);
-  }
-  assert.equal(payloads.get(1), undefined);
-  assert.equal(payloads.get(99)?.n, 99);
-});
-
-test("descriptions round-trip with any Unicode characters", () => {
+test("a full journal drops its oldest events and folds", () => {
   const journal = new Journal();
-  const texts = ["plain", "", "na\u00efve n\u0153uds", "\u65e5\u672c", "ascii, then \u{1f600}",
-    "plain again"];
-  texts.forEach((text, n) => journal.put(event(n, { text }), false));
-  assert.deepEqual(texts.map((_, n) => journal.row(n).text), texts);
+  journal.putFold({ from: 0, to: 2, counts: {} });
+  for (let n = 2; n < ROWS_MAX + 2; n += 1) journal.put(event(n), n % 2 === 0);
+  assert.equal(journal.trim(journal.end), true);
+  assert.equal(journal.trim(journal.end), false);
+  assert.equal(journal.count, journal.end - journal.first);
+  assert.equal(journal.routine, journal.count / 2);
+  assert.equal(journal.folds.size, 0);
+  assert.equal(journal.row(2), null);
 });
 
-test("an event uses at most 50 bytes plus 1.25 times the size of its text", () => {
+test("a full journal keeps the events around the focus, and folds those up to the newest", () => {
   const journal = new Journal();
-  const count = 100_000;
-  for (let n = 0; n < count; n += 1) {
-    const text = `commits entry ${n} because a quorum has it`;
-    journal.put(event(n, { text, d: { key: `k${n}` } }), false);
+  const focus = ROWS_MAX / 4;
+  for (let n = 0; n < 2 * ROWS_MAX; n += 1) {
+    journal.put(event(n), false);
+    journal.trim(focus);
+    assert.ok(journal.rows.length <= ROWS_MAX);
   }
-  const chunks = [...journal.chunks.values()];
-  for (const chunk of chunks.slice(0, -1)) {
-    const bytes = Object.values(chunk).reduce((sum, { byteLength = 0 }) => sum + byteLength, 0);
-    assert.ok(bytes - chunk.text.length <= 50 * CHUNK_ROWS);
-    assert.ok(chunk.text.length <= chunk.textUsed * 1.25,
-      `${chunk.text.length} bytes for ${chunk.textUsed} of text`);
-  }
-  assert.ok(chunks.length > 10);
+  assert.ok([focus - 5000, focus, focus + 5000, journal.end - 1].every((n) => journal.has(n)));
+  assert.equal(journal.folds.size, 1);
+  const [{ from, to }] = journal.folds.values();
+  assert.ok(journal.has(from - 1) && journal.has(to));
+  assert.equal(journal.count + to - from, journal.end - journal.first);
 });

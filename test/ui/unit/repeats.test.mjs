@@ -13,7 +13,7 @@ function rowsOf(events, { others = 2, filter = DEFAULT_FILTER } = {}) {
   reduce(client, { type: "events", from: 0, events });
   const { journal } = client;
   const rows = new Rows();
-  rows.refilter(journal, compileFilter(parseFilter(filter), journal));
+  rows.refilter(journal, compileFilter(parseFilter(filter)));
   return Array.from({ length: rows.length }, (_, at) => {
     const { n, text } = journal.row(rows.at(at));
     return journal.repeated.get(n)?.describe(text, others) ?? text;

@@ -2,7 +2,6 @@
 
 import { Heartbeats } from "../../../viz/ui/core/causes.js";
 import { Journal } from "../../../viz/ui/core/journal.js";
-import { PayloadCache } from "../../../viz/ui/core/source.js";
 import { Replay } from "../../../viz/ui/core/replay.js";
 
 /** Returns a commit event of node n1 with ordinal `n`; `more` overrides its fields. */
@@ -19,8 +18,7 @@ export function journalOf(...events) {
 
 /** Returns an empty client state, as reduce() expects it. */
 export function clientState() {
-  return { journal: new Journal(), payloads: new PayloadCache(), heartbeats: new Heartbeats(),
-    replay: new Replay(),
+  return { journal: new Journal(), heartbeats: new Heartbeats(), replay: new Replay(),
     state: null, position: -1, serverFirst: 0, run: "", lag: -1 };
 }
 

@@ -1,14 +1,11 @@
 // Finds the causes and effects of events, and classifies routine events.
 //
 // An event names its cause on the same node, and the cause of a received message is the event that
-// sent it. Both are resolved from the journal's columns, without the complete events.
+// sent it.
 
-import { CHUNK_ROWS } from "./journal.js";
 import { RepeatGrouper } from "./repeats.js";
-import { FOLD, PRESENT } from "./schema.js";
+import { asString } from "./schema.js";
 
-/** The maximum number of events to scan for a cause. */
-const CAUSE_SEARCH_MAX = 50_000;
 const CHAIN_MAX = 64;
 const EFFECTS_MAX = 50;
 const EFFECTS_SEARCH_MAX = 4000;
@@ -38,14 +35,14 @@ export function causalChain(journal, n) {
  * @param {number} n
  */
 export function causeOf(journal, n) {
-  const row = columns(journal, n);
-  if (!row) return -1;
-  if (row.cause > 0) {
-    return search(journal, n - 1, -1, (other) =>
-      other.node === row.node && other.seq === row.cause && other.inc === row.inc);
+  const event = journal.event(n);
+  if (!event) return -1;
+  const seq = causeSeqOf(event);
+  if (seq > 0) {
+    return journal.find(n, -1, (row) => row.event.seq === seq && isSameProcess(row.event, event));
   }
-  if (row.mid === 0 || !["msg.recv", "msg.drop"].includes(row.type)) return -1;
-  return search(journal, n - 1, -1, (other) => other.mid === row.mid && other.type === "msg.send");
+  if (!["msg.recv", "msg.drop"].includes(event.type)) return -1;
+  return journal.find(n, -1, (row) => isSendOf(row.event, event));
 }
 
 /**
@@ -54,17 +51,17 @@ export function causeOf(journal, n) {
  * @param {number} n
  */
 export function effectsOf(journal, n) {
-  const row = columns(journal, n);
+  const event = journal.event(n);
   /** @type {number[]} */
   const found = [];
-  if (!row) return found;
+  if (!event) return found;
   const end = Math.min(journal.end, n + EFFECTS_SEARCH_MAX);
   for (let next = n + 1; next < end && found.length < EFFECTS_MAX; next += 1) {
-    const other = columns(journal, next);
+    const other = journal.event(next);
     if (!other) continue;
-    const caused = other.node === row.node && other.inc === row.inc && other.cause === row.seq;
-    const delivered = row.type === "msg.send" && row.mid > 0 && other.mid === row.mid;
-    if ((caused && row.seq > 0) || delivered) found.push(next);
+    const seq = causeSeqOf(other);
+    const caused = seq > 0 && seq === event.seq && isSameProcess(event, other);
+    if (caused || isSendOf(event, other)) found.push(next);
   }
   return found;
 }
@@ -76,8 +73,8 @@ export function effectsOf(journal, n) {
  * @param {1|-1} step
  */
 export function adjacentEvent(journal, n, step) {
-  const row = columns(journal, n);
-  return row ? search(journal, n + step, step, (other) => other.node === row.node) : -1;
+  const node = journal.row(n)?.node;
+  return journal.find(n, step, (row) => row.node === node);
 }
 
 /**
@@ -86,16 +83,7 @@ export function adjacentEvent(journal, n, step) {
  * @param {string} id
  */
 export function findEvent(journal, id) {
-  const match = /^(.*)\/(\d+)\/(\d+)$/s.exec(id);
-  const node = match ? journal.nodes.ids.get(match[1] ?? "") : undefined;
-  if (!match || node === undefined) return -1;
-  const inc = journal.incarnations.ids.get(match[2] ?? "");
-  const seq = Number(match[3]);
-  for (let n = journal.end - 1; n >= journal.first; n -= 1) {
-    const row = columns(journal, n);
-    if (row && row.node === node && (row.seq || n) === seq && row.inc === inc) return n;
-  }
-  return -1;
+  return journal.find(journal.end, -1, (row) => idOf(row.event) === id);
 }
 
 /**
@@ -108,38 +96,30 @@ export function idOf({ node, inc = 0, n, seq }) {
 }
 
 /**
- * Returns the first matching ordinal in the direction `step`, starting at `from`, or -1.
- * @param {Journal} journal
- * @param {number} from
- * @param {1|-1} step
- * @param {(row: Columns) => boolean} matches
+ * Returns the sequence number of the event's cause on the same node, or 0 if there is none.
+ * @param {ClusterEvent} event
  */
-function search(journal, from, step, matches) {
-  const [low, high] = [Math.max(journal.first, from - CAUSE_SEARCH_MAX), from + CAUSE_SEARCH_MAX];
-  for (let n = from; n >= low && n < Math.min(journal.end, high); n += step) {
-    const row = columns(journal, n);
-    if (row && matches(row)) return n;
-  }
-  return -1;
+function causeSeqOf({ cause }) {
+  return Number(String(cause).split("/").at(-1)) || 0;
 }
 
 /**
- * Returns the fields of event `n` that identify it and its cause, or null if it is not loaded.
- * @param {Journal} journal
- * @param {number} n
+ * @param {ClusterEvent} a
+ * @param {ClusterEvent} b
  */
-function columns(journal, n) {
-  const chunk = journal.chunkOf(n);
-  const slot = n % CHUNK_ROWS;
-  if (!chunk || ((chunk.flags[slot] ?? 0) & (PRESENT | FOLD)) !== PRESENT) return null;
-  const seq = chunk.seq[slot] ?? 0;
-  const before = chunk.cause[slot] ?? 0;
-  return { node: chunk.node[slot] ?? 0, inc: chunk.inc[slot] ?? 0, seq,
-    cause: before > 0 ? seq - before : 0, mid: chunk.mid[slot] ?? 0,
-    type: journal.types.at(chunk.type[slot] ?? 0) };
+function isSameProcess(a, b) {
+  return a.node === b.node && a.inc === b.inc;
 }
 
-/** @typedef {NonNullable<ReturnType<typeof columns>>} Columns */
+/**
+ * Returns true if `send` sent the message that `other` refers to.
+ * @param {ClusterEvent} send
+ * @param {ClusterEvent} other
+ */
+function isSendOf(send, other) {
+  const id = asString(other.d?.["id"]);
+  return send.type === "msg.send" && id !== "" && send.d?.["id"] === id;
+}
 
 // ---- routine events ----
 

@@ -1,12 +1,14 @@
 // Moves the cursor to events that may have to be loaded first, such as search results and link
 // targets, and advances the cursor during playback.
 
-import { findEvent } from "./causes.js";
+import { findEvent, idOf } from "./causes.js";
 import { PRESENT } from "./schema.js";
 import { findNearest } from "./search.js";
+import { FETCH_MAX, fetchEvents } from "./source.js";
 
 const LINK_WAIT_MS = 5000;
-const LINK_LOADS_MAX = 40;
+/** The number of events to scan for the target of a link that has no ordinal. */
+const LINK_SCAN_MAX = 200_000;
 /** How long the notice about a search stays visible. */
 const NOTICE_MS = 5000;
 
@@ -19,9 +21,14 @@ const NOTICE_MS = 5000;
  */
 export function createSeeker(store, selectEvent) {
   /** @param {number} n */
-  const jump = async (n) => {
+  const load = async (n) => {
     while (store.loading) await sleep(50);
     await store.loadAround(n);
+  };
+
+  /** @param {number} n */
+  const jump = async (n) => {
+    await load(n);
     if (store.journal.has(n)) selectEvent(n);
   };
 
@@ -64,18 +71,31 @@ export function createSeeker(store, selectEvent) {
   const openLinkedEvent = async (id, near) => {
     const isEmpty = () => store.journal.count === 0;
     for (let waited = 0; isEmpty() && waited < LINK_WAIT_MS; waited += 50) await sleep(50);
-    const hasHint = near >= store.serverFirst;
-    for (let loads = 0; loads < LINK_LOADS_MAX; loads += 1) {
-      const n = findEvent(store.journal, id);
-      if (n >= 0) return selectEvent(n);
-      if (hasHint ? store.journal.has(near) : !store.hasEarlier) break;
-      if (store.loading) await sleep(50);
-      else await (hasHint ? store.loadAround(near) : store.loadEarlier());
+    if (findEvent(store.journal, id) < 0) {
+      const ordinal = near >= store.serverFirst ? near : await fetchOrdinal(store, id);
+      if (ordinal >= 0) await load(ordinal);
     }
+    const n = findEvent(store.journal, id);
+    if (n >= 0) return selectEvent(n);
     store.notice = `the linked event ${id} is not in vizor’s event log`;
     store.changed();
   };
   return { jump, find, openLinkedEvent };
+}
+
+/**
+ * Scans the event log backward for the event with this ID. Returns its ordinal, or -1.
+ * @param {Store} store
+ * @param {string} id
+ */
+async function fetchOrdinal({ position, serverFirst }, id) {
+  for (let to = position; to > Math.max(serverFirst, position - LINK_SCAN_MAX); to -= FETCH_MAX) {
+    // The banner reports a lost connection.
+    const events = await fetchEvents(to - FETCH_MAX, FETCH_MAX).catch(() => []);
+    const found = events.find((event) => idOf(event) === id);
+    if (found) return found.n;
+  }
+  return -1;
 }
 
 /** @param {number} ms */

@@ -4,12 +4,10 @@
 //   T3  word  "two words"  hb  late  gap  notable
 //
 // An event must match all terms, and any one value of each term. A leading minus negates a term.
-// Filters read only the journal's columns, never the complete events.
 
 import {
-  FAULT, FOLD, GAP, INFERRED, LATE, LEVELS, NOTABLE, REPEATED, ROUTINE,
+  FAULT, FOLD, GAP, indexOf, INFERRED, keysOf, LATE, LEVELS, NOTABLE, REPEATED, ROUTINE,
 } from "./schema.js";
-import { CHUNK_ROWS, SEPARATOR } from "./journal.js";
 
 /** Hides routine and repeated events. */
 export const DEFAULT_FILTER = "-hb";
@@ -24,21 +22,15 @@ export function hidesRoutine(text) {
 
 const TEXT_MAX = 500;
 
-/** @typedef {import("./journal.js").Journal} Journal */
+/** @typedef {import("./journal.js").Row} Row */
 /** @typedef {{field: string, op: string, values: string[], negate: boolean}} Term */
-/** @typedef {(n: number) => boolean} Predicate */
+/** @typedef {(row: Row) => boolean} Predicate */
 /** @typedef {{terms: Term[], error: string}} Parsed */
 
 const NAME_FIELDS = ["node", "type", "mod", "msg"];
 const NUMBER_FIELDS = ["term", "idx", "n"];
 const ORDERED_FIELDS = [...NUMBER_FIELDS, "lvl"];
 const FIELDS = [...NAME_FIELDS, ...ORDERED_FIELDS, "key"];
-/**
- * The journal column of each field. The ordinal `n` needs no column.
- * @type {Record<string, "node"|"type"|"module"|"message"|"term"|"index"|"level">}
- */
-const COLUMNS = { node: "node", type: "type", mod: "module", msg: "message", term: "term",
-  idx: "index", lvl: "level" };
 /** @type {Record<string, number>} */
 const FLAGS = { hb: ROUTINE | REPEATED, late: LATE, gap: GAP,
   inferred: INFERRED, notable: NOTABLE, fault: FAULT };
@@ -74,7 +66,7 @@ function parseTerm(token, negate) {
   if (/^T\d+$/.test(token)) return { field: "term", op: ":", values: [token.slice(1)], negate };
   const match = token.startsWith('"') ? null : FIELD.exec(token);
   if (!match) {
-    const words = token.replaceAll('"', "").replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+    const words = token.replaceAll('"', "").toLowerCase();
     return { field: "text", op: ":", values: [words], negate };
   }
   const [, name = "", op = ":", rest = ""] = match;
@@ -117,35 +109,35 @@ function validateTerm(term) {
 }
 
 /**
- * Returns a predicate on ordinals. Folds always match. Text searches run last, as they cost most.
+ * Returns a predicate on rows. Folds always match.
  * @param {Parsed} parsed
- * @param {Journal} journal
  * @returns {Predicate}
  */
-export function compileFilter(parsed, journal) {
-  const cost = (/** @type {Term} */ term) => Number(["text", "key"].includes(term.field));
-  const sorted = [...parsed.terms].sort((a, b) => cost(a) - cost(b));
-  const tests = sorted.map((term) => ({ test: compileTerm(term, journal), negate: term.negate }));
-  return (n) => {
-    if (journal.flags(n) & FOLD) return true;
-    return tests.every(({ test, negate }) => test(n) !== negate);
-  };
+export function compileFilter({ terms }) {
+  return (row) => row.flags === FOLD ||
+    terms.every((term) => term.values.some((value) => matches(row, term, value)) !== term.negate);
 }
 
 /**
+ * @param {Row} row
  * @param {Term} term
- * @param {Journal} journal
- * @returns {Predicate}
+ * @param {string} value One of the term's values.
  */
-function compileTerm(term, journal) {
-  if (term.field === "flag") {
-    const flag = FLAGS[term.values[0] ?? ""] ?? 0;
-    return (n) => (journal.flags(n) & flag) !== 0;
+function matches(row, { field, op }, value) {
+  const { event } = row;
+  switch (field) {
+    case "flag": return (row.flags & (FLAGS[value] ?? 0)) !== 0;
+    case "node": return nameMatches(row.node, value);
+    case "type": return nameMatches(row.type, value) || row.type.startsWith(`${value}.`);
+    case "mod": return nameMatches(String(event.mod ?? ""), value);
+    case "msg": return nameMatches(String(event.d?.["kind"] ?? ""), value);
+    case "term": return compare(op, row.term, Number(value));
+    case "idx": return compare(op, indexOf(event), Number(value));
+    case "n": return compare(op, row.n, Number(value));
+    case "lvl": return compare(op, LEVELS.indexOf(row.level), LEVELS.indexOf(value));
+    case "key": return keysOf(event).includes(value);
+    default: return row.text.toLowerCase().includes(value);
   }
-  if (ORDERED_FIELDS.includes(term.field)) return compileNumber(term, journal);
-  if (term.field === "key") return contains(journal, SEPARATOR + term.values[0] + SEPARATOR, false);
-  if (term.field === "text") return contains(journal, term.values[0] ?? "", true);
-  return compileNames(term, journal);
 }
 
 /**
@@ -164,95 +156,11 @@ function compare(op, left, right) {
 }
 
 /**
- * Returns a function that reads a field of an event as a number. Names and levels yield their IDs.
- * @param {string} field
- * @param {Journal} journal
- * @returns {(n: number) => number}
- */
-function columnReader(field, journal) {
-  const column = COLUMNS[field];
-  if (!column) return (n) => n;
-  return (n) => journal.chunkOf(n)?.[column][n % CHUNK_ROWS] ?? 0;
-}
-
-/**
- * @param {Term} term
- * @param {Journal} journal
- * @returns {Predicate}
- */
-function compileNumber(term, journal) {
-  const level = term.field === "lvl";
-  const values = term.values.map((value) => (level ? LEVELS.indexOf(value) : Number(value)));
-  const read = columnReader(term.field, journal);
-  return (n) => values.some((value) => compare(term.op, read(n), value));
-}
-
-/**
- * Compiles a term that matches names. The result for each name is cached by its ID.
- * @param {Term} term
- * @param {Journal} journal
- * @returns {Predicate}
- */
-function compileNames(term, journal) {
-  const names = { node: journal.nodes, type: journal.types, mod: journal.modules,
-    msg: journal.messages }[term.field] ?? journal.types;
-  const dotted = term.field === "type";
-  /** @type {(boolean|undefined)[]} */
-  const cache = [];
-  const matches = (/** @type {number} */ number) =>
-    term.values.some((value) => nameMatches(names.at(number), value, dotted));
-  const read = columnReader(term.field, journal);
-  return (n) => {
-    const number = read(n);
-    return (cache[number] ??= matches(number));
-  };
-}
-
-/**
  * @param {string} name
  * @param {string} pattern A name, or a prefix followed by "*".
- * @param {boolean} dotted Whether "msg" also matches "msg.*".
  */
-function nameMatches(name, pattern, dotted) {
-  if (pattern.endsWith("*")) return name.startsWith(pattern.slice(0, -1));
-  return name === pattern || (dotted && name.startsWith(`${pattern}.`));
-}
-
-/**
- * Returns a predicate that searches the UTF-8 text of a row. `ignoreCase` affects only ASCII.
- * @param {Journal} journal
- * @param {string} words
- * @param {boolean} ignoreCase
- * @returns {Predicate}
- */
-function contains(journal, words, ignoreCase) {
-  const needle = new TextEncoder().encode(words);
-  const mark = SEPARATOR.charCodeAt(0);
-  return (n) => {
-    const bytes = journal.chunkOf(n)?.textBytes(n % CHUNK_ROWS);
-    if (!bytes) return false;
-    // A free-text search covers only the description, which ends at the first separator.
-    const end = ignoreCase ? bytes.indexOf(mark) : bytes.length;
-    for (let at = 0; at + needle.length <= end; at += 1) {
-      if (matchesAt(bytes, at, needle, ignoreCase)) return true;
-    }
-    return false;
-  };
-}
-
-/**
- * @param {Uint8Array} bytes
- * @param {number} at
- * @param {Uint8Array} needle
- * @param {boolean} ignoreCase
- */
-function matchesAt(bytes, at, needle, ignoreCase) {
-  for (let i = 0; i < needle.length; i += 1) {
-    let byte = bytes[at + i] ?? 0;
-    if (ignoreCase && byte >= 65 && byte <= 90) byte += 32;
-    if (byte !== needle[i]) return false;
-  }
-  return true;
+function nameMatches(name, pattern) {
+  return pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
 }
 
 /**

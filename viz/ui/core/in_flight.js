@@ -24,11 +24,11 @@ const AGE_MAX_US = 1_000_000;
  * @returns {InFlightMessage[]}
  */
 export function messagesInFlight(store) {
-  const { model, journal, payloads, cursorAt, cursorEnd } = store;
+  const { model, journal, cursorAt, cursorEnd } = store;
   const pending = [...model.inFlight.values()].filter((sent) => cursorAt - sent.at < AGE_MAX_US);
   /** @type {InFlightMessage[]} */
   const messages = [];
-  const current = store.selected >= 0 ? payloads.peek(store.selected) : undefined;
+  const current = store.selected >= 0 ? journal.event(store.selected) : undefined;
   if (current && (current.type === "msg.recv" || current.type === "msg.drop")) {
     const lost = current.type === "msg.drop";
     messages.push({ from: String(current.d?.["from"]),
@@ -41,7 +41,7 @@ export function messagesInFlight(store) {
   const ends = new Map();
   const stop = Math.min(store.paused?.n ?? journal.end, cursorEnd + LOOKAHEAD_EVENTS, journal.end);
   for (let n = cursorEnd; n < stop; n += 1) {
-    const event = payloads.peek(n);
+    const event = journal.event(n);
     if (event?.type !== "msg.recv" && event?.type !== "msg.drop") continue;
     const id = String(event.d?.["id"]);
     if (!ends.has(id)) ends.set(id, event);

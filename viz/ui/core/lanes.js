@@ -45,7 +45,6 @@ const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
  * @property {number} first
  * @property {number} last One past the last ordinal.
  * @property {number} hiddenHeartbeats The number of routine events that were omitted.
- * @property {number} missing The ordinal of an event that the caller should fetch, or -1.
  */
 
 /**
@@ -57,18 +56,15 @@ const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
  * @returns {Scene}
  */
 export function buildScene(store, from, to, names) {
-  const { journal, payloads } = store;
+  const { journal } = store;
   const end = store.paused ? Math.min(store.paused.n, journal.end) : journal.end;
   const first = Math.max(journal.atTime(from), journal.first);
   const last = Math.min(journal.atTime(to) + 1, end, first + EVENTS_MAX);
   const lanes = new Map(names.map((name, i) => [name, i]));
   /** @type {Scene} */
-  const scene = { arrows: [], bars: [], dots: [], faults: [], first, last, hiddenHeartbeats: 0,
-    missing: -1 };
+  const scene = { arrows: [], bars: [], dots: [], faults: [], first, last, hiddenHeartbeats: 0 };
   const builder = new SceneBuilder(scene, lanes, from, to);
-  const before = store.replay.at(first, journal, payloads, 1);
-  if (typeof before === "number") scene.missing = before;
-  else builder.begin(before, first);
+  builder.begin(store.replay.at(first, journal, 1), first);
   const dense = last - first > ARROWS_MAX * 2;
   const stop = Math.min(last + MARGIN_EVENTS, end);
   for (let n = Math.max(first - MARGIN_EVENTS, journal.first); n < stop; n += 1) {
@@ -77,20 +73,11 @@ export function buildScene(store, from, to, names) {
       scene.hiddenHeartbeats += 1;
       continue;
     }
-    const event = payloads.peek(n);
+    const event = journal.event(n);
     if (event) builder.addEvent(event, routine, n >= first && n < last);
-    else if (n >= first && scene.missing < 0 && canFetch(store, n)) scene.missing = n;
   }
   builder.finish(Math.min(to, journal.timeAt(end - 1)), last);
   return scene;
-}
-
-/**
- * @param {import("./store.js").Store} store
- * @param {number} n
- */
-function canFetch({ journal, payloads }, n) {
-  return journal.has(n) && !payloads.isUnavailable(n);
 }
 
 /** Fills a Scene from the model at the start of the interval and the events that follow. */

@@ -2,6 +2,7 @@
 // clock, DOM or network, so the same messages always give the same result.
 
 import { Heartbeats } from "./causes.js";
+import { Journal } from "./journal.js";
 import { Replay } from "./replay.js";
 
 const ORDINAL_MAX = 0xffff_ffff;
@@ -14,8 +15,7 @@ export const EMPTY = { verdict: { level: "warn", text: "" }, leader: null, term:
 
 /**
  * @typedef {object} EventLog The fields of the Store that these functions update.
- * @property {import("./journal.js").Journal} journal
- * @property {import("./source.js").PayloadCache} payloads
+ * @property {Journal} journal
  * @property {Heartbeats} heartbeats
  * @property {Replay} replay
  * @property {ClusterState|null} state
@@ -73,8 +73,7 @@ function onWelcome(log, message) {
 
 /** @param {EventLog} log */
 function reset(log) {
-  log.journal.clear();
-  log.payloads.clear();
+  log.journal = new Journal();
   log.heartbeats = new Heartbeats();
   log.replay = new Replay();
   log.position = -1;
@@ -138,7 +137,6 @@ function addEvent(log, event, heartbeats) {
     row.add(event, heartbeats.isHeartbeat(event));
     if (row.count === 2) log.journal.repeated.set(row.n, row);
   }
-  log.payloads.put(event);
   if (heartbeats === log.heartbeats && event.n >= log.replay.next) log.replay.apply(event);
 }
 
@@ -154,7 +152,7 @@ export function addHistory(log, list) {
   if (first === undefined || last === undefined) return;
   for (const [from, fold] of [...log.journal.folds]) {
     if (from > last || fold.to <= first) continue;
-    log.journal.removeFold(from);
+    log.journal.remove(from);
     if (from < first) log.journal.putFold({ ...fold, to: first });
     if (last + 1 < fold.to) log.journal.putFold({ from: last + 1, to: fold.to, counts: {} });
   }

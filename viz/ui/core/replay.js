@@ -13,7 +13,6 @@ const REPLAY_MAX = 4096;
 /** @typedef {import("./types.js").ClusterState} ClusterState */
 /** @typedef {import("./types.js").NodeState} NodeState */
 /** @typedef {import("./journal.js").Journal} Journal */
-/** @typedef {import("./source.js").PayloadCache} PayloadCache */
 /** @typedef {{end: number, model: ClusterModel}} Keyframe The model before event `end`. */
 
 /**
@@ -69,27 +68,19 @@ export class Replay {
   }
 
   /**
-   * Returns the model before event `end`. If a required event is not cached, returns its ordinal
-   * instead; the caller should fetch it and retry. A later call may modify the returned model.
+   * Returns the model before event `end`. A later call may modify the returned model.
    * @param {number} end
    * @param {Journal} journal
-   * @param {PayloadCache} payloads
    * @param {number} [slot] Identifies the caller. Calls with other slots do not affect its model.
-   * @returns {ClusterModel|number}
+   * @returns {ClusterModel}
    */
-  at(end, journal, payloads, slot = 0) {
+  at(end, journal, slot = 0) {
     if (end >= this.next) return this.live;
     const start = this.#nearest(end, journal, this.last[slot] ?? null);
     const model = start === this.last[slot] ? start.model : start.model.copy();
     for (let n = start.end; n < end; n += 1) {
-      if (!journal.has(n)) continue;
-      const event = payloads.peek(n);
-      if (!event && payloads.isUnavailable(n)) continue;
-      if (!event) {
-        this.last[slot] = null;
-        return n;
-      }
-      model.apply(event);
+      const event = journal.event(n);
+      if (event) model.apply(event);
     }
     this.last[slot] = { end, model };
     return model;

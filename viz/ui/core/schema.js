@@ -3,7 +3,7 @@
 
 // ---- row flags ----
 
-/** The row holds an event or, together with FOLD, a fold. */
+/** The row holds an event. A fold has only the flag FOLD. */
 export const PRESENT = 1;
 export const ROUTINE = 2;
 /** The event reached vizor after later events had already been sent to the UI. */

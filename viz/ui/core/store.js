@@ -5,8 +5,8 @@
 import { compileFilter, DEFAULT_FILTER, parseFilter } from "./filter.js";
 import { causalChain, Heartbeats } from "./causes.js";
 import { PRESENT } from "./schema.js";
-import { CHUNKS_MAX, Journal } from "./journal.js";
-import { FETCH_MAX, fetchEvents, PayloadCache } from "./source.js";
+import { Journal, ROWS_MAX } from "./journal.js";
+import { FETCH_MAX, fetchEvents, source } from "./source.js";
 import { Replay, stateOf } from "./replay.js";
 import { addHistory, reduce } from "./reduce.js";
 import { Rows } from "./table.js";
@@ -14,7 +14,6 @@ import { Rate, ServerClock } from "./time.js";
 
 /** The number of events to load initially, if vizor has that many. */
 const FIRST_LOAD = 2000;
-const REFETCH_PAUSE_MS = 100;
 /** The number of events to fetch at once around a position in the past. */
 const CONTEXT_EVENTS = 1000;
 /** After a failed request, automatic loading waits this long. */
@@ -26,7 +25,6 @@ const LOAD_RETRY_MS = 3000;
 export class Store {
   constructor() {
     this.journal = new Journal();
-    this.payloads = new PayloadCache();
     this.heartbeats = new Heartbeats();
     this.replay = new Replay();
     this.rows = new Rows();
@@ -48,12 +46,14 @@ export class Store {
     this.paused = null;
     this.filterText = DEFAULT_FILTER;
     this.filterError = "";
-    this.filter = compileFilter(parseFilter(DEFAULT_FILTER), this.journal);
+    this.filter = compileFilter(parseFilter(DEFAULT_FILTER));
     /** @type {"nodes"|"flat"} */
     this.mode = "nodes";
     this.view = "overview";
     /** The ordinal of the selected event, or -1 if the cursor is at the end of the shown events. */
     this.selected = -1;
+    /** The ordinal that the user last selected or scrolled to. It stays loaded during a pause. */
+    this.focus = 0;
     this.open = false;
     /** True if everything outside the causal chain of the selected event is faded. */
     this.onlyCauses = false;
@@ -70,11 +70,6 @@ export class Store {
     this.cursorModel = this.replay.live;
     /** @type {ClusterState|null} */
     this.cursorState = null;
-    /** True while the model at the cursor is stale because its events are being fetched. */
-    this.waiting = false;
-    this.refetching = false;
-    /** True if refetch() was called while a request was in flight. */
-    this.refetchAgain = false;
     this.loading = false;
     this.loadAfter = 0;
     this.notice = "";
@@ -129,17 +124,22 @@ export class Store {
   }
 
   #onGrowth() {
-    if (this.journal.trim()) this.#rebuild();
+    if (this.#trim(this.paused ? this.focus : this.journal.end)) this.#rebuild();
     else this.rows.refilter(this.journal, this.filter, this.rows.scannedEnd);
   }
 
   /**
-   * Filters the ordinals in [from, to) again; by default, all of them.
-   * @param {number} [from]
-   * @param {number} [to]
+   * Bounds the journal, and returns true if it dropped events. A file is in memory anyway.
+   * @param {number} focus The ordinal around which events are kept.
    */
-  #rebuild(from, to) {
-    this.rows.refilter(this.journal, this.filter, from, to);
+  #trim(focus) {
+    if (source.local || !this.journal.trim(focus)) return false;
+    if (!this.journal.row(this.selected)) this.selected = -1;
+    return true;
+  }
+
+  #rebuild() {
+    this.rows.refilter(this.journal, this.filter);
     this.generation += 1;
   }
 
@@ -168,7 +168,7 @@ export class Store {
    */
   mayLoadEarlier(now) {
     return this.hasEarlier && !this.loading && this.phase.name === "live" &&
-      now >= this.loadAfter && this.journal.chunks.size < CHUNKS_MAX - 1;
+      now >= this.loadAfter && this.journal.count + FETCH_MAX < ROWS_MAX;
   }
 
   /** The lowest loaded ordinal, or the stream position if nothing is loaded. */
@@ -222,39 +222,14 @@ export class Store {
       addHistory(this, inRange);
       this.modelKey = "";
       this.chainKey = "";
-      // Include `to`, where a new fold may start.
-      this.#rebuild(from, to + 1);
+      this.#trim(from);
+      this.#rebuild();
     } catch (error) {
       this.notice = /** @type {Error} */ (error).message;
       this.loadAfter = Date.now() + LOAD_RETRY_MS;
     } finally {
       this.loading = false;
       this.onChange(true);
-    }
-  }
-
-  /**
-   * Fetches complete events that were evicted from the cache. Runs one request at a time.
-   * @param {number} from
-   * @param {number} count
-   */
-  async refetch(from, count) {
-    if (this.payloads.isUnavailable(from)) return;
-    this.refetchAgain = this.refetching;
-    if (this.refetching) return;
-    this.refetching = true;
-    try {
-      for (const event of await fetchEvents(from, count)) this.payloads.put(event);
-      // Remember that vizor no longer has the event, or the views would request it forever.
-      if (!this.payloads.peek(from)) this.payloads.markUnavailable(from);
-      this.changed();
-    } catch {
-      // The rows remain without details. The banner reports a lost connection.
-    } finally {
-      setTimeout(() => {
-        this.refetching = false;
-        if (this.refetchAgain) this.changed();
-      }, REFETCH_PAUSE_MS);
     }
   }
 
@@ -292,20 +267,13 @@ export class Store {
     return this.journal.timeAt(this.cursorEnd - 1);
   }
 
-  /**
-   * The cluster model at the cursor. If events must be fetched first, returns the previous model
-   * and sets `waiting`.
-   */
+  /** The cluster model at the cursor. */
   get model() {
     const end = this.cursorEnd;
     const key = `${end} ${end >= this.replay.next ? "live" : ""}`;
-    if (key === this.modelKey && !this.waiting) return this.cursorModel;
-    const found = this.replay.at(end, this.journal, this.payloads);
-    this.waiting = typeof found === "number";
-    if (typeof found === "number") void this.refetch(found, CONTEXT_EVENTS);
-    else {
+    if (key !== this.modelKey) {
       this.modelKey = key;
-      this.cursorModel = found;
+      this.cursorModel = this.replay.at(end, this.journal);
       this.cursorState = null;
     }
     return this.cursorModel;
@@ -358,6 +326,7 @@ export class Store {
   pause(now) {
     if (this.paused) return;
     this.paused = { n: this.journal.end, at: now, state: this.latest };
+    this.focus = this.journal.end;
     // Later events must not change the counts in the rows that are shown.
     this.heartbeats.repeats.reset();
     this.changed();
@@ -382,7 +351,7 @@ export class Store {
     const parsed = parseFilter(text);
     this.filterError = parsed.error;
     if (parsed.error === "") {
-      this.filter = compileFilter(parsed, this.journal);
+      this.filter = compileFilter(parsed);
       this.#rebuild();
     }
     this.changed();
@@ -409,6 +378,7 @@ export class Store {
   select(n, open, now) {
     this.pause(now);
     this.selected = n;
+    if (n >= 0) this.focus = n;
     this.open = open && n >= 0;
     this.changed();
   }

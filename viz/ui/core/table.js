@@ -1,53 +1,36 @@
 // The data behind the events table: the filtered rows and the virtual scroll position.
 
-import { CHUNK_ROWS } from "./journal.js";
-import { PRESENT } from "./schema.js";
+import { countBelow } from "./journal.js";
 import { clamp } from "./time.js";
 
 const ROW_HEIGHT = 22;
-const SCROLLER_MAX = 8_000_000;
 
 /** @typedef {import("./journal.js").Journal} Journal */
+/** @typedef {import("./journal.js").Row} Row */
 
-/** The ordinals that match the filter, in ascending order. */
+/** The rows that match the filter, in ascending order. */
 export class Rows {
   constructor() {
-    this.list = new Uint32Array(4096);
-    this.length = 0;
+    /** @type {Row[]} */
+    this.list = [];
     this.scannedEnd = 0;
   }
 
-  /**
-   * Applies the filter to the ordinals in [from, to). Rows outside that range are kept.
-   * @param {Journal} journal
-   * @param {(n: number) => boolean} filter
-   */
-  refilter(journal, filter, from = 0, to = Infinity) {
-    const after = this.list.slice(this.countBelow(to), this.length);
-    this.length = this.countBelow(from);
-    const end = Math.min(to, journal.end);
-    let n = Math.max(from, journal.first);
-    while (n < end) {
-      const chunk = journal.chunkOf(n);
-      const stop = Math.min(end, n - (n % CHUNK_ROWS) + CHUNK_ROWS);
-      for (; chunk && n < stop; n += 1) {
-        if ((chunk.flags[n % CHUNK_ROWS] ?? 0) & PRESENT && filter(n)) this.#push(n);
-      }
-      n = stop;
-    }
-    this.scannedEnd = journal.end;
-    after.forEach((row) => this.#push(row));
+  get length() {
+    return this.list.length;
   }
 
-  /** @param {number} n */
-  #push(n) {
-    if (this.length === this.list.length) {
-      const larger = new Uint32Array(this.list.length * 2);
-      larger.set(this.list);
-      this.list = larger;
+  /**
+   * Applies the filter to the rows from ordinal `from` on. Earlier rows are kept.
+   * @param {Journal} journal
+   * @param {(row: Row) => boolean} filter
+   */
+  refilter({ rows, end }, filter, from = 0) {
+    this.list.length = this.countBelow(from);
+    for (const row of rows.slice(countBelow(rows, from))) {
+      if (filter(row)) this.list.push(row);
     }
-    this.list[this.length] = n;
-    this.length += 1;
+    this.scannedEnd = end;
   }
 
   /**
@@ -55,7 +38,7 @@ export class Rows {
    * @param {number} row
    */
   at(row) {
-    return row >= 0 && row < this.length ? (this.list[row] ?? -1) : -1;
+    return this.list[row]?.n ?? -1;
   }
 
   /**
@@ -63,22 +46,11 @@ export class Rows {
    * @param {number} n
    */
   countBelow(n) {
-    let low = 0;
-    let high = this.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.list[middle] ?? 0) < n) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return countBelow(this.list, n);
   }
 }
 
-/**
- * The scroll position of a virtual table. Browsers limit the height of an element, so a long table
- * uses a shorter scroller. Small movements then count pixel by pixel, and large ones, such as
- * dragging the scroll bar, are scaled.
- */
+/** The scroll position of a table that has elements only for its visible rows. */
 export class VirtualScroll {
   constructor() {
     this.rows = 0;
@@ -98,22 +70,8 @@ export class VirtualScroll {
     return this.rows * this.rowPx + this.openHeight;
   }
 
-  get scrollerHeight() {
-    return Math.min(this.total, SCROLLER_MAX);
-  }
-
   get yMax() {
     return Math.max(this.total - this.heightPx, 0);
-  }
-
-  get #ratio() {
-    const range = Math.max(this.scrollerHeight - this.heightPx, 1);
-    return Math.max(this.yMax / range, 1);
-  }
-
-  /** The scroller's scrollTop that corresponds to `y`. */
-  get top() {
-    return this.y / this.#ratio;
   }
 
   /** @param {number} y */
@@ -126,11 +84,7 @@ export class VirtualScroll {
    * @param {number} top
    */
   scrolledTo(top) {
-    const delta = top - this.lastTop;
-    const mapped = this.#ratio > 1;
-    const atEdge = top <= 0 || top >= this.scrollerHeight - this.heightPx - 1;
-    if (!mapped || atEdge || Math.abs(delta) > this.heightPx * 2) this.moveTo(top * this.#ratio);
-    else this.moveTo(this.y + delta);
+    this.moveTo(top);
     this.lastTop = top;
   }
 

@@ -30,7 +30,6 @@ const CHAR_PX = 7.3;
 /** If the node columns would be narrower than this, the table becomes a flat list. */
 const COLUMN_MIN_PX = 60;
 const COLUMN_MAX_PX = 240;
-const REFETCH_ROWS = 200;
 /** The number of earlier events per request. Parsing them blocks the main thread for about 5 ms. */
 const EARLIER_ROWS = 1000;
 /** The maximum number of events to load automatically in order to fill the viewport. */
@@ -107,6 +106,7 @@ export class EventsView extends HTMLElement {
     this.viewport.scrolledTo(top);
     if (this.viewport.y < this.viewport.yMax - this.viewport.rowPx / 2) store.pause(Date.now());
     this.#saveAnchor();
+    store.focus = this.anchor.n;
     // Only this view has changed, and scroll events fire once per frame before the paint.
     this.draw(store);
   }
@@ -215,7 +215,7 @@ export class EventsView extends HTMLElement {
 
   /** @param {HTMLElement|null} button */
   copySelected(button) {
-    const event = this.store.payloads.get(this.store.selected);
+    const event = this.store.journal.event(this.store.selected);
     if (event) void copyText(formatJson(event), button);
   }
 
@@ -257,7 +257,7 @@ export class EventsView extends HTMLElement {
 
   /** @param {Store} store */
   #drawHead(store) {
-    const names = [...new Set([...nodeNames(store.shownState), ...store.journal.nodes.list])];
+    const names = [...new Set([...nodeNames(store.shownState), ...store.journal.nodes])];
     this.columns = names.filter((name) => name !== "").slice(0, NODES_SHOWN);
     const available = sizeOf(this.scroller).width - SIDE_PX - LAST_PX;
     const width = Math.min(Math.floor(available / Math.max(this.columns.length, 1)), COLUMN_MAX_PX);
@@ -286,9 +286,10 @@ export class EventsView extends HTMLElement {
    */
   #measure(store) {
     this.viewport.rows = store.shownRows;
-    const row = store.open ? store.rows.countBelow(store.selected) : -1;
-    if (row >= 0 && store.rows.at(row) === store.selected) {
-      this.details.show(store.selected, store.payloads.get(store.selected));
+    const event = store.journal.event(store.selected);
+    const row = store.rows.countBelow(store.selected);
+    if (store.open && event && store.rows.at(row) === store.selected) {
+      this.details.show(event);
       this.viewport.openRow = row;
       this.viewport.openHeight = this.details.height;
     } else {
@@ -321,9 +322,9 @@ export class EventsView extends HTMLElement {
   }
 
   #moveScroller() {
-    const height = `${this.viewport.scrollerHeight}px`;
+    const height = `${this.viewport.total}px`;
     if (this.spacer.style.height !== height) this.spacer.style.height = height;
-    const top = Math.round(this.viewport.top);
+    const top = Math.round(this.viewport.y);
     if (Math.abs(top - this.viewport.lastTop) < 1) return;
     this.scroller.scrollTop = top;
     this.viewport.lastTop = this.scroller.scrollTop;
@@ -338,7 +339,6 @@ export class EventsView extends HTMLElement {
     // The overview truncates text here, which paints faster than CSS clipping. See advanced.css.
     const maxChars = store.view === "overview" && innerWidth >= TALL_BELOW_PX
       ? (sizeOf(this.scroller).width - BESIDE_PX) / CHAR_PX : NaN;
-    let missing = -1;
     let active = "";
     let bottom = 0;
     this.pool.forEach((view, i) => {
@@ -347,10 +347,8 @@ export class EventsView extends HTMLElement {
       const shown = n >= 0 ? store.journal.row(n) : null;
       if (!shown) return view.hide();
       const fold = store.journal.folds.get(n);
-      const event = store.payloads.get(n);
-      if (!event && !fold && missing < 0 && !store.payloads.isUnavailable(n)) missing = n;
       view.others = others;
-      view.fill(shown, event, fold, hides ? store.journal.repeated.get(n) : undefined, maxChars);
+      view.fill(shown, fold, hides ? store.journal.repeated.get(n) : undefined, maxChars);
       const indent = Math.max(this.columns.indexOf(shown.node), 0) * this.columnPx;
       const y = this.viewport.yOf(row) - this.viewport.y;
       view.position(y - bottom, n === store.selected, indent, chain.has(n));
@@ -363,7 +361,6 @@ export class EventsView extends HTMLElement {
     }
     setAttribute(this.grid, "aria-activedescendant", active || null);
     setAttribute(this.grid, "aria-rowcount", this.viewport.rows);
-    if (missing >= 0 && store.phase.name === "live") void store.refetch(missing, REFETCH_ROWS);
   }
 
   /** @param {Store} store */

@@ -47,7 +47,7 @@ export class InspectorView extends HTMLElement {
     this.hint.hidden = hasSelection;
     const n = hasSelection ? store.selected : -1;
     this.body.hidden = !hasSelection;
-    const event = store.payloads.peek(n);
+    const event = store.journal.event(n);
     const key =
       `${n} ${event ? 1 : 0} ${store.journal.first} ${hasSelection ? store.chain.length : 0}`;
     if (!hasSelection || key === this.key) return;
@@ -64,7 +64,7 @@ export class InspectorView extends HTMLElement {
         : "no earlier event: a timer, a client or startup"));
     const effects = effectsOf(store.journal, n);
     this.effects.replaceChildren(...this.#items(store, effects.slice(0, CHAIN_SHOWN), "none"));
-    setText(this.code, event ? sanitizeBlock(formatJson(event.d ?? {}), FIELDS_MAX) : "loading …");
+    setText(this.code, sanitizeBlock(formatJson(event?.d ?? {}), FIELDS_MAX));
   }
 
   /**
@@ -117,17 +117,12 @@ export class EventDetails {
     this.height = 0;
   }
 
-  /**
-   * @param {number} n
-   * @param {ClusterEvent|undefined} event
-   */
-  show(n, event) {
-    const key = event ? n : -n - 2;
-    if (this.n === key) return;
-    this.n = key;
-    const text = event ? sanitizeBlock(formatJson(event), JSON_MAX) : "loading …";
-    const id = event ? ` · ${event.type} · ${idOf(event)}` : "";
-    setText(this.title, sanitize(`event ${n}${id}`, 80));
+  /** @param {ClusterEvent} event */
+  show(event) {
+    if (this.n === event.n) return;
+    this.n = event.n;
+    const text = sanitizeBlock(formatJson(event), JSON_MAX);
+    setText(this.title, sanitize(`event ${event.n} · ${event.type} · ${idOf(event)}`, 80));
     setText(this.code, text);
     const lines = Math.min(text.split("\n").length, LINES_MAX);
     this.height = lines * LINE_PX + FRAME_PX;

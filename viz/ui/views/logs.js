@@ -84,7 +84,7 @@ export class LogGridView extends HTMLElement {
     this.heads.forEach((head, i) => setText(head, String(span.first + i)));
     const highest = Math.max(...nodes.map((node) => node.last), 0);
     const caption = `${span.first} to ${Math.min(span.last, highest)} of ${formatCount(highest)}`;
-    setText(this.caption, store.waiting ? "loading …" : highest === 0 ? "" : caption);
+    setText(this.caption, highest === 0 ? "" : caption);
     const leader = state?.leader ? model.nodes.get(state.leader) : undefined;
     const reference = leader?.tip ? model.tree.range(leader.tip, span.first, span.last) : null;
     let unknown = false;

@@ -8,7 +8,6 @@ import { formatCount, timeOfDay } from "../core/time.js";
 
 /** @typedef {import("../core/journal.js").Row} Row */
 /** @typedef {import("../core/repeats.js").RepeatGroup} RepeatGroup */
-/** @typedef {import("../core/types.js").ClusterEvent} ClusterEvent */
 
 export class RowView {
   /** @param {number} number The row's index in the pool. */
@@ -41,15 +40,13 @@ export class RowView {
 
   /**
    * @param {Row} row
-   * @param {ClusterEvent|undefined} event The complete event, if it is cached.
    * @param {import("../core/types.js").Fold|undefined} fold
    * @param {RepeatGroup|undefined} repeated The group that this row represents, if any.
    * @param {number} maxChars Truncates the description to this length and omits the other details.
    *   NaN shows everything and leaves clipping to CSS.
    */
-  fill(row, event, fold, repeated, maxChars) {
-    const signature = [row.n, !event, fold?.to, row.flags, maxChars, repeated?.count,
-      this.others].join(" ");
+  fill(row, fold, repeated, maxChars) {
+    const signature = [row.n, fold?.to, row.flags, maxChars, repeated?.count, this.others].join(" ");
     if (signature === this.signature) return;
     this.signature = signature;
     this.element.hidden = false;
@@ -59,19 +56,18 @@ export class RowView {
     setText(this.term, row.term > 0 ? `T${row.term}` : "");
     setAttribute(this.term, "class", `term t${termColor(row.term)}`);
     setAttribute(this.body, "class", `what f-${row.kind.family}`);
-    this.#fillBody(row, event, fold, repeated, maxChars);
+    this.#fillBody(row, fold, repeated, maxChars);
     setAttribute(this.element, "class", classOf(row));
     setAttribute(this.element, "data-n", row.n);
   }
 
   /**
    * @param {Row} row
-   * @param {ClusterEvent|undefined} event
    * @param {import("../core/types.js").Fold|undefined} fold
    * @param {RepeatGroup|undefined} repeated
    * @param {number} maxChars
    */
-  #fillBody(row, event, fold, repeated, maxChars) {
+  #fillBody(row, fold, repeated, maxChars) {
     setIcon(this.icon, row.kind.icon);
     const flag = flagOf(row);
     setText(this.flag, flag);
@@ -84,7 +80,7 @@ export class RowView {
     setText(this.text, sanitize(text, maxChars - flag.length * 1.4));
     if (maxChars) return;
     setText(this.label, sanitize(row.kind.label, 12));
-    setText(this.details, event ? sanitize(summaryOf(event.d), 200) : "");
+    setText(this.details, sanitize(summaryOf(row.event.d), 200));
     setText(this.location, sanitize(row.location, 40));
   }
 

@@ -230,10 +230,11 @@ export class ScrubberView extends HTMLElement {
     for (const mark of this.marks) {
       if (!(mark.flags & FAULT)) continue;
       // Match by fault ID, because both the node and the fault injector report the same fault.
-      const { type, mid } = store.journal.row(mark.n) ?? { type: "", mid: 0 };
-      if (type === "fault.begin" && !open.has(mid)) open.set(mid, mark.x);
-      if (type === "fault.end" && open.has(mid)) band(open.get(mid), mark.x);
-      if (type === "fault.end") open.delete(mid);
+      const { type = "", d } = store.journal.event(mark.n) ?? {};
+      const id = d?.["id"];
+      if (type === "fault.begin" && !open.has(id)) open.set(id, mark.x);
+      if (type === "fault.end" && open.has(id)) band(open.get(id), mark.x);
+      if (type === "fault.end") open.delete(id);
       if (!type.startsWith("node.")) continue;
       context.fillStyle = themeColor(type === "node.stop" ? "bad" : "edge");
       context.fillRect(mark.x - 1, 2, 2, 8);

@@ -160,18 +160,13 @@ export class SpaceTimeView extends HTMLElement {
     const start = this.#leftEdge(store);
     if (!Number.isFinite(start)) return;
     const key = [start, this.span, this.steps, store.cursorEnd, store.onlyCauses, store.journal.end,
-      store.generation, themeName(), store.waiting].join(" ");
+      store.generation, themeName()].join(" ");
     if (key === this.key) return;
     this.key = key;
     const context = this.picture.begin();
     if (!context) return;
     const names = nodeNames(store.shownState).slice(0, NODES_SHOWN);
     const scene = buildScene(store, start, start + this.span, names);
-    if (scene.missing >= 0 && store.phase.name === "live") {
-      // Clear the key, so that the diagram is redrawn when the missing events arrive.
-      this.key = "";
-      void store.refetch(scene.missing, 1000);
-    }
     this.#paint(context, store, scene, names);
     setText(this.axisButton, this.steps ? "equal steps" : "by time");
     const hidden = scene.hiddenHeartbeats > 0

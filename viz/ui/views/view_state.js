@@ -24,7 +24,7 @@ export function createUrlSync(store, events, spacetime, grid) {
    */
   const buildHash = (includeCursor) => {
     const n = includeCursor ? store.cursor : store.selected;
-    const event = n >= 0 ? store.payloads.peek(n) : undefined;
+    const event = store.journal.event(n);
     const at = event ? idOf(event) : "";
     const viewState = [store.open, store.onlyCauses, events.offset, ...spacetime.viewState,
       grid.pinnedFirst];
