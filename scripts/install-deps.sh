@@ -21,7 +21,7 @@ boost=
 
 # PACKAGE:FILE names a program, header, library or Python module that makes the package unnecessary.
 required=(g++:g++ cmake:cmake ninja-build:ninja ccache:ccache protobuf-compiler:protoc esbuild:esbuild
-  zopfli:zopfli "libboost$boost-dev:boost/json.hpp" "libboost-json$boost-dev:libboost_json.so"
+  "libboost$boost-dev:boost/json.hpp" "libboost-json$boost-dev:libboost_json.so"
   libcli11-dev:CLI/CLI.hpp libsqlite3-dev:sqlite3.h libspdlog-dev:spdlog/spdlog.h libfmt-dev:fmt/core.h
   doctest-dev:doctest/doctest.h zlib1g-dev:zlib.h libprotobuf-dev:google/protobuf/message.h
   libnghttp2-dev:nghttp2/nghttp2.h libssl-dev:openssl/ssl.h libcrypt-dev:crypt.h libxxhash-dev:xxhash.h

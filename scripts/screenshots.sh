@@ -13,11 +13,14 @@ cmake --build --preset release --target graftd | tail -n 1
 [ -n "$(fc-list Inter)" ] ||
   echo 'screenshots: the font Inter is missing, so another is used; apt-get install fonts-inter' >&2
 test/ui/run.sh --install
-PYTHONPATH=test/e2e python3 test/ui/screenshots.py
+mkdir -p build/ui
+PYTHONPATH=test/e2e python3 test/ui/screenshots.py build/ui
 
 # The browser tests leave the other screenshots in build/ui.
 test/ui/run.sh console lessons
 to_palette() { pngquant --force --nofs --strip --output "docs/images/$2" "build/ui/$1"; }
+to_palette page.png page.png
+to_palette page-dark.png page-dark.png
 to_palette cluster-key-1440-light.png keys.png
 to_palette cluster-clients-1440-light.png clients.png
 to_palette lessons-answered-1280.png lesson.png

@@ -12,11 +12,6 @@ namespace {
 
 constexpr std::size_t inflate_chunk_bytes = 64 << 10;
 
-std::optional<std::string> to_optional(std::variant<std::string, GzipError> result) {
-  std::string* text = std::get_if<std::string>(&result);
-  return text == nullptr ? std::nullopt : std::optional(std::move(*text));
-}
-
 }  // namespace
 
 Inflater::Inflater() : stream_(std::make_unique<z_stream>()), chunk_(inflate_chunk_bytes, '\0') {
@@ -69,10 +64,6 @@ std::variant<std::string, GzipError> decompress_gzip(std::string_view body, std:
     return out;
   }
   return out.size() > bytes_max ? GzipError::too_large : GzipError::corrupt;
-}
-
-std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max) {
-  return to_optional(decompress_gzip(body, bytes_max));
 }
 
 std::string zlib_compress(std::string_view bytes) {

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -66,9 +65,6 @@ enum class GzipError : std::uint8_t {
 // Decompresses `body`, which holds one or more concatenated gzip members (RFC 1952). Returns the
 // output, or an error if the input is corrupt or the output would exceed `bytes_max` bytes.
 std::variant<std::string, GzipError> decompress_gzip(std::string_view body, std::size_t bytes_max);
-// Decompresses the gzip data in `body`. Returns nullopt if the data is corrupt or truncated, or if
-// the output would exceed `bytes_max` bytes. Use decompress_gzip() to distinguish these cases.
-std::optional<std::string> gunzip(std::string_view body, std::size_t bytes_max);
 
 // Compresses `bytes` into the zlib format, favoring speed over size. Intended for data that vizor
 // keeps in memory and later restores with zlib_decompress().

@@ -70,7 +70,6 @@ export class FakeVizor {
     this.clients = new Set();  // The WebSockets that have been sent "welcome".
     this.sockets = new Set();  // All WebSockets.
     this.hellos = [];  // The `after` ordinal of each "hello".
-    this.requests = [];  // The path of each HTTP request.
     this.fetched = [];  // [from, count] of each /api/events request.
     this.violations = 0;
     this.version = 1;
@@ -96,7 +95,6 @@ export class FakeVizor {
 
   async #handleRequest(request, response) {
     const url = new URL(request.url, "http://x");
-    this.requests.push(url.pathname);
     const send = (status, type, body) => {
       response.writeHead(status, {
         "content-type": type, "content-security-policy": CSP, "x-content-type-options": "nosniff",

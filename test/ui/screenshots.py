@@ -1,10 +1,11 @@
 """Takes the README's screenshots of the web UI while the leader of a real cluster is killed under load.
 
-scripts/screenshots.sh runs this script.
+scripts/screenshots.sh runs this script with the output directory as its argument.
 """
 
 import os
 import subprocess
+import sys
 
 import harness
 from harness import Cluster, Vizor, wait_until
@@ -50,19 +51,5 @@ def capture(directory):
             client.wait(10)
 
 
-def compress(image):
-    """Recompresses a PNG losslessly. Text has few colors and compresses best without a filter."""
-    subprocess.run(["zopflipng", "-y", "--iterations=1", "--filters=0", image, image],
-                   stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=120, check=True)
-
-
-def main():
-    directory = os.path.join(harness.REPOSITORY, "docs", "images")
-    capture(directory)
-    for name in IMAGES:
-        compress(os.path.join(directory, name))
-        print(f"docs/images/{name}: {os.path.getsize(os.path.join(directory, name))} bytes")
-
-
 if __name__ == "__main__":
-    main()
+    capture(sys.argv[1])

@@ -49,11 +49,12 @@ TEST_CASE("concatenated streams are inflated from chunks of any size") {
 
 TEST_CASE("a truncated, corrupt or oversized stream is rejected") {
   const std::string compressed = gzip("hello");
-  CHECK(gunzip(compressed, 5) == "hello");
-  CHECK_FALSE(gunzip(compressed, 4));
-  CHECK_FALSE(gunzip(compressed.substr(0, compressed.size() - 1), 5));
-  CHECK_FALSE(gunzip(compressed + "garbage", 5));
-  CHECK_FALSE(gunzip("", 5));
+  CHECK(std::get<std::string>(decompress_gzip(compressed, 5)) == "hello");
+  CHECK(std::get<GzipError>(decompress_gzip(compressed, 4)) == GzipError::too_large);
+  CHECK(std::get<GzipError>(decompress_gzip(compressed.substr(0, compressed.size() - 1), 5)) ==
+        GzipError::corrupt);
+  CHECK(std::get<GzipError>(decompress_gzip(compressed + "garbage", 5)) == GzipError::corrupt);
+  CHECK(std::get<GzipError>(decompress_gzip("", 5)) == GzipError::corrupt);
 }
 
 }  // namespace graftd::viz

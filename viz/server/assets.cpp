@@ -2,7 +2,6 @@
 
 #include "core/entry.hpp"
 #include "core/json_writer.hpp"
-#include "viz/gzip.hpp"
 
 #include <algorithm>
 #include <array>
@@ -19,19 +18,6 @@ constexpr std::string_view content_security_policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
     "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'";
-
-constexpr std::size_t file_bytes_max = 16 << 20;
-
-constexpr std::string_view placeholder_html =
-    "<!doctype html><title>graftd vizor</title><p>This graftd was built without the web UI. The "
-    "status is at <a href=\"/api/status\">/api/status</a>.";
-
-struct AssetFile {
-  std::string content_type;
-  std::string etag;
-  std::string bytes;
-  bool compressed = false;
-};
 
 std::string guess_content_type(const std::filesystem::path& path) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 6> types = {{
@@ -54,7 +40,7 @@ bool is_safe_path(std::string_view path) {
          path.find('\\') == std::string_view::npos && path.find("/.") == std::string_view::npos;
 }
 
-std::optional<AssetFile> read_asset_file(const std::string& directory, std::string_view path) {
+std::optional<std::string> read_asset_file(const std::string& directory, std::string_view path) {
   if (!is_safe_path(path)) {
     return std::nullopt;
   }
@@ -64,47 +50,16 @@ std::optional<AssetFile> read_asset_file(const std::string& directory, std::stri
     return std::nullopt;
   }
   std::ifstream stream(file_path, std::ios::binary);
-  AssetFile file{.content_type = guess_content_type(file_path)};
-  file.bytes.assign(std::istreambuf_iterator<char>(stream), {});
-  file.etag = "\"";
-  append_hex(file.etag, digest_of(file.bytes).value);
-  file.etag += '"';
-  return file;
+  return std::string(std::istreambuf_iterator<char>(stream), {});
 }
 
-std::optional<AssetFile> find_embedded(std::string_view path) {
+std::optional<std::string> find_embedded(std::string_view path) {
   for (const EmbeddedAsset& asset : embedded_assets()) {
     if (asset.path == path) {
-      return AssetFile{.content_type = std::string(asset.content_type),
-                       .etag = std::string(asset.etag),
-                       .bytes = std::string(asset.gzip),
-                       .compressed = true};
+      return std::string(asset.content);
     }
   }
-  if (path == "/index.html") {
-    return AssetFile{.content_type = "text/html; charset=utf-8",
-                     .etag = "\"0\"",
-                     .bytes = std::string(placeholder_html)};
-  }
   return std::nullopt;
-}
-
-// All browsers accept gzip. A client that does not announce it gets the file decompressed.
-bool accepts_gzip(const http::Request& request) {
-  const std::string* accept_encoding = request.header("accept-encoding");
-  return accept_encoding != nullptr && accept_encoding->find("gzip") != std::string::npos;
-}
-
-void add_body(http::Response& response, const http::Request& request, AssetFile file) {
-  response.headers.emplace_back("Content-Type", file.content_type);
-  if (!file.compressed) {
-    response.body = std::move(file.bytes);
-  } else if (accepts_gzip(request)) {
-    response.headers.emplace_back("Content-Encoding", "gzip");
-    response.body = std::move(file.bytes);
-  } else {
-    response.body = gunzip(file.bytes, file_bytes_max).value_or("");
-  }
 }
 
 // Cross-Origin-Opener-Policy is omitted on purpose. It makes the browser discard the renderer
@@ -124,21 +79,24 @@ Assets::Assets(std::string directory) : directory_(std::move(directory)) {}
 
 http::Response Assets::serve(const http::Request& request) const {
   const std::string path = request.path == "/" ? "/index.html" : request.path;
-  std::optional<AssetFile> file =
+  std::optional<std::string> file =
       directory_.empty() ? find_embedded(path) : read_asset_file(directory_, path);
   if (!file) {
     return http::json_error(404, "not_found", "no such path; the web UI is at /");
   }
+  std::string etag = "\"";
+  append_hex(etag, digest_of(*file).value);
+  etag += '"';
   http::Response response;
   const std::string* if_none_match = request.header("if-none-match");
   const bool not_modified =
-      if_none_match != nullptr && if_none_match->find(file->etag) != std::string::npos;
+      if_none_match != nullptr && if_none_match->find(etag) != std::string::npos;
   response.status = not_modified ? 304 : 200;
-  response.headers.emplace_back("ETag", file->etag);
+  response.headers.emplace_back("ETag", etag);
   response.headers.emplace_back("Cache-Control", "no-cache");
-  response.headers.emplace_back("Vary", "Accept-Encoding");
   if (!not_modified) {
-    add_body(response, request, std::move(*file));
+    response.headers.emplace_back("Content-Type", guess_content_type(path));
+    response.body = *std::move(file);
   }
   add_security_headers(response);
   return response;

@@ -28,12 +28,10 @@ class Assets {
 // A file of the web UI that is compiled into the binary.
 struct EmbeddedAsset {
   std::string_view path;  // The URL path, such as "/app.js".
-  std::string_view content_type;
-  std::string_view etag;  // A hash of the content, in double quotes.
-  std::string_view gzip;  // The content, gzip-compressed.
+  std::string_view content;
 };
 
-// Returns all web UI files that are compiled into the binary; empty in a build without the UI.
+// Returns all web UI files that are compiled into the binary.
 // cmake/embed_ui.cmake generates the definition from viz/ui.
 std::span<const EmbeddedAsset> embedded_assets();
 

@@ -1,59 +1,42 @@
-// The entry point of the advanced views: creates the Store and the views, schedules drawing, and
+// The entry point of the advanced views: creates the views, schedules drawing, and
 // handles keyboard shortcuts and links. See app.js for an overview of the web UI.
-//
-// The imports are in the order that gives the smallest compressed bundle.
 
-import { Store } from "./core/store.js";
-import { openEventLog } from "./core/files.js";
-import { LessonsView } from "./views/lessons.js";
-import { ChaosView } from "./views/chaos.js";
-import { copyText } from "./views/copy.js";
 import { adjacentEvent, causeOf, effectsOf } from "./core/causes.js";
-import { resizeHook } from "./core/paint.js";
-import { ChecksView, StatusLineView } from "./views/health_details.js";
-import { createRoundRobin, createScheduler } from "./core/frame_scheduler.js";
-import { bindingOf, keyButton } from "./core/shortcuts.js";
-import { HelpView } from "./views/help.js";
-import { EventsView } from "./views/events.js";
-import { FaultsView } from "./views/faults.js";
-import { LogGridView } from "./views/logs.js";
-import { ClusterView } from "./views/cluster.js";
-import { ExportView } from "./views/export.js";
-import { ScrubberView } from "./views/scrub.js";
-import { hidesRoutine, toggleWord } from "./core/filter.js";
-import { formatCount } from "./core/time.js";
-import { MetricsView } from "./views/metrics.js";
 import { createSeeker, Player } from "./core/cursor.js";
-import { InspectorView } from "./views/inspector.js";
-import { createFrame } from "./views/advanced_frame.js";
-import { showCurrentView } from "./views/navigation.js";
-import { createUrlSync } from "./views/view_state.js";
-import { summarizeCursor } from "./views/cursor_summary.js";
-import { readHash } from "./core/url.js";
-import { SpaceTimeView } from "./views/spacetime.js";
-import { isAdvanced, VIEWS } from "./core/view_registry.js";
-import { attachStore, loadStylesheet, timeline } from "./core/shell.js";
-import { byId, delegateClick, setAttribute, setText } from "./core/dom.js";
+import { byId, defineView, delegateClick, setAttribute, setText } from "./core/dom.js";
+import { openEventLog } from "./core/files.js";
+import { hidesRoutine, toggleWord } from "./core/filter.js";
+import { createRoundRobin, createScheduler } from "./core/frame_scheduler.js";
+import { resizeHook } from "./core/paint.js";
 import { ELECTION, FAULT, NOTABLE, PRESENT, VIOLATION } from "./core/schema.js";
+import { store, timeline } from "./core/shell.js";
+import { bindingOf, keyButton } from "./core/shortcuts.js";
+import { formatCount } from "./core/time.js";
+import { readHash } from "./core/url.js";
+import { isAdvanced, VIEWS } from "./core/view_registry.js";
+import { createFrame } from "./views/advanced_frame.js";
+import { ChaosView } from "./views/chaos.js";
+import { ClusterView } from "./views/cluster.js";
+import { copyText } from "./views/copy.js";
+import { summarizeCursor } from "./views/cursor_summary.js";
+import { EventsView } from "./views/events.js";
+import { ExportView } from "./views/export.js";
+import { FaultsView } from "./views/faults.js";
+import { ChecksView, StatusLineView } from "./views/health_details.js";
+import { HelpView } from "./views/help.js";
+import { InspectorView } from "./views/inspector.js";
+import { LessonsView } from "./views/lessons.js";
+import { LogGridView } from "./views/logs.js";
+import { MetricsView } from "./views/metrics.js";
+import { showCurrentView } from "./views/navigation.js";
+import { ScrubberView } from "./views/scrub.js";
+import { SpaceTimeView } from "./views/spacetime.js";
+import { createUrlSync } from "./views/view_state.js";
 
 /** The redraw interval of ages and rates. Everything else is redrawn only when it changes. */
 const TICK_MS = 500;
 
-/**
- * Registers a custom element and returns its instance in the document.
- * @template {HTMLElement} T
- * @param {string} tag
- * @param {new () => T} view
- * @returns {T}
- */
-function defineView(tag, view) {
-  customElements.define(tag, view);
-  return /** @type {T} */ (document.querySelector(tag));
-}
-
-await loadStylesheet("advanced.css");
 byId("main").append(createFrame());
-const store = new Store();
 const statusLine = defineView("vizor-verdict", StatusLineView);
 const cluster = defineView("vizor-cluster", ClusterView);
 const checks = defineView("vizor-checks", ChecksView);
@@ -79,7 +62,7 @@ findBox.after(keyButton("N", "‹"), keyButton("n", "›"));
 
 /**
  * The groups of views, most urgent first. While events stream in, each frame draws one group.
- * @type {{draw: (store: Store, now: number) => void}[][]}
+ * @type {{draw: (store: import("./core/store.js").Store, now: number) => void}[][]}
  */
 const parts = [
   [statusLine, events], [spacetime], [cluster, checks, chaos, faults],
@@ -157,7 +140,8 @@ store.onChange = (/** @type {boolean|undefined} */ streamed) => {
   changes += 1;
   // After user input, all views are drawn in the next frame.
   urgent ||= !streamed;
-  scheduler.request();
+  if (isAdvanced(location.hash)) scheduler.request();
+  else if (!streamed) timeline.onChange();
 };
 resizeHook.notify = store.onChange;
 
@@ -377,6 +361,7 @@ function readLink() {
 /** Shows the state that the URL describes. Called whenever the URL selects an advanced view. */
 export function enter() {
   summaryKey = "";
+  showFile();
   readLink();
   store.changed();
 }
@@ -389,5 +374,4 @@ if (embeddedLog) {
   const message = openEventLog(store, embeddedLog.textContent ?? "", "this file", Date.now(),
     JSON.parse(decodeURIComponent(embeddedLog.dataset["state"] ?? "null")));
   if (store.journal.end === 0) store.notice = message;
-} else if (timeline.file) showFile();
-else attachStore(store);
+}

@@ -2,7 +2,7 @@
 //
 // The UI shows a Raft cluster that reports to vizor, or log files that the user opens. It consists
 // of plain ES modules and custom elements, without a framework or a required build step. Types are
-// JSDoc comments that TypeScript checks. cmake/embed_ui.cmake bundles the files into the binary.
+// JSDoc comments that TypeScript checks. cmake/ui.cmake bundles the files into the binary.
 //
 // The UI has three levels. The URL fragment selects one (core/view_registry.js):
 //
@@ -10,9 +10,8 @@
 //   vizor detects the incidents and writes their text. The Timeline class (core/timeline.js) holds
 //   that data and the user's selection.
 // * The advanced views (advanced.js) show individual events, Raft logs, messages and metrics.
-//   They are loaded on first use, so the home view must not import them. The Store class
-//   (core/store.js) holds their state.
-// * The console (console.js) shows keys, clients, space and leases. It too is loaded on first use.
+//   The Store class (core/store.js) holds their state.
+// * The console (console.js) shows keys, clients, space and leases.
 //
 // Data flows in one direction. One WebSocket (core/net.js) delivers vizor's messages to the
 // Timeline and the Store, and user input calls their methods. Each change schedules a frame, in
@@ -42,12 +41,17 @@
 //   enter the DOM only as text nodes or allow-listed attributes (core/dom.js).
 // * All URLs are relative, because a reverse proxy may serve the UI under a path prefix. Nothing is
 //   loaded from another origin.
-// * index.html preloads exactly the modules that the home view imports.
 
-import { byId, delegateClick, el, setAttribute, setText, toggleDialog } from "./core/dom.js";
+import * as advanced from "./advanced.js";
+import * as storeConsole from "./console.js";
+import { transferLeadership } from "./console/actions.js";
+import {
+  byId, defineView, delegateClick, el, setAttribute, setText, toggleDialog,
+} from "./core/dom.js";
 import { isAdvanced, levelOf, VIEWS } from "./core/view_registry.js";
 import { openLogs } from "./core/log_upload.js";
-import { connection, keys, loadStylesheet, timeline } from "./core/shell.js";
+import { connection, store, timeline } from "./core/shell.js";
+import { listenForKeys } from "./core/shortcuts.js";
 import { adoptStartupToken } from "./core/startup_token.js";
 import { INCIDENTS_MAX } from "./core/timeline.js";
 import { cycleTheme, initTheme } from "./core/theme.js";
@@ -85,22 +89,6 @@ const EMPTY_SUMMARY = { at: 0, level: "", title: [["Nothing has happened here ye
 const PLACEHOLDERS = { refused: "Incompatible vizor version",
   file: "No cluster found in these logs" };
 
-/**
- * Registers a custom element and returns its instance in index.html, or a new instance.
- * @template {HTMLElement} T
- * @param {string} tag
- * @param {new () => T} view
- * @param {string} [label] If given, the element becomes an ARIA region with this name.
- * @returns {T}
- */
-function defineView(tag, view, label) {
-  customElements.define(tag, view);
-  const element = /** @type {T} */ (document.querySelector(tag) ?? document.createElement(tag));
-  setAttribute(element, "role", label ? "region" : null);
-  setAttribute(element, "aria-label", label ?? null);
-  return element;
-}
-
 initTheme();
 initNavigation();
 const embeddedLog = document.getElementById("record");
@@ -124,8 +112,6 @@ byId("story").append(findingsView, membersView, leadersView, columns, fileInput)
 // ---- drawing ----
 
 let [announced, announcedAt, drawScheduled, lessonsOpened] = ["", 0, false, false];
-/** The console's module, once it is loaded. @type {typeof import("./console.js")|undefined} */
-let storeConsole;
 
 /** Announces a changed headline to screen readers, at most once per ANNOUNCE_EVERY_MS. */
 function announce() {
@@ -149,7 +135,7 @@ function draw() {
   const storeView = level === "store" && new URLSearchParams(location.hash.slice(1)).get("view");
   setAttribute(document.body, "data-level", level);
   if (level !== "expert") showCurrentView(storeView || "story");
-  storeConsole?.show(storeView || "", timeline);
+  storeConsole.show(storeView || "", timeline);
   healthView.draw(isEmpty ? EMPTY_SUMMARY : summary,
     PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
   statusBar.draw(timeline);
@@ -162,7 +148,7 @@ function draw() {
   leadersView.draw(timeline);
   if (summary) {
     incidentsView.draw(timeline, timeline.clock);
-    detailLinks.draw(timeline);
+    detailLinks.draw(timeline, store);
   }
   announce();
   const prefix = summary ? `${summary.title.map(plainText).join(" ")} · ` : "";
@@ -260,7 +246,7 @@ async function openFiles(files) {
     timeline.replace(opened.timeline ?? {}, opened.name);
     timeline.select("");
     if (!opened.timeline) location.hash = "view=overview";
-    if (isAdvanced(location.hash)) (await loadAdvanced()).showFile();
+    if (isAdvanced(location.hash)) advanced.showFile();
   } catch (error) {
     timeline.notice = /** @type {Error} */ (error).message;
   }
@@ -299,11 +285,16 @@ const ACTIONS = {
   "?": () => showDialog(legendDialog),
 };
 
+/** The level that receives the keys. */
+let keyLevel = "story";
+
 /**
  * Runs the action for a key. Returns false if the key has no action.
  * @param {string} key
  */
 function handleKey(key) {
+  if (keyLevel === "expert" && !SHARED_ACTIONS[key]) return advanced.handleKey(key);
+  if (keyLevel === "store" && !/^[oLt?1-9]$/.test(key)) return false;
   const view = /^[1-9]$/.test(key) && VIEWS.at(Number(key) - 1);
   if (view) location.hash = `view=${view}`;
   if (key !== "p") stopPlayback();
@@ -312,7 +303,8 @@ function handleKey(key) {
   return Boolean(action || view);
 }
 
-delegateClick(document, "aria-keyshortcuts", (key) => void keys.press(key));
+listenForKeys(handleKey);
+delegateClick(document, "aria-keyshortcuts", handleKey);
 byId("retry").addEventListener("click", () => connection.retryNow());
 incidentsView.onSelect = (/** @type {string} */ id, /** @type {number} */ stepIndex) => {
   stopPlayback();
@@ -324,8 +316,7 @@ leadersView.onSelect = (/** @type {number} */ at) => {
   timeline.seek(at);
   afterSelect(false);
 };
-membersView.transfer.addEventListener("click",
-  async () => (await loadConsole()).transferLeadership(membersView.followers));
+membersView.transfer.addEventListener("click", () => transferLeadership(membersView.followers));
 fileInput.addEventListener("change", () => void openFiles([...(fileInput.files ?? [])]));
 addEventListener("dragover", (drag) => drag.preventDefault());
 addEventListener("drop", (drop) => {
@@ -335,46 +326,19 @@ addEventListener("drop", (drop) => {
 
 // ---- switching between the levels ----
 
-async function loadConsole() {
-  [storeConsole] = await Promise.all([import("./console.js"), loadStylesheet("console.css")]);
-  return storeConsole;
-}
-
-async function loadAdvanced() {
-  void loadStylesheet("advanced.css");
-  return import("./advanced.js");
-}
-
 /** Shows the level that the URL fragment selects and directs keyboard input to that level. */
-async function route() {
+function route() {
   adoptStartupToken();
   const { hash } = location;
   stopPlayback();
-  if (levelOf(hash) === "story") {
+  keyLevel = levelOf(hash);
+  if (keyLevel === "story") {
     timeline.adoptCursor();
     const link = new URLSearchParams(hash.slice(1));
     const id = link.get("story");
     if (id) timeline.select(id, Number(link.get("row") ?? -1));
     else scheduleUrlUpdate();
-    keys.setHandler(handleKey);
-    return timeline.onChange();
-  }
-  keys.setHandler(null);
-  try {
-    if (isAdvanced(hash)) {
-      const advanced = await loadAdvanced();
-      if (!isAdvanced(location.hash)) return;
-      advanced.enter();
-      keys.setHandler((key) => (SHARED_ACTIONS[key] ? handleKey(key) : advanced.handleKey(key)));
-    } else {
-      keys.setHandler((key) => /^[oLt?1-9]$/.test(key) && handleKey(key));
-      await loadConsole();
-    }
-  } catch (error) {
-    timeline.notice = `The views could not be loaded: ${/** @type {Error} */ (error).message}. ` +
-      "Reload the page when vizor is back.";
-    keys.setHandler(handleKey);
-  }
+  } else if (isAdvanced(hash)) advanced.enter();
   timeline.onChange();
 }
 
@@ -427,6 +391,6 @@ if (embeddedLog) {
   addEventListener("pagehide", saveCache);
   addEventListener("online", () => connection.retryNow());
 }
-addEventListener("hashchange", () => void route());
+addEventListener("hashchange", route);
 setInterval(() => timeline.onChange(), TICK_MS);
-void route();
+route();

@@ -2,8 +2,7 @@
 // an overview of the web UI.
 //
 // The console does not use events. Its views read the cluster's HTTP API with the viewer's own
-// credentials (console/api.js), so the members decide what a viewer may see and change. It is a
-// separate bundle, and so must not import the singletons of core/shell.js.
+// credentials (console/api.js), so the members decide what a viewer may see and change.
 
 import { bdi, byId, el, muted, setText } from "./core/dom.js";
 import { startupToken } from "./core/startup_token.js";
@@ -14,8 +13,6 @@ import { KeysView } from "./console/keys.js";
 import { leasesView } from "./console/leases.js";
 import { button, failure, fill, shell } from "./console/parts.js";
 import { spaceView } from "./console/space.js";
-
-export { transferLeadership } from "./console/actions.js";
 
 /** @typedef {import("./core/dom.js").Child} Child */
 

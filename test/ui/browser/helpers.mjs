@@ -137,7 +137,7 @@ export function countElements(page) {
     return {
       scripts: count("script"),
       injected: count("img, iframe, a, math, animate, base, style, object"),
-      links: count("link:not([rel=modulepreload])"), open: count("dialog[open]"),
+      links: count("link"), open: count("dialog[open]"),
       metas: count("meta"), empties: count("vizor-empty"), harmed: globalThis.__harmed ?? 0,
     };
   });

@@ -140,6 +140,24 @@ test("the timeline covers all stored events and can jump to unloaded ones", { sk
   });
 });
 
+test("the home view shows the last log entries of a cluster that has long been idle", { skip }, async () => {
+  const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
+  try {
+    const lines = idleLines(0, 6000, (Date.now() - 5000) * 1000).trimEnd().split("\n");
+    for (let i = 0; i < 6; i += 1) {
+      lines[i] = JSON.stringify({ ...JSON.parse(lines[i]), type: "commit", d: { to: i < 3 ? 1 : 2, t: 1 } });
+    }
+    await vizor.ingest(lines.join("\n"));
+    await until("store the events", async () => (await vizor.getJson("/api/status")).journal.next >= 6000);
+    const { page } = await newTab(vizor.url);
+    await waitForText(page, '[data-closer="log"]', /last entry/);
+    await until("draw the thumbnail", async () => (await page.locator(".squares rect").count()) === 6);
+    await page.close();
+  } finally {
+    await vizor.stop();
+  }
+});
+
 test("vizor rejects commands unless it runs with -allow-chaos", { skip }, async () => {
   await withReplay(async ({ page, vizor }) => {
     assert.equal(await page.isHidden("vizor-chaos"), true);

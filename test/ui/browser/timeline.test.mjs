@@ -114,7 +114,7 @@ test("axe reports no violations in any state, in the light and dark themes", asy
   }
 });
 
-test("the home view shows a leader change without loading the advanced views", async () => {
+test("the home view shows a leader change", async () => {
   await withTimeline(idle, async ({ vizor, page }) => {
     assert.equal(await headline(page), "All is well. node1 is the leader.");
     assert.equal(await page.getAttribute("#headline", "data-leader"), "node1");
@@ -131,7 +131,6 @@ test("the home view shows a leader change without loading the advanced views", a
     assert.equal(await page.getAttribute(".is-leader", "data-member"), "node2");
     vizor.updateTimeline({ now: idle.now });
     await waitForText(page, '[data-member="node0"] .disc i', /^\d+$/);
-    assert.deepEqual(vizor.requests.filter((path) => /advanced/.test(path)), []);
   });
 });
 
@@ -195,7 +194,6 @@ test("a link in a step opens its evidence event, and Back returns to the timelin
   const timeline = { ...idle,
     incidents: [{ ...incident, from: evidence.at, to: evidence.at, steps }] };
   await withTimeline(timeline, async ({ vizor, page }) => {
-    assert.ok(!vizor.requests.includes("/advanced.js"));
     await page.click('.stop a:text-is("the evidence")');
     await until("go to the event", async () => (await page.locator("#scrub-text").count()) > 0 &&
       (await page.textContent("#scrub-text")).startsWith(`event ${evidence.n + 1} `));

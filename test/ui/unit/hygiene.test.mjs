@@ -1,5 +1,5 @@
 // Static checks on the web UI's source files that the type checker cannot make: injection safety,
-// module loading, formatting and color contrast.
+// unused modules, formatting and color contrast.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
@@ -24,10 +24,6 @@ const FILES = filesOf(UI_DIR).map((path) => ({
 const SCRIPTS = FILES.filter((file) => file.name.endsWith(".js"));
 const INDEX = FILES.find((file) => file.name === "index.html").text;
 const STYLE = FILES.filter((file) => file.name.endsWith(".css")).map((file) => file.text).join("");
-const APP = SCRIPTS.find((file) => file.name === "app.js").text;
-/** The modules that app.js loads on demand. */
-const ON_DEMAND = ["./advanced.js", "./console.js"];
-const isLoaded = (/** @type {string} */ path) => APP.includes(`import("${path}")`);
 
 const BANNED = [
   /innerHTML/, /outerHTML/, /insertAdjacentHTML/, /document\.write/, /\beval\b/, /new Function/,
@@ -37,9 +33,7 @@ const BANNED = [
 
 test("no script turns text into markup or code", () => {
   for (const { name, text } of SCRIPTS) {
-    const onDemand = name === "app.js" ? ON_DEMAND : [];
-    const code = onDemand.reduce((rest, path) => rest.replace(`import("${path}")`, ""),
-      text.replace(/\/\*\*[^]*?\*\//g, ""));
+    const code = text.replace(/\/\*\*[^]*?\*\//g, "");
     for (const pattern of BANNED) assert.equal(code.match(pattern)?.[0], undefined, name);
   }
 });
@@ -84,19 +78,9 @@ function importedBy(name, found = new Set()) {
   return found;
 }
 
-test("the document preloads exactly the modules of the home view", () => {
-  const loaded = [...INDEX.matchAll(/modulepreload" href="([^"]+)"/g)].map((match) => match[1]);
-  assert.deepEqual(loaded.sort(), [...importedBy("app.js")].sort());
-});
-
-test("every module is used, and the home view does not import the on-demand modules", () => {
-  const first = importedBy("app.js");
-  const onDemand = ON_DEMAND.map((path) => join(path));
-  const used = new Set([...first, ...onDemand, "app.js", "core/types.js",
-    ...onDemand.flatMap((name) => [...importedBy(name)])]);
+test("every module is used", () => {
+  const used = new Set([...importedBy("app.js"), "app.js", "core/types.js"]);
   assert.deepEqual(SCRIPTS.map((file) => file.name).filter((name) => !used.has(name)), []);
-  assert.ok(ON_DEMAND.every(isLoaded) && !first.has("core/store.js"));
-  assert.deepEqual(onDemand.filter((name) => first.has(name)), []);
 });
 
 test("lines have at most 100 columns, and no file marks unfinished work", () => {

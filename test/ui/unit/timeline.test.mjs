@@ -169,16 +169,3 @@ test("a member that is absent during the incident has no lane", async () => {
     ["node0", "node1", "node2"], false);
   assert.deepEqual(lanes.labels, ["node0", "node2"]);
 });
-
-test("an idle cluster's last entry is drawn immediately, and later entries on the next tick", () => {
-  const timeline = timelineOf(idle);
-  const state = { nodes: { node0: { commit: 4, last: 4 } }, counters: { events: 9 } };
-  timeline.receive({ type: "skip", keyframe: state });
-  let drawn = 0;
-  timeline.onChange = () => { drawn += 1; };
-  const commit = { type: "commit", at: 7, d: { to: 4, t: 2 } };
-  timeline.receive({ type: "events", events: [commit], state });
-  assert.equal(drawn, 1);
-  timeline.receive({ type: "events", events: [{ ...commit, at: 8 }], state });
-  assert.equal(drawn, 1);
-});

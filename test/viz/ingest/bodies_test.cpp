@@ -127,8 +127,10 @@ TEST_CASE("a gzip body that is corrupt or inflates beyond the limit is rejected"
   broken[12] = static_cast<char>(broken[12] ^ 0x55);
   CHECK(ingester.ingest_body(broken, "gzip", "", start_us).malformed == 1);
   CHECK(ingester.ingest_body("plain", "gzip", "", start_us).malformed == 1);
-  CHECK_FALSE(viz::gunzip(gzip(std::string(100'000, 'x')), 99'999));
-  CHECK(viz::gunzip(gzip(std::string(100'000, 'x')), 100'000)->size() == 100'000);
+  CHECK(std::holds_alternative<viz::GzipError>(
+      viz::decompress_gzip(gzip(std::string(100'000, 'x')), 99'999)));
+  CHECK(std::get<std::string>(viz::decompress_gzip(gzip(std::string(100'000, 'x')), 100'000))
+            .size() == 100'000);
 }
 
 TEST_CASE("a gzip bomb is rejected without ingesting anything") {

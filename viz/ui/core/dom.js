@@ -247,3 +247,21 @@ export function setIcon(element, name) {
 export function iconPath(name) {
   return PATHS[name] ?? PATHS["dot"] ?? "";
 }
+
+/**
+ * Registers a custom element and returns its instance in the document, or a new instance.
+ * @template {HTMLElement} T
+ * @param {string} tag
+ * @param {new () => T} view
+ * @param {string} [label] If given, the element becomes an ARIA region with this name.
+ * @returns {T}
+ */
+export function defineView(tag, view, label) {
+  customElements.define(tag, view);
+  const element = /** @type {T} */ (document.querySelector(tag) ?? document.createElement(tag));
+  if (label) {
+    setAttribute(element, "role", "region");
+    setAttribute(element, "aria-label", label);
+  }
+  return element;
+}

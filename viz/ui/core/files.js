@@ -160,8 +160,7 @@ ${open}module>${script}${close}
 `;
   const encode = (/** @type {unknown} */ value) => encodeURIComponent(JSON.stringify(value));
   const data = toLines(events).replaceAll("<", "\\u003c");
-  return index.replace(/<(link rel="?(?:stylesheet|modulepreload)|script)[^>]*>(<\/script>)?\n?/g,
-    (_, tag) => (tag === "script" ? head : ""))
+  return index.replace(/<link rel="stylesheet".*\n<script .*\n/, () => head)
     // Anchored at the end, because the script inserted above contains the same closing tags.
     .replace(/<.body>\s*<.html>\s*$/, () => `${open}text id=record data-link="${link}" ` +
       `data-state="${encode(state)}" data-story="${encode(timeline)}">\n${data}${close}`);

@@ -379,6 +379,21 @@ export class ClusterModel {
   }
 
   /**
+   * Returns the terms of the last `count` committed entries on each node, with 0 for the entries
+   * that a node lacks. Returns no rows if one of the terms is unknown.
+   * @param {number} count
+   */
+  lastTerms(count) {
+    const nodes = [...this.nodes.values()];
+    const last = Math.max(0, ...nodes.map((node) => node.commit));
+    const first = Math.max(last - count + 1, 1);
+    const terms = nodes.filter((node) => node.commit === last)
+      .map((node) => this.tree.terms.forNode(node, first, last)).find((row) => !row.includes(0));
+    if (last === 0 || !terms) return [];
+    return nodes.map((node) => terms.map((term, i) => (first + i <= node.last ? term : 0)));
+  }
+
+  /**
    * Returns the node, the peer and the fault for each link that an active fault affects.
    * @returns {[string, string, ActiveFault][]}
    */

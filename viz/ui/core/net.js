@@ -67,14 +67,6 @@ export class Connection {
     if (this.waiting) this.connect();
   }
 
-  /** Replaces an open connection to repeat the handshake, for example after adding a listener. */
-  reconnect() {
-    const { socket } = this;
-    if (!socket) return;
-    this.connect();
-    socket.close();
-  }
-
   /** Closes the connection and does not reconnect. */
   stop() {
     this.attempt += 1;
@@ -145,14 +137,13 @@ export class Connection {
 /**
  * Returns a connection, not yet opened, to the vizor that served the UI.
  * @param {Listener[]} listeners
- * @param {Pick<Dependencies, "run"|"after">} resumePoint Provides the stream position for each
- *   handshake.
+ * @param {{run: string, position: number}} store Provides the stream position for each handshake.
  */
-export function createConnection(listeners, resumePoint) {
+export function createConnection(listeners, store) {
   return new Connection({
     open: () => new WebSocket(new URL("ws", location.href.replace(/^http/, "ws"))),
-    run: () => resumePoint.run(),
-    after: () => resumePoint.after(),
+    run: () => store.run,
+    after: () => store.position - 1,
     onMessage: (message) => listeners.forEach((listener) => listener.receive(message, Date.now())),
     onUnreadable: () => listeners.forEach((listener) => listener.receive({ type: "garbled" }, 0)),
     onPhase: (phase) => listeners.forEach((listener) => listener.setPhase(phase)),

@@ -8,6 +8,7 @@ const TIME = /^(\d\d):(\d\d)(?::(\d\d)(\.\d{1,4})?)?$/;
 const DAY_US = 86_400_000_000;
 /** A search for a time of day covers at most this many of the most recent days. */
 const DAYS_MAX = 60;
+const COMMITS_MAX = 8;
 const ELECTIONS_MAX = 12;
 /** vizor scans a limited range per request. This limits the number of requests of one search. */
 const REQUESTS_MAX = 200;
@@ -152,30 +153,31 @@ async function findNearestTime(text, from, step) {
 // ---- fetching earlier events for the log views ----
 
 /**
- * Fetches the last elections and the last commit before ordinal `before`. The terms of older log
+ * Fetches the last elections and the last commits before ordinal `before`. The terms of older log
  * entries can be inferred from them (terms.js).
  * @param {number} before
  * @returns {Promise<ClusterEvent[]>} In log order.
  */
 export async function fetchTermEvents(before) {
-  const commit = await findNearestRemote(fetchJson, '"type":"commit"', before, -1);
-  const numbers = commit < 0 ? [] : [commit];
-  numbers.push(...await findNewest('"to":"leader"', ELECTIONS_MAX, before));
-  return fetchByOrdinals(numbers);
+  const commits = await findNewest("commit", '"to":', COMMITS_MAX, before);
+  const elections = await findNewest("role.change", '"to":"leader"', ELECTIONS_MAX, before);
+  return fetchByOrdinals([...commits, ...elections]);
 }
 
 /**
  * Returns the ordinals of about `count` of the newest events before `before` that contain `text`.
+ * @param {string} type The type of the events, which lets vizor skip most of its log.
  * @param {string} text
  * @param {number} count
  * @param {number} before
  */
-async function findNewest(text, count, before) {
+async function findNewest(type, text, count, before) {
   /** @type {number[]} */
   const numbers = [];
   let at = before;
   for (let requests = 0; requests < REQUESTS_MAX && numbers.length < count; requests += 1) {
-    const found = await fetchJson(`search?n=${count}&before=${at}&q=${encodeURIComponent(text)}`);
+    const found = await fetchJson(
+      `search?n=${count}&before=${at}&type=${type}&q=${encodeURIComponent(text)}`);
     numbers.push(...found.numbers.map(Number));
     if (found.next === at || found.next === found.first) break;
     at = found.next;

@@ -2,9 +2,6 @@
 
 import { el } from "./dom.js";
 
-/** The maximum number of key presses that are queued while there is no handler. */
-const QUEUED_KEYS_MAX = 20;
-
 /** @typedef {{keys: string[], text: string}} Binding Its first key identifies it. */
 
 /** Each line has the keys of a shortcut and its help text. @type {Binding[]} */
@@ -87,7 +84,8 @@ export function bindingOf(key) {
   return BINDINGS.find((binding) => binding.keys.includes(key));
 }
 
-const GLYPHS = "Left← Right→ Up↑ Down↓";
+/** @type {Record<string, string>} */
+const GLYPHS = { Left: "←", Right: "→", Up: "↑", Down: "↓" };
 
 /**
  * Returns the key as it is printed on a keyboard.
@@ -95,7 +93,7 @@ const GLYPHS = "Left← Right→ Up↑ Down↓";
  */
 export function keyLabel(key) {
   if (/^[A-Z]$/.test(key)) return `Shift+${key}`;
-  return key.replace(/Arrow(\w+)/, (_, side) => GLYPHS.split(side)[1]?.[0] ?? "");
+  return key.replace(/Arrow(\w+)/, (_, side) => GLYPHS[side] ?? "");
 }
 
 /**
@@ -108,32 +106,14 @@ function focusKind(target) {
 }
 
 /**
- * Listens for key presses and passes them to a handler. While there is no handler, they are queued.
+ * Listens for key presses and passes them to `handler`.
+ * @param {(key: string) => boolean} handler Returns true if it handled the key.
  */
-export function createKeyDispatcher() {
-  /** @type {KeyboardEvent[]} */
-  const queued = [];
-  /** @type {((key: string) => boolean)|null} */
-  let handler = null;
-  const onKeyDown = (/** @type {KeyboardEvent} */ event) => {
-    if (!handler) return void (queued.length < QUEUED_KEYS_MAX && queued.push(event));
+export function listenForKeys(handler) {
+  document.addEventListener("keydown", (event) => {
     if (document.querySelector("dialog[open]") && event.key !== "?") return;
     if (handler(keyOf(event, focusKind(event.target)))) event.preventDefault();
-  };
-  document.addEventListener("keydown", onKeyDown);
-  return {
-    /** Simulates a key press. */
-    press: (/** @type {string} */ key) => handler?.(key),
-    /**
-     * Sets the handler and passes the queued key presses to it.
-     * @param {((key: string) => boolean)|null} next Returns true if it handled the key. Null makes
-     *   the dispatcher queue keys.
-     */
-    setHandler(next) {
-      handler = next;
-      if (handler) queued.splice(0).forEach(onKeyDown);
-    },
-  };
+  });
 }
 
 /**

@@ -77,6 +77,8 @@ export class TermIndex {
   constructor() {
     /** @type {Map<string, RunTerms>} */
     this.runs = new Map();
+    /** The time of the last known commit in µs, or 0. */
+    this.committedAt = 0;
   }
 
   /** @param {string} name */
@@ -94,6 +96,7 @@ export class TermIndex {
     const d = event.d ?? {};
     switch (event.type) {
       case "commit": {
+        this.committedAt = Math.max(this.committedAt, asNumber(event.at));
         const run = this.#getOrAddRun(runOf(event));
         if (asString(d["h"]) !== "") run.indexByHash.set(asString(d["h"]), asNumber(d["to"]));
         if (run.indexByHash.size > HASHES_MAX) {

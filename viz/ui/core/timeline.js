@@ -1,8 +1,6 @@
 // The state of the home view: the incident timeline as vizor reports it, and the incident and step
 // that the user has selected. vizor writes all descriptions; this module only stores them.
 
-import { LogTail } from "./tail.js";
-
 /**
  * A piece of text. `ids` are the events that are evidence for it, and `term` colors it.
  * @typedef {string|{t: string, ids?: string[], term?: number, strong?: boolean}} Part
@@ -65,7 +63,6 @@ import { LogTail } from "./tail.js";
  */
 /** @typedef {{from: number, to: number, leader: string|null, term?: number}} LeaderPeriod */
 /** @typedef {{from: number, to: number, text: Text}} HealthyPeriod */
-/** @typedef {import("./types.js").ClusterState} ClusterState */
 /** @typedef {import("./types.js").Phase} Phase */
 
 /**
@@ -118,9 +115,6 @@ export class Timeline {
     this.pullError = "";
     /** vizor's clock minus the browser's clock, in µs. */
     this.clockOffset = 0;
-    /** @type {ClusterState|null} */
-    this.state = null;
-    this.tail = new LogTail();
     /** The ID of the incident that the user opened; empty for the default (see `open`). */
     this.selectedId = "";
     /** The index of the step that the user or a link selected, or -1. */
@@ -150,29 +144,13 @@ export class Timeline {
       this.allowsWrites = message.writes === true;
       this.recorded = message.recorded === true;
       this.#setRun(String(message.run ?? ""));
-      this.tail.before = Number(message.from ?? 0);
     }
     if (message.type === "story") {
       // Cached incidents may belong to a different event log.
       if (!this.received) this.incidents = [];
       this.update(message);
       this.onChange();
-    } else this.#updateState(message);
-  }
-
-  /**
-   * Updates the cluster state and the log tail. These change with every event, so they are drawn on
-   * the next tick. Only the first state and the first commit trigger an immediate redraw.
-   * @param {any} message
-   */
-  #updateState({ type, checks, state, keyframe, events = [] }) {
-    const { state: before, tail: { at } } = this;
-    this.tail.addEvents(events);
-    if (type === "checks" && before) before.checks = checks;
-    else if (state ?? keyframe) {
-      this.state = { checks: before?.checks ?? [], ...(state ?? keyframe) };
     }
-    if (this.state && (!before || (at === 0 && this.tail.at > 0))) this.onChange();
   }
 
   /** @param {string} run */
@@ -181,7 +159,6 @@ export class Timeline {
     this.run = run;
     if (!changed) return;
     this.incidents = [];
-    this.tail = new LogTail();
     this.onLogChange();
   }
 

@@ -2,8 +2,9 @@
 
 import { el, icon, setAttribute, setText, svg } from "../core/dom.js";
 import { termColor } from "../core/roles.js";
-import { COLUMNS } from "../core/tail.js";
 import { sanitize } from "../core/sanitize.js";
+import { fetchTermEvents } from "../core/search.js";
+import { fetchJson } from "../core/source.js";
 import { formatCount, formatDuration } from "../core/time.js";
 import { viewLink } from "./rich_text.js";
 
@@ -15,6 +16,8 @@ const ROWS = [["log", "Log"], ["events", "Events"], ["time", "Messages"], ["metr
 
 /** Plain-text logs show who was the leader, but not what was stored. */
 const ABSENT = "not in these logs";
+/** The numbers of entries and of nodes in the log thumbnail. */
+const COLUMNS = 8;
 const ROWS_SHOWN = 5;
 const JUST_NOW_US = 1_000_000;
 const BINS = 12;
@@ -36,23 +39,18 @@ function summarizeChecks(checks) {
   return [`${holding} of ${checks.length} invariants hold${rest.join("")}`, "ArrowRight", ""];
 }
 
-/** @param {string} path */
-async function fetchJson(path) {
-  return (await fetch(`api/${path}`)).json();
-}
-
 /**
  * Returns the caption of each link, by view.
  * @param {Timeline} story
  * @param {number} count The number of events, or of log lines if files are shown.
+ * @param {number} committedAt The time of the last commit in µs, or 0 if unknown.
  * @returns {Record<string, string>}
  */
-function captions({ file, tail, clock, live }, count) {
+function captions({ file, clock, live }, count, committedAt) {
   const ago = (/** @type {number} */ at) =>
     (clock - at < JUST_NOW_US ? "just now" : `${formatDuration(clock - at)} ago`);
-  const { at } = tail;
   return {
-    log: live && at > 0 ? `last entry ${ago(at)}`
+    log: live && committedAt > 0 ? `last entry ${ago(committedAt)}`
       : file?.inferred ? ABSENT : "each node’s Raft log",
     metrics: file?.inferred ? ABSENT : "latency, lag and size over time",
     time: "what the nodes sent each other",
@@ -118,15 +116,10 @@ export class DetailLinksView extends HTMLElement {
     log?.mark.replaceChildren(rows.length > 0 ? logThumbnail(rows) : icon("ArrowRight"));
   }
 
-  /**
-   * Fetches the data for the log thumbnail and the sparkline. The links also work without it.
-   * @param {Timeline} timeline
-   */
-  async #refresh(timeline) {
+  /** Fetches the data for the sparkline. The links also work without it. */
+  async #refresh() {
     this.countedAt = performance.now();
     try {
-      await timeline.tail.backfill(fetchJson);
-      this.draw(timeline);  // An idle cluster would not cause a redraw until the next tick.
       const { bins } = await fetchJson(`histogram?all&bins=${BINS}`);
       const counts = bins.map((/** @type {Record<string, number>} */ types) =>
         Object.values(types).reduce((sum, count) => sum + count, 0));
@@ -137,19 +130,26 @@ export class DetailLinksView extends HTMLElement {
     }
   }
 
-  /** @param {Timeline} timeline */
-  draw(timeline) {
-    const { state, open, stepIndex, source, file, tail } = timeline;
-    this.#drawTail(source === "" ? tail.rows(state) : []);
+  /**
+   * @param {Timeline} timeline
+   * @param {import("../core/store.js").Store} store
+   */
+  draw(timeline, store) {
+    const { open, stepIndex, source, file } = timeline;
+    const { state, replay } = store;
+    const terms = source === "" ? replay.live.lastTerms(COLUMNS) : [];
+    if (source === "" && terms.length === 0) void store.prefetch("terms", fetchTermEvents);
+    this.#drawTail(terms);
     const [checksText = "", iconName = "", level = ""] =
       summarizeChecks((source === "" ? state?.checks : file?.checks) ?? []);
     const count = source === "" ? state?.counters["events"] ?? 0 : file?.lines ?? 0;
     /** @type {Record<string, string>} */
-    const texts = { ...captions(timeline, count), checks: checksText };
+    const texts =
+      { ...captions(timeline, count, replay.tree.terms.committedAt), checks: checksText };
     const text = open?.steps[stepIndex]?.text ?? [];
     const evidenceId = text.flatMap((part) => (typeof part === "string" ? [] : part.ids ?? []))[0];
     const isDue = performance.now() - this.countedAt > COUNT_EVERY_MS && !document.hidden;
-    if (source === "" && (count > 0 || tail.before > 0) && isDue) void this.#refresh(timeline);
+    if (source === "" && store.position > 0 && isDue) void this.#refresh();
     const key = JSON.stringify([texts, evidenceId, iconName, file?.summary]);
     if (key === this.key) return;
     this.key = key;

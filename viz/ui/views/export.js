@@ -76,10 +76,10 @@ export class ExportView extends HTMLElement {
   async #buildHtml() {
     const read = async (/** @type {string} */ path) => (await fetchOk(path)).text();
     if (byId("record")) throw new Error("this is already an export; copy the file instead");
-    const script = await read("whole.js").catch(() => {
-      throw new Error("HTML export is unavailable when vizor runs with -assets");
-    });
-    const style = await read("style.css") + await read("advanced.css");
+    const [script, style] = await Promise.all([read("app.js"), read("style.css")]);
+    if (/^import /m.test(script)) {
+      throw new Error("HTML export needs the bundled web UI; start vizor without -assets");
+    }
     const { members, now, findings, leaders, incidents, healthy_periods } = timeline;
     return toStandaloneHtml(await read("index.html"), style, script, await this.#fetchEvents(),
       this.link, this.store?.state,

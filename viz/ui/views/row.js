@@ -46,7 +46,8 @@ export class RowView {
    *   NaN shows everything and leaves clipping to CSS.
    */
   fill(row, fold, repeated, maxChars) {
-    const signature = [row.n, fold?.to, row.flags, maxChars, repeated?.count, this.others].join(" ");
+    const signature =
+      [row.n, fold?.to, row.flags, maxChars, repeated?.count, this.others].join(" ");
     if (signature === this.signature) return;
     this.signature = signature;
     this.element.hidden = false;
