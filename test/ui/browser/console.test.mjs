@@ -178,7 +178,7 @@ test("a viewer sees and changes only what their own user may, and hostile text s
   await press(page, "New key");
   await page.getByLabel("Key", { exact: true }).fill("payroll/eve");
   await press(page, "Create");
-  await see(page, /do not have the permission/, "dialog");
+  await see(page, /do not have the permission/, "dialog.console");
   for (const path of ["events?n=5000", "story", "members", "status"]) {
     assert.doesNotMatch(await (await fetch(`${vizor.url}api/${path}`)).text(), /payroll/, path);
   }
@@ -226,7 +226,7 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   await page.getByLabel("Value").fill("mine");
   await cluster.put("app/000", "theirs");
   await press(page, "Save");
-  await see(page, /has changed since you opened it/, "dialog");
+  await see(page, /has changed since you opened it/, "dialog.console");
   assert.equal(await value("app/000"), "theirs");
   await press(page, "Close");
   await see(page, /theirs/);
@@ -241,13 +241,13 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   await cluster.put("app/new", "1");
   await go(page, "view=keys&prefix=app/");
   await press(page, "Revert…");
-  await page.getByLabel("Back to").fill("3");
+  await page.getByLabel("Back to a revision").fill("3");
   await press(page, "Preview");
-  await see(page, /251 to restore, 0 to change, 1 to delete/, "dialog");
+  await see(page, /251 to restore, 0 to change, 1 to delete/, "dialog.console");
   await page.screenshot({ path: join(ARTIFACTS, "cluster-revert.png") });
   await cluster.put("app/007", "concurrent");
   await press(page, "Revert 252 keys");
-  await see(page, /Reverted 251 of 252 keys[^]*app\/007: it has changed/, "dialog");
+  await see(page, /Reverted 251 of 252 keys[^]*app\/007: it has changed/, "dialog.console");
   assert.deepEqual([await value("app/007"), await value("app/249"), await value("app/%FF")], ["concurrent", "old", "\0\xff"]);
   await press(page, "Close");
 
@@ -260,17 +260,17 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   await go(page, "view=keys&prefix=jobs/");
   await see(page, /All keysjobs/);
   await press(page, "Revert…");
-  await page.getByLabel("Back to").fill(String(revision));
+  await page.getByLabel("Back to a revision").fill(String(revision));
   await press(page, "Preview");
-  await see(page, /1 to delete, 2 to skip[^]*acquired: it has a lease[^]*released: it had a lease/, "dialog");
+  await see(page, /1 to delete, 2 to skip[^]*acquired: it has a lease[^]*released: it had a lease/, "dialog.console");
   await page.screenshot({ path: join(ARTIFACTS, "cluster-revert-leases.png") });
   await press(page, "Revert 1 keys");
-  await see(page, /Reverted 1 of 1/, "dialog");
+  await see(page, /Reverted 1 of 1/, "dialog.console");
   assert.deepEqual(await jobs(), ["jobs/acquired"]);
   await page.getByLabel("Also revert keys with a lease").check();
   await press(page, "Preview");
   await press(page, "Revert 2 keys");
-  await see(page, /Reverted 2 of 2/, "dialog");
+  await see(page, /Reverted 2 of 2/, "dialog.console");
   assert.deepEqual(await jobs(), ["jobs/released"]);
   await press(page, "Close");
 
@@ -290,7 +290,7 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   const chosen = await page.getByLabel("New leader").inputValue();
   await press(page, "Transfer");
   await until("change the leader", async () => (await cluster.leader())?.name === chosen);
-  await until("close the dialog", async () => await page.locator("dialog").count() === 0);
+  await until("close the dialog", async () => await page.locator("dialog.console").count() === 0);
 
   for (const member of cluster.members.slice(0, 2)) member.process.kill("SIGKILL");
   await go(page, "view=keys&key=app/249");

@@ -149,7 +149,7 @@ export class DetailLinksView extends HTMLElement {
     const text = open?.steps[stepIndex]?.text ?? [];
     const evidenceId = text.flatMap((part) => (typeof part === "string" ? [] : part.ids ?? []))[0];
     const isDue = performance.now() - this.countedAt > COUNT_EVERY_MS && !document.hidden;
-    if (source === "" && store.position > 0 && isDue) void this.#refresh();
+    if (source === "" && count > 0 && isDue) void this.#refresh();
     const key = JSON.stringify([texts, evidenceId, iconName, file?.summary]);
     if (key === this.key) return;
     this.key = key;
