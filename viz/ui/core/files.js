@@ -2,7 +2,7 @@
 // NDJSON, as a ShiViz log with vector clocks, or as a self-contained HTML file.
 
 import { PROTOCOL_VERSION } from "./net.js";
-import { source } from "./payloads.js";
+import { source } from "./source.js";
 import { EMPTY } from "./reduce.js";
 import { stateOf } from "./replay.js";
 import { summaryOf } from "./schema.js";
@@ -160,8 +160,7 @@ ${open}module>${script}${close}
 `;
   const encode = (/** @type {unknown} */ value) => encodeURIComponent(JSON.stringify(value));
   const data = toLines(events).replaceAll("<", "\\u003c");
-  return index.replace(/<(link rel="?(?:stylesheet|modulepreload)|script)[^>]*>(<\/script>)?\n?/g,
-    (_, tag) => (tag === "script" ? head : ""))
+  return index.replace(/<link rel="stylesheet".*\n<script .*\n/, () => head)
     // Anchored at the end, because the script inserted above contains the same closing tags.
     .replace(/<.body>\s*<.html>\s*$/, () => `${open}text id=record data-link="${link}" ` +
       `data-state="${encode(state)}" data-story="${encode(timeline)}">\n${data}${close}`);
