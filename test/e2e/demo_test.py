@@ -17,7 +17,7 @@ LEADER_IN_UI_MS_MAX = 5000
 @serial
 class Demo(unittest.TestCase):
     def setUp(self):
-        self.base_port = Ports.allocate(3)
+        self.base_port = Ports.allocate(3, offsets=(0, 1000))  # The client ports and the peer ports.
         self.vizor_port = Ports.allocate()
         self.command = [os.path.join(harness.REPOSITORY, "scripts", "demo.sh"),
                         "--build", os.path.dirname(os.path.abspath(harness.graftd())),

@@ -17,7 +17,6 @@ import socket
 import ssl
 import subprocess
 import tempfile
-import threading
 import time
 import unittest
 import urllib.parse
@@ -49,20 +48,32 @@ def clean_environment():
 
 
 class Ports:
-    """Allocates unused TCP ports below the kernel's ephemeral port range. Thread-safe."""
+    """Allocates unused TCP ports below the kernel's ephemeral port range. Thread-safe.
 
-    lock = threading.Lock()
-    next_port = random.Random(os.getpid()).randrange(15000, 30000)
+    A port is unbound before its server starts and during a restart. An abstract Unix socket with the port's number
+    in its name therefore reserves it against all other tests on the machine, until this process exits.
+    """
+
+    reservations = []
 
     @classmethod
-    def allocate(cls, count=1):
-        """Finds `count` consecutive free ports and returns the first. The ports are not kept bound."""
-        with cls.lock:
-            while True:
-                first = cls.next_port
-                cls.next_port = 15000 if first + count > 31000 else first + count
-                if all(cls.is_free(port) for port in range(first, first + count)):
-                    return first
+    def allocate(cls, count=1, offsets=(0,)):
+        """Returns a port, and reserves `count` consecutive ports at each of the `offsets` from it."""
+        while True:
+            first = random.SystemRandom().randrange(15000, 31000)
+            if all(cls.reserve(first + offset + index) for offset in offsets for index in range(count)):
+                return first
+
+    @classmethod
+    def reserve(cls, port):
+        reservation = socket.socket(socket.AF_UNIX)
+        try:
+            reservation.bind(f"\0graftd-test-port-{port}")
+        except OSError:
+            reservation.close()
+            return False
+        cls.reservations.append(reservation)
+        return cls.is_free(port)
 
     @staticmethod
     def is_free(port):

@@ -7,10 +7,11 @@ If a NAME starts with "remedies", the tests come from remedies/table.py instead.
 """
 
 import argparse
-import concurrent.futures
 import importlib
+import multiprocessing.connection
 import os
 import sys
+import tempfile
 import time
 import unittest
 
@@ -21,6 +22,7 @@ import remedies.cases  # noqa: E402
 
 PARALLEL_TESTS = 4
 PARALLEL_REMEDIES = 8  # They mostly wait for timeouts.
+EXIT_SKIPPED = 77
 
 
 def all_tests():
@@ -52,21 +54,45 @@ def runs_alone(test):
     return getattr(method, "runs_alone", False) or getattr(type(test), "runs_alone", False)
 
 
-def run_one(test):
-    """Runs and reports one test. Returns its outcome and the tracebacks of its failures."""
+def run_one(test, output):
+    """Runs and reports one test in a child process, which writes to the file `output` and exits with the outcome."""
+    for stream in (sys.stdout, sys.stderr):
+        os.dup2(output.fileno(), stream.fileno())
     result = unittest.TestResult()
     begin = time.monotonic()
     test.run(result)
-    outcome = "ok"
-    text = ""
+    outcome, exit_code = "ok", 0
     if result.skipped:
-        outcome = "skipped: " + result.skipped[0][1]
-    if result.failures or result.errors:
-        outcome = "FAILED"
-        text = "\n".join(f"{case}\n{trace}" for case, trace in result.failures + result.errors)
-    print(f"{outcome:8} {short_name(test)} ({time.monotonic() - begin:.1f} s)\n{text}", end="",
-          flush=True)
-    return outcome, text
+        outcome, exit_code = "skipped: " + result.skipped[0][1], EXIT_SKIPPED
+    if not result.wasSuccessful():
+        outcome, exit_code = "FAILED", 1
+    print(f"{outcome:8} {short_name(test)} ({time.monotonic() - begin:.1f} s)")
+    for case, trace in result.failures + result.errors:
+        print(f"{case}\n{trace}")
+    sys.stdout.flush()
+    os._exit(exit_code)  # A failed test may have left threads that never end.
+
+
+def run_tests(tests, at_once):
+    """Yields each test with its exit code and output.
+
+    Each test has its own process. Threads would share Python's interpreter lock, so that one busy test would stall
+    the clients of all others.
+    """
+    waiting, running = list(tests), {}
+    while waiting or running:
+        while waiting and len(running) < at_once:
+            test, output = waiting.pop(0), tempfile.TemporaryFile("a+", errors="replace")
+            process = multiprocessing.get_context("fork").Process(target=run_one, args=(test, output))
+            process.start()
+            running[process.sentinel] = test, process, output
+        test, process, output = running.pop(multiprocessing.connection.wait(running)[0])
+        process.join()
+        with output:
+            output.seek(0)
+            text = output.read()
+        print(text, end="", flush=True)
+        yield test, process.exitcode, text
 
 
 def main():
@@ -95,17 +121,15 @@ def main():
         return 2
     parallel = [test for test in tests if not runs_alone(test)]
     serial = [test for test in tests if runs_alone(test)]
-    with concurrent.futures.ThreadPoolExecutor(PARALLEL_REMEDIES if wants_remedies else PARALLEL_TESTS) as pool:
-        results = list(pool.map(run_one, parallel))
-    results += [run_one(test) for test in serial]
-    outcomes = [outcome for outcome, _ in results]
-    failed = outcomes.count("FAILED")
+    results = [*run_tests(parallel, PARALLEL_REMEDIES if wants_remedies else PARALLEL_TESTS), *run_tests(serial, 1)]
     # Repeat the failures at the end, so that they appear in a log of which only the tail is kept.
-    for test, (outcome, text) in zip(parallel + serial, results):
-        if outcome == "FAILED":
-            print(f"\n{short_name(test)} failed:\n{text[-1500:]}", end="")
-    skipped = sum(outcome.startswith("skipped") for outcome in outcomes)
-    print(f"e2e: {len(outcomes) - failed - skipped} passed, {failed} failed, {skipped} skipped")
+    for test, exit_code, text in results:
+        if exit_code not in (0, EXIT_SKIPPED):
+            print(f"\n{short_name(test)} failed with exit code {exit_code}:\n{text[-1500:]}")
+    exit_codes = [exit_code for _, exit_code, _ in results]
+    passed, skipped = exit_codes.count(0), exit_codes.count(EXIT_SKIPPED)
+    failed = len(results) - passed - skipped
+    print(f"e2e: {passed} passed, {failed} failed, {skipped} skipped")
     return 1 if failed else 0
 
 
