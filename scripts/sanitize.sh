@@ -81,7 +81,7 @@ run_thread() {
   for name in "${units[@]}"; do
     run_suite $dir "$name" "${no_aslr[@]}" "$dir/test/$name"
   done
-  GRAFTD_E2E_HTTP_THREADS=3 run_suite $dir e2e "${no_aslr[@]}" test/e2e/run.py --graftd $dir/graftd
+  run_suite $dir e2e "${no_aslr[@]}" test/e2e/run.py --graftd $dir/graftd
 }
 
 for kind in "${kinds[@]}"; do

@@ -23,8 +23,6 @@ import urllib.parse
 
 REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 DEADLINE_S = 15.0
-# If set, every node runs this many HTTP threads, as it would by default on a machine with more cores.
-HTTP_THREADS = os.environ.get("GRAFTD_E2E_HTTP_THREADS")
 # Stops a cluster's nodes with SIGTERM instead of SIGKILL, so that they write their coverage counters.
 GRACEFUL_STOP = bool(os.environ.get("GRAFTD_E2E_GRACEFUL_STOP"))
 # Flags that make a node write its events to stdout, which is saved in Node.log_path("out").
@@ -37,10 +35,10 @@ def graftd():
 
 
 def clean_environment():
-    """Returns a copy of the environment without the variables that configure graftd."""
+    """Returns a copy of the environment without the variables that configure graftd, except its threads."""
     kept = {}
     for name, value in os.environ.items():
-        if not name.startswith("GRAFTD_") and name not in (
+        if name == "GRAFTD_HTTP_THREADS" or not name.startswith("GRAFTD_") and name not in (
                 "ELECTION_TIMEOUT", "HEARTBEAT_TIMEOUT", "COMMIT_TIMEOUT", "SNAPSHOT_INTERVAL",
                 "SNAPSHOT_THRESHOLD", "TRAILING_LOGS"):
             kept[name] = value
@@ -268,8 +266,6 @@ class Cluster:
     def __init__(self, size=3, flags=(), secure=False):
         self.directory = tempfile.mkdtemp(prefix="graftd-e2e-")
         self.flags = list(flags)
-        if HTTP_THREADS and "-http-threads" not in self.flags:
-            self.flags += ["-http-threads", HTTP_THREADS]
         self.nodes = [Node(self, number) for number in range(size)]
         self.secure = secure
         if secure:

@@ -4,6 +4,7 @@
 Usage: test/e2e/run.py [--graftd PATH] [--list] [--only parallel|serial] [NAME...]    NAME: part of a test's name
 Tests marked @serial run one at a time, after the others have run in parallel.
 If a NAME starts with "remedies", the tests come from remedies/table.py instead.
+Servers have three I/O threads, however many cores the machine has, unless GRAFTD_HTTP_THREADS is set.
 """
 
 import argparse
@@ -105,6 +106,7 @@ def main():
     options = parser.parse_args()
     if options.graftd:
         os.environ["GRAFTD"] = os.path.abspath(options.graftd)
+    os.environ.setdefault("GRAFTD_HTTP_THREADS", "3")
     wants_remedies = any(name.startswith("remedies") for name in options.names)
     tests = [test for test in (remedies.cases.all_cases() if wants_remedies else all_tests())
              if not options.names or any(name in test.id() for name in options.names)]

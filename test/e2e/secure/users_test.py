@@ -159,7 +159,7 @@ class Users(unittest.TestCase):
                     (root + "auth disable", "Authentication Disabled"), ("get app/a", "blue")):
                 self.assertIn(expected, etcdctl(arguments), arguments)
             # Repeated logins share one token for each thread that serves HTTP.
-            threads = 1 + int(os.environ.get("GRAFTD_E2E_HTTP_THREADS", "0"))
+            threads = 1 + int(os.environ["GRAFTD_HTTP_THREADS"])
             self.assertIn(run_checked(cluster, "token list").count("root"), range(1, threads + 1))
 
 
