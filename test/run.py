@@ -12,6 +12,7 @@ failed. The output of every job is kept in build/test-logs.
 
 import argparse
 import concurrent.futures
+import contextlib
 import dataclasses
 import json
 import os
@@ -23,12 +24,18 @@ import sys
 import threading
 import time
 import typing
+import uuid
 
 REPOSITORY = pathlib.Path(__file__).resolve().parent.parent
 LOGS = REPOSITORY / "build" / "test-logs"
 GROUPS = ("sanitizers", "compatibility", "packaging", "simulation")
 EXIT_SKIPPED = 77  # Automake's convention: the job cannot run on this machine
 POOL_SIZE = len(os.sched_getaffinity(0)) + 1  # the end-to-end tests wait for most of their time
+GRACE_S = 10  # how long interrupted processes may clean up before they are killed
+# Every process of this run inherits this variable, which names its job. A process group would not do, because Ninja,
+# the browser and some tests start their own.
+JOB_VARIABLE = f"TEST_JOB_{uuid.uuid4().hex}"
+STARTING = threading.RLock()  # held while a job starts, and forever after a signal
 
 
 @dataclasses.dataclass
@@ -254,15 +261,54 @@ def count_cases(output, exit_code):
     return passed, failed, skipped
 
 
+def find_processes(job):
+    """Returns the IDs of the processes of `job`, or of the whole run if it is None."""
+    marker = f"{JOB_VARIABLE}={job.name}\0" if job else JOB_VARIABLE
+    found, parents = set(), {}
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # The process has exited, or belongs to another user.
+            parents[int(process.name)] = int((process / "stat").read_bytes().rpartition(b")")[2].split()[1])
+            if marker.encode() in (process / "environ").read_bytes():
+                found.add(int(process.name))
+    while children := {pid for pid, parent in parents.items() if parent in found} - found:
+        found |= children  # These have cleared their environment.
+    return found
+
+
+def signal_processes(job, number):
+    for pid in find_processes(job):
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.kill(pid, number)
+
+
+def end_processes(job=None, interrupt=True):
+    """Interrupts the processes as Ctrl-C does, so that tests remove their files and mounts, and then kills them."""
+    if interrupt:
+        signal_processes(job, signal.SIGINT)
+    deadline = time.monotonic() + GRACE_S
+    while find_processes(job):
+        if time.monotonic() > deadline:
+            signal_processes(job, signal.SIGKILL)
+        time.sleep(0.1)
+
+
+def exit_on_signal(number, _frame):
+    STARTING.acquire()
+    # Ctrl-C has reached the jobs too, and a second SIGINT would abort their cleanup.
+    end_processes(interrupt=number != signal.SIGINT)
+    os._exit(128 + number)
+
+
 def run_job(job):
     begin = time.monotonic()
-    environment = {**os.environ, "PYTHONUNBUFFERED": "1", **job.environment}
+    environment = {**os.environ, "PYTHONUNBUFFERED": "1", JOB_VARIABLE: job.name, **job.environment}
     log_path = LOGS / f"{job.name}.log"
     # The output goes to a file, not a pipe, so that a process that outlives the job cannot block us.
     with open(log_path, "wb") as log, open(log_path, "rb") as reader:
-        process = subprocess.Popen(job.command, cwd=job.directory, env=environment,
-                                   stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        timer = threading.Timer(job.timeout_s, process.send_signal, [signal.SIGKILL])
+        with STARTING:
+            process = subprocess.Popen(job.command, cwd=job.directory, env=environment,
+                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        timer = threading.Timer(job.timeout_s, end_processes, [job])
         timer.daemon = True
         timer.start()
         while job.exclusive:
@@ -274,9 +320,11 @@ def run_job(job):
             time.sleep(0.1)
         exit_code = process.wait()
         timer.cancel()
+        timer.join()
     seconds = time.monotonic() - begin
     output = log_path.read_text(errors="replace")
     if seconds >= job.timeout_s:
+        exit_code = 1
         output += f"\nThe job was killed after its time limit of {job.timeout_s:.0f} s.\n"
     result = Result(job.name, seconds, output, *count_cases(output, exit_code))
     status = "FAILED" if result.failed else "ok" if result.passed else "skipped"
@@ -381,6 +429,11 @@ def main():
         return 0
     suites = choose_suites(parser, options)
     begin = time.monotonic()
+    os.environ[JOB_VARIABLE] = ""
+    signal.signal(signal.SIGINT, exit_on_signal)
+    signal.signal(signal.SIGTERM, exit_on_signal)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # nohup
+        signal.signal(signal.SIGHUP, exit_on_signal)
     LOGS.mkdir(parents=True, exist_ok=True)
     results = run_suites(suites, options.preset, begin)
     report(results, begin)
@@ -388,7 +441,4 @@ def main():
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except KeyboardInterrupt:
-        sys.exit(130)
+    sys.exit(main())
