@@ -261,34 +261,37 @@ def count_cases(output, exit_code):
     return passed, failed, skipped
 
 
-def find_processes(job):
-    """Returns the IDs of the processes of `job`, or of the whole run if it is None."""
+def find_processes(job, known=()):
+    """Returns the IDs of the live processes of `job`, or of the whole run if it is None, and of those in `known`."""
     marker = f"{JOB_VARIABLE}={job.name}\0" if job else JOB_VARIABLE
     found, parents = set(), {}
-    for process in pathlib.Path("/proc").glob("[0-9]*"):
+    for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
         with contextlib.suppress(OSError):  # The process has exited, or belongs to another user.
-            parents[int(process.name)] = int((process / "stat").read_bytes().rpartition(b")")[2].split()[1])
-            if marker.encode() in (process / "environ").read_bytes():
-                found.add(int(process.name))
+            state, parent, *_ = pathlib.Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
+            if state != b"Z":
+                parents[pid] = int(parent)
+                if pid in known or marker.encode() in pathlib.Path(f"/proc/{pid}/environ").read_bytes():
+                    found.add(pid)
     while children := {pid for pid, parent in parents.items() if parent in found} - found:
         found |= children  # These have cleared their environment.
     return found
 
 
-def signal_processes(job, number):
-    for pid in find_processes(job):
+def signal_processes(pids, number):
+    for pid in pids:
         with contextlib.suppress(ProcessLookupError, PermissionError):
             os.kill(pid, number)
 
 
 def end_processes(job=None, interrupt=True):
     """Interrupts the processes as Ctrl-C does, so that tests remove their files and mounts, and then kills them."""
+    pids = find_processes(job)
     if interrupt:
-        signal_processes(job, signal.SIGINT)
+        signal_processes(pids, signal.SIGINT)
     deadline = time.monotonic() + GRACE_S
-    while find_processes(job):
+    while pids := find_processes(job, pids):
         if time.monotonic() > deadline:
-            signal_processes(job, signal.SIGKILL)
+            signal_processes(pids, signal.SIGKILL)
         time.sleep(0.1)
 
 

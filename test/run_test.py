@@ -1,9 +1,41 @@
 #!/usr/bin/env python3
-"""Tests how test/run.py counts test cases."""
+"""Tests how test/run.py counts test cases and ends its jobs."""
 
+import os
+import pathlib
+import select
+import signal
+import subprocess
+import sys
+import tempfile
 import unittest
 
 from run import count_cases
+
+DEADLINE_S = 30
+
+# Starts an orphan in its own session and a child without an environment, which both ignore signals. All hold the pipe
+# `alive` open, so its reader sees the end only when every process is gone.
+STUBBORN = """#!/bin/sh
+exec 3>alive
+trap '' INT TERM HUP
+(setsid sleep 100 &)
+env -i sleep 100 &
+trap - INT
+echo started >&3
+wait
+"""
+
+# Runs test/run.py in the current directory with two jobs, of which the second waits for the first.
+RUNNER = """
+import pathlib, signal, run
+signal.signal(signal.SIGHUP, signal.SIG_DFL)
+run.REPOSITORY = run.LOGS = pathlib.Path.cwd()
+run.POOL_SIZE, run.GRACE_S = 1, 0.1
+jobs = [run.Job(name, [name], {exclusive}, {timeout_s}, run.REPOSITORY) for name in ("first", "second")]
+run.SUITES = [run.Suite("fake", "manual", "", lambda build: jobs)]
+raise SystemExit(run.main())
+"""
 
 
 class Counting(unittest.TestCase):
@@ -22,6 +54,47 @@ class Counting(unittest.TestCase):
 
     def test_a_job_that_ran_no_test_fails(self):
         self.assertEqual(count_cases("0 passed, 0 failed, 0 skipped\n", 0), (0, 1, 0))
+
+
+class Ending(unittest.TestCase):
+    def start(self, stubborn, exclusive=False, timeout_s=100):
+        """Starts the runner, and waits until it runs the program named `stubborn`. The other programs do nothing."""
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        scripts = self.directory / "scripts"
+        scripts.mkdir()
+        for name in ("install-deps.sh", "cmake", "first", "second"):
+            (scripts / name).write_text(STUBBORN if name == stubborn else f"#!/bin/sh\ntouch {name}.ran\n")
+            (scripts / name).chmod(0o755)
+        os.mkfifo(self.directory / "alive")
+        self.alive = os.open(self.directory / "alive", os.O_RDONLY | os.O_NONBLOCK)
+        self.addCleanup(os.close, self.alive)
+        self.runner = subprocess.Popen(
+            [sys.executable, "-c", RUNNER.format(exclusive=exclusive, timeout_s=timeout_s), "fake"],
+            cwd=self.directory, stdout=subprocess.DEVNULL,
+            env={**os.environ, "PATH": f"{scripts}:{os.environ['PATH']}",
+                 "PYTHONPATH": str(pathlib.Path(__file__).resolve().parent)})
+        self.addCleanup(self.runner.kill)
+        self.assertEqual(self.read_alive(), b"started\n")
+
+    def read_alive(self):
+        return os.read(self.alive, 100) if select.select([self.alive], [], [], DEADLINE_S)[0] else None
+
+    def test_a_signal_ends_all_processes_and_no_further_job_starts(self):
+        for number, stubborn, exclusive in ((signal.SIGTERM, "first", False), (signal.SIGTERM, "first", True),
+                                            (signal.SIGTERM, "cmake", False), (signal.SIGINT, "first", False),
+                                            (signal.SIGHUP, "first", False)):
+            with self.subTest(signal=number, stubborn=stubborn, exclusive=exclusive):
+                self.start(stubborn, exclusive)
+                self.runner.send_signal(number)
+                self.assertEqual(self.read_alive(), b"", "a process survived")
+                self.assertEqual(self.runner.wait(DEADLINE_S), 128 + number)
+                self.assertFalse((self.directory / "second.ran").exists())
+
+    def test_a_timeout_ends_all_processes_of_the_job_and_the_next_job_runs(self):
+        self.start("first", timeout_s=5)
+        self.assertEqual(self.read_alive(), b"", "a process survived")
+        self.assertEqual(self.runner.wait(DEADLINE_S), 1)
+        self.assertTrue((self.directory / "second.ran").exists())
 
 
 if __name__ == "__main__":
