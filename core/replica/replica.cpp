@@ -114,7 +114,9 @@ class Replica::Impl {
   // Returns true if this member has all that the leader has committed, and has applied it now or at
   // an earlier time. A long transaction therefore does not make a member unready.
   bool is_caught_up() const;
-  bool has_applied_leader_commit() const;
+  // Returns the index that a recovering member must apply, or nullopt if it cannot tell yet.
+  std::optional<Index> index_to_recover() const;
+  void advance_recovery();
   // Returns the oldest revision that reads, watches and snapshot transfers still need in memory.
   Revision oldest_pinned_revision(Instant now);
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
@@ -147,9 +149,10 @@ class Replica::Impl {
   LeaderTracker leader_;
   const Index initial_last_index_ = raft_.log().last_index();
   const Term initial_last_term_ = raft_.log().last_term();
-  Index sliced_commit_index_;          // The commit index at the last apply_committed().
-  std::optional<Instant> next_slice_;  // When unfinished work continues.
-  bool has_caught_up_ = false;         // is_caught_up() has been true.
+  Index sliced_commit_index_;             // The commit index at the last apply_committed().
+  std::optional<Instant> next_slice_;     // When unfinished work continues.
+  bool has_caught_up_ = false;            // It has recovered, or is_caught_up() has been true.
+  std::optional<Index> recovery_target_;  // The lowest index_to_recover() so far.
   bool has_recovered_ = false;
   bool has_held_requests_ = false;                // A request is queued because of must_hold().
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
@@ -295,11 +298,31 @@ bool Replica::Impl::is_caught_up() const {
 // A leader's commit index may be too low until it has committed an entry of its term (thesis §6.4).
 // A delayed message has an old commit index too, so the log that this member started with must also
 // have been applied, or replaced in a later term.
-bool Replica::Impl::has_applied_leader_commit() const {
+std::optional<Index> Replica::Impl::index_to_recover() const {
   const std::optional<Position> applied = raft_.log().position_at(state_.index());
-  return applied && applied->term == raft_.term() &&
-         (applied->index >= initial_last_index_ || applied->term > initial_last_term_) &&
-         (raft_.is_leader() || (is_caught_up() && applied->index >= raft_.recent_leader_commit()));
+  if (!applied || applied->term != raft_.term() ||
+      (applied->index < initial_last_index_ && applied->term <= initial_last_term_)) {
+    return std::nullopt;
+  }
+  if (raft_.is_leader()) {
+    return applied->index;
+  }
+  const std::optional<Index> leader_commit = raft_.recent_leader_commit();
+  if (!leader_commit || !raft_.last_leader_contact()) {
+    return std::nullopt;
+  }
+  return std::max(*leader_commit, raft_.commit_index());
+}
+
+// The target does not follow later commits, or steady writes could keep it out of reach forever.
+void Replica::Impl::advance_recovery() {
+  if (has_recovered_ || awaits_voters()) {
+    return;
+  }
+  if (const std::optional<Index> index = index_to_recover()) {
+    recovery_target_ = std::min(recovery_target_.value_or(*index), *index);
+    has_recovered_ = state_.index() >= *recovery_target_;
+  }
 }
 
 // ---- Inputs ----
@@ -669,8 +692,8 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     apply_committed(ctx);
   }
   pending_.on_log_progress(raft_.persisted_index(), raft_.commit_index());
-  has_caught_up_ = has_caught_up_ || is_caught_up();
-  has_recovered_ = has_recovered_ || (has_applied_leader_commit() && !awaits_voters());
+  advance_recovery();
+  has_caught_up_ = has_caught_up_ || has_recovered_ || is_caught_up();
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
   lessor_.advance(ctx);
   const kv::History& history = state_.store().history();

@@ -1,5 +1,6 @@
 #include "core/replica/replica.hpp"
 
+#include "test/core/replica/member_fixture.hpp"
 #include "test/core/replica/server.hpp"
 
 #include <doctest/doctest.h>
@@ -55,6 +56,35 @@ TEST_CASE("R7: a member reports its status, but serves nothing else until it has
   for (const ClientResponse& served : recovered.responses) {
     CHECK_FALSE(std::holds_alternative<kv::Error>(served.body));
   }
+}
+
+TEST_CASE("a follower recovers although steady writes keep it behind the leader") {
+  Options options;
+  std::uint64_t unsent = 0;  // How far the leader's commit index is ahead of its messages.
+  SUBCASE("it applies late") { options.apply_slice_work = 1; }
+  SUBCASE("it receives late") { unsent = 100; }
+  TestServer server(MemberFixture::two_members(), options);
+  Position last = server.replica().position_at({1}).value();
+  const Term term{2};
+  const std::string payload = kv::encode_command(kv::Put{{{"k", "v"}}});
+  Timestamps now = start_time;
+  for (std::uint64_t round = 1; round <= 100 && !server.replica().has_recovered(); ++round) {
+    raft::AppendRequest request{.prev_index = last.index, .prev_term = last.term};
+    while (request.entries.size() < 4) {
+      last = {last.index.next(), term, next_log_hash(last.log_hash, term, payload)};
+      request.entries.push_back({last.index, term, last.log_hash, payload});
+    }
+    request.commit = {last.index.value + unsent};
+    now = after_start(round * options.heartbeat_interval);
+    const raft::Message message{
+        .from = {"n1"}, .to = {"n0"}, .id = {{1}, round}, .hlc = {}, .term = term, .body = request};
+    server.step(now, raft::ReceivedMessage{message, {42}});
+  }
+  const kv::StatusResponse status = server.replica().status(now.mono);
+  CHECK_FALSE(status.is_recovering);
+  CHECK(status.applied_index.value >= 5 + unsent);  // The first commit index that it was told.
+  CHECK(status.applied_index.value < last.index.value + unsent);
+  CHECK(status.caught_up == (unsent == 0));
 }
 
 TEST_CASE("a result is cut short only if the request asks for pages") {
