@@ -126,7 +126,8 @@ class Troubles(TroubleCase):
         observer = self.cluster.client("token", "new", "nagios", "-role", "observe").stdout.decode().strip()
         for number in range(30):
             self.leader.put(f"/inventory/item-{number}", "x" * 100_000)
-        self.repeat(lambda: self.follower.request("GET", "/v1/kv?prefix=/inventory/", headers=AGENT), 0.02)
+        for _ in range(6):  # The rate of a single loop would depend on the latency of each request.
+            self.repeat(lambda: self.follower.request("GET", "/v1/kv?prefix=/inventory/", headers=AGENT), 0.4)
         self.expect("expensive-client", self.follower, "admin at " + CULPRIT, '"/inventory/"')
         top = json.loads(self.leader.client("top", "-o", "json").stdout)
         self.assertEqual([top["clients"][0][name] for name in ("user", "user_agent", "prefix")],
@@ -151,11 +152,11 @@ class Troubles(TroubleCase):
 
     def test_leases_that_pile_up(self):
         self.start()
-        for _ in range(4):
+        for _ in range(16):  # The grants share their commits, so the rate depends little on the latency.
             connection = self.enterContext(
                 contextlib.closing(harness.http_connection(self.follower.http_port, 8, None)))
             self.repeat(lambda connection=connection: (connection.request("POST", "/v1/leases?ttl=1h", headers=AGENT),
-                                                       connection.getresponse().read()), 0.002)
+                                                       connection.getresponse().read()), 0.02)
         self.expect("lease-pileup", self.follower, CULPRIT)
 
     def test_a_disk_that_will_soon_be_full(self):

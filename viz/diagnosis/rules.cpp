@@ -650,8 +650,12 @@ class RuleEvaluation {
     }
   }
 
+  // A starved member has less time to share. The lower limit keeps light clients from being blamed.
   void check_busy_client(const MemberReport& report) {
-    if (report.busy_percent < threshold::busy_percent) {
+    constexpr std::int64_t running_percent_min = 25;
+    const std::int64_t running_percent =
+        is_starved(report.id) ? std::max(100 - report.starved_percent, running_percent_min) : 100;
+    if (report.busy_percent < threshold::busy_percent * running_percent / 100) {
       return;
     }
     const ReportedNames& names = report.names;

@@ -217,6 +217,18 @@ TEST_CASE_FIXTURE(ThreeReports, "a starved member is not blamed on its disk or i
   CHECK(causes() == "cpu-starvation a");
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "a client's load counts against the time that its member can run") {
+  a.busy_percent = 10;
+  a.starved_percent = 50;
+  a.starved_seconds = 1;  // One long pause does not make an earlier load expensive.
+  CHECK(causes() == "");
+  a.starved_seconds = 9;
+  CHECK(causes().find("expensive-client a") != std::string::npos);
+  a.busy_percent = 4;
+  a.starved_percent = 100;
+  CHECK(causes() == "cpu-starvation a");
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "a silent link is a black hole only if connections keep opening") {
   a.peers[1].silent_us = c.peers[0].silent_us = 4 * one_second;
   a.peers[1].black_holes = 1;
