@@ -143,6 +143,9 @@ void add_requests(metrics::TextWriter& out, const MetricsInput& input) {
   out.gauge("graftd_event_loop_pause_max_seconds",
             "Longest time in the last minute for which the Raft thread could not run.");
   out.sample({}, std::chrono::duration<double>(input.longest_pause).count());
+  out.gauge("graftd_event_loop_work_max_seconds",
+            "Most CPU time that the Raft thread used during one pause in the last minute.");
+  out.sample({}, std::chrono::duration<double>(input.longest_work).count());
 }
 
 // Omits the combinations of route and status that have had no request, which are the majority.

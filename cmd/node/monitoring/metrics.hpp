@@ -31,6 +31,7 @@ struct MetricsInput {
   http::ServerStats http;
   const net::ClientBudget& budget;
   Duration longest_pause{};  // Of the event loop, in the last minute.
+  Duration longest_work{};   // The most CPU time that the loop used during one pause.
   const RequestStats& requests;
   const net::Histogram& log_write_latencies;
   sinks::Stats events;

@@ -72,6 +72,7 @@ http::Response StatsCollector::metrics() const {
       .http = sources_.client_server.stats(),
       .budget = sources_.client_server.budget(),
       .longest_pause = std::chrono::duration_cast<Duration>(sources_.pauses.longest_recent_pause()),
+      .longest_work = std::chrono::duration_cast<Duration>(sources_.pauses.longest_recent_work()),
       .requests = sources_.requests.stats(),
       .log_write_latencies = write_latencies_,
       .events = sources_.events.stats(),

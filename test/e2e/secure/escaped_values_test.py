@@ -26,9 +26,9 @@ def connect_with_small_buffer(node):
     return connection
 
 
-def longest_pause_s(node):
+def longest_work_s(node):
     text = node.request("GET", "/metrics").body.decode()
-    return float(re.search(r"(?m)^graftd_event_loop_pause_max_seconds\S* (\S+)", text)[1])
+    return float(re.search(r"(?m)^graftd_event_loop_work_max_seconds\S* (\S+)", text)[1])
 
 
 class EscapedValues(unittest.TestCase):
@@ -74,7 +74,7 @@ class EscapedValues(unittest.TestCase):
             wait_until("a response or a disconnection on every connection",
                        lambda: len(select.select(connections, [], [], 0)[0]) == len(connections), deadline_s=30)
             self.assertLess(node.memory_bytes("VmHWM") - before, 1.25 * 64 * MIB + 64 * MIB)
-            self.assertLess(longest_pause_s(node), 0.5)
+            self.assertLess(longest_work_s(node), 0.5)
 
 
 if __name__ == "__main__":
