@@ -89,13 +89,21 @@ class LongBackup(unittest.TestCase):
         if is_sanitized():
             self.skipTest("sanitizers have their own allocator")
         count, value_bytes = 2000, 16 << 10
-        with Cluster(size=1) as cluster:
+        with Cluster(size=1, flags=["-snapshot-interval", "100ms", "-snapshot-threshold", "1"]) as cluster:
             node = cluster.start().nodes[0]
+
+            def is_settled():
+                """Replaying the log and saving a snapshot need memory too, which must not count as the backup's."""
+                status = node.status()
+                return status and not status["recovering"] and status["snapshot_index"] == status["commit_index"]
+
             # Half of the backup is keys as of the compacted revision, and half is later history.
             call(node, "compaction", {"revision": put_all(node, count, b"x" * value_bytes)})
             put_all(node, count, b"y" * value_bytes)
+            wait_until("a snapshot of all writes", is_settled, deadline_s=30)
             node.terminate()  # A new process has no freed memory that the backup could reuse unnoticed.
-            wait_until("the restart", node.start().is_leader)
+            node.start()
+            wait_until("the restart", is_settled)
             pathlib.Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")  # Resets VmHWM.
             before = node.memory_bytes("VmRSS")
             connection = http_connection(node.http_port, 30, None)
