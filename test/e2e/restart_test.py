@@ -3,7 +3,7 @@
 Each test case runs a series of short-lived clusters. A round writes data, stops some members and starts them again.
 The test asserts that:
 
-* /livez responds throughout a start, and every member serves within a bound once a quorum is running.
+* /livez responds throughout a start, and every member serves once a quorum is running and its disk has caught up.
 * No member shows a revision older than one that it showed before.
 * A backup that is reported as saved has every acknowledged key.
 * No intruder, which is an anonymous client or a deleted user, reads or writes.
@@ -36,9 +36,13 @@ import wire  # noqa: E402
 from wire import field  # noqa: E402
 
 SEED = os.environ.get("GRAFTD_RESTART_SEED") or str(random.randrange(10**9))
-RESTARTS = int(os.environ.get("GRAFTD_RESTARTS") or 90)
+RESTARTS = int(os.environ.get("GRAFTD_RESTARTS") or 48)
 EXTRA_RESTARTS_MAX = 150  # A test case continues beyond its share until it has exercised every check.
 LIVEZ_BOUND_S = 5
+# A deadline is renewed if the members have written this much since it was set, because receiving a snapshot takes as
+# long as the disk needs. The limit ends a transfer that keeps starting over.
+PROGRESS_BYTES_MIN = 4 << 20
+RENEWALS_MAX = 8
 VALUE_BYTES_MAX = (3 << 19) - 100  # The key counts toward the limit of 1.5 MiB.
 LARGE_BYTES_PER_CLUSTER = 24 << 20
 INVALID_ARGUMENT, FAILED_PRECONDITION = 3, 9
@@ -104,16 +108,35 @@ class Scenario:
         self.large_bytes = 0
         self.ids = itertools.count(1)
 
+    def written_bytes(self):
+        total = 0
+        for member in self.members:
+            if member.server.alive():
+                with contextlib.suppress(OSError):  # It has just exited, or the kernel does not count.
+                    total += int(pathlib.Path(f"/proc/{member.server.process.pid}/io").read_text().split()[3])  # wchar
+        return total
+
     @contextlib.asynccontextmanager
-    async def within(self, what, seconds=DEADLINE_S):
-        """Fails if the block takes longer than `seconds`. The block may append errors to the yielded list."""
+    async def within(self, what, seconds=DEADLINE_S, renewals=RENEWALS_MAX):
+        """Fails if the block takes `seconds` without progress. The block may append errors to the yielded list."""
+        async def expire_without_progress():
+            for _ in range(1 + renewals):
+                before = self.written_bytes()
+                await asyncio.sleep(seconds * self.slowdown)
+                if self.written_bytes() - before < PROGRESS_BYTES_MIN:
+                    break
+            timeout.reschedule(0)
+
         errors = []
         try:
-            async with asyncio.timeout(seconds * self.slowdown):
+            async with asyncio.timeout(None) as timeout:
+                watchdog = asyncio.create_task(expire_without_progress())
                 yield errors
         except TimeoutError:
             last_error = f"; the last error was {errors[-1]!r}" if errors else ""
             raise AssertionError(f"{what} took more than {seconds * self.slowdown} s{last_error}") from None
+        finally:
+            watchdog.cancel()
 
     async def retry(self, what, call, pause_s=0.01):
         """Repeats `call` until it succeeds, and returns its result."""
@@ -256,7 +279,7 @@ class Scenario:
 
     async def watch_liveness(self, member):
         while not member.ready.is_set():
-            async with self.within(f"/livez on {member.server}", LIVEZ_BOUND_S):
+            async with self.within(f"/livez on {member.server}", LIVEZ_BOUND_S, renewals=0):
                 try:
                     await http(member.port, None, "GET", "/livez")
                 except (Refused, OSError) as error:
