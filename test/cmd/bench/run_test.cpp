@@ -82,7 +82,8 @@ class StallingHandler {
   int requests_ = 0;
 };
 
-TEST_CASE("at a fixed rate, a stall adds latency to all requests scheduled during it") {
+TEST_CASE("at a fixed rate, a stall adds latency to all requests scheduled during it" *
+          doctest::test_suite("timing")) {
   StallingHandler stalling;
   test::ServerThread server(node_options, stalling.handler());
   const Result result = run_benchmark(
@@ -95,7 +96,8 @@ TEST_CASE("at a fixed rate, a stall adds latency to all requests scheduled durin
   CHECK(result.writes.count() + result.not_sent >= 990);
 }
 
-TEST_CASE("without a fixed rate, a stall adds latency only to the requests in flight") {
+TEST_CASE("without a fixed rate, a stall adds latency only to the requests in flight" *
+          doctest::test_suite("timing")) {
   StallingHandler stalling;
   test::ServerThread server(node_options, stalling.handler());
   const Result result = run_benchmark({.connections = 1, .count = 1000}, make_env({server.port()}));
@@ -104,7 +106,8 @@ TEST_CASE("without a fixed rate, a stall adds latency only to the requests in fl
   CHECK(result.longest_gap >= 300ms);
 }
 
-TEST_CASE("errors are counted by class, and a refused connection causes a failover") {
+TEST_CASE("errors are counted by class, and a refused connection causes a failover" *
+          doctest::test_suite("timing")) {
   test::ServerThread healthy(node_options);
   std::uint16_t closed_port = 0;
   {

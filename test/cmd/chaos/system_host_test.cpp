@@ -235,7 +235,8 @@ TEST_CASE("a killed injector leaves its fault active, and gc undoes it") {
   CHECK(tools.records().load().records.empty());
 }
 
-TEST_CASE("with -detach, the command returns and a watcher undoes the fault when it expires") {
+TEST_CASE("with -detach, the command returns and a watcher undoes the fault when it expires" *
+          doctest::test_suite("timing")) {
   if (!require_net_admin()) {
     return;
   }

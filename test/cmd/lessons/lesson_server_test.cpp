@@ -38,7 +38,8 @@ struct ServerFixture {
   // Advances the manual clock by `time` in steps of 250 ms, and runs the event loop at each step.
   void advance(Duration time) {
     for (const std::int64_t end = now_us + time.count(); now_us < end; now_us += 250'000) {
-      loop.run_for(std::chrono::milliseconds(30));
+      loop.poll();     // Completes the previous delivery.
+      loop.run_one();  // Waits for the server's timer.
     }
   }
 

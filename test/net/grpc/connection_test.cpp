@@ -424,7 +424,7 @@ TEST_CASE("headers that expand beyond the limit fail only their call") {
   CHECK(client.await(client.call("/echo", frame_message("x"))));
 }
 
-TEST_CASE("silent, idle and dead gRPC connections time out") {
+TEST_CASE("silent, idle and dead gRPC connections time out" * doctest::test_suite("timing")) {
   const auto expect_timeout = [](http2::Limits limits, const std::string& input) {
     limits.check_interval = short_timeout / 5;
     GrpcServer server(limits);
@@ -440,7 +440,8 @@ TEST_CASE("silent, idle and dead gRPC connections time out") {
   expect_timeout({.stall_timeout = short_timeout, .ping_interval = short_timeout}, preface());
 }
 
-TEST_CASE("stalled messages and zero windows time out, but a quiet stream does not") {
+TEST_CASE("stalled messages and zero windows time out, but a quiet stream does not" *
+          doctest::test_suite("timing")) {
   GrpcServer server({.check_interval = short_timeout / 5,
                      .stall_timeout = short_timeout,
                      .idle_timeout = 20 * short_timeout});
@@ -457,7 +458,8 @@ TEST_CASE("stalled messages and zero windows time out, but a quiet stream does n
   CHECK_FALSE(client.result(quiet).closed);
 }
 
-TEST_CASE("the streams and the connection of an anonymous client time out") {
+TEST_CASE("the streams and the connection of an anonymous client time out" *
+          doctest::test_suite("timing")) {
   GrpcServer server({.check_interval = short_timeout / 5, .anonymous_timeout = 5 * short_timeout},
                     requiring_credentials());
   GrpcClient client(server.port());

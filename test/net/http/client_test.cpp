@@ -97,14 +97,16 @@ std::uint16_t closed_port() {
   return server.port();
 }
 
-// Sends one request to a CannedServer that replies with `response`. The timeout is 200 ms.
+// Sends one request to a CannedServer that replies with `response`. With `keep_open`, the timeout
+// is 200 ms.
 boost::system::result<Response, ClientError> call_canned(const std::string& response,
                                                          ClientLimits limits = {},
                                                          bool keep_open = false,
                                                          std::string method = "GET") {
   CannedServer server({response}, keep_open);
   Client connection({"127.0.0.1", server.port()}, seconds(5), limits);
-  return connection.call(plain_request(std::move(method), "/"), milliseconds(200));
+  return connection.call(plain_request(std::move(method), "/"),
+                         keep_open ? milliseconds(200) : seconds(5));
 }
 
 }  // namespace
@@ -166,7 +168,8 @@ TEST_CASE("a request with a line break in its method, target or a header is not 
   }
 }
 
-TEST_CASE("a request that was sent but got no valid response is reported as maybe handled") {
+TEST_CASE("a request that was sent but got no valid response is reported as maybe handled" *
+          doctest::test_suite("timing")) {
   struct Row {
     std::string response;
     bool keep_open;
@@ -236,7 +239,8 @@ TEST_CASE("responses that exceed the size limits are rejected") {
   }
 }
 
-TEST_CASE("the client reconnects if the server closed the idle connection") {
+TEST_CASE("the client reconnects if the server closed the idle connection" *
+          doctest::test_suite("timing")) {
   ServerOptions options;
   options.idle_timeout = milliseconds(20);
   ServerThread server(options);

@@ -68,7 +68,8 @@ TEST_CASE("small requests are served while stalled uploads use the whole memory 
   CHECK(server.eventually([&] { return options.budget->stats().used.memory <= limit; }));
 }
 
-TEST_CASE("a stalled upload times out long before the request timeout") {
+TEST_CASE("a stalled upload times out long before the request timeout" *
+          doctest::test_suite("timing")) {
   ServerOptions options;
   options.body_idle_timeout = std::chrono::milliseconds(60);
   ServerThread server(options);
@@ -77,7 +78,8 @@ TEST_CASE("a stalled upload times out long before the request timeout") {
   CHECK(status_of(response) == 408);
 }
 
-TEST_CASE("a chunked upload that keeps arriving may take longer than the body idle timeout") {
+TEST_CASE("a chunked upload that keeps arriving may take longer than the body idle timeout" *
+          doctest::test_suite("timing")) {
   ServerOptions options;
   options.body_idle_timeout = std::chrono::seconds(1);
   ServerThread server(options);
@@ -117,7 +119,8 @@ TEST_CASE("health checks are served when busy connections have reached the conne
   CHECK(contains(healthy, "\r\nConnection: close\r\n"));
 }
 
-TEST_CASE("at the connection limit, an idle connection is evicted for a new client") {
+TEST_CASE("at the connection limit, an idle connection is evicted for a new client" *
+          doctest::test_suite("timing")) {
   net::ClientBudgetOptions budget;
   budget.limits.connections = 3;
   budget.idle_eviction_after = std::chrono::milliseconds(20);

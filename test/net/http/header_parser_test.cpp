@@ -195,10 +195,11 @@ void check_rows(const std::vector<Row>& rows) {
   ServerOptions options;
   options.header_timeout = std::chrono::milliseconds(150);
   options.request_timeout = std::chrono::milliseconds(150);
-  ServerThread server(options);
+  ServerThread impatient_server(options);
+  ServerThread server;
   for (const Row& row : rows) {
     CAPTURE(row.name);
-    RawClient client(server.port());
+    RawClient client((row.status == 408 ? impatient_server : server).port());
     client.send(row.bytes);
     const std::string response = client.read_response();
     CHECK(status_of(response) == row.status);

@@ -220,7 +220,8 @@ TEST_CASE("the chunked body of a rejected request is not parsed as a request") {
   CHECK(client.at_eof());
 }
 
-TEST_CASE("a client that sends its headers too slowly is disconnected") {
+TEST_CASE("a client that sends its headers too slowly is disconnected" *
+          doctest::test_suite("timing")) {
   ServerOptions options;
   options.header_timeout = milliseconds(60);
   ServerThread server(options);
@@ -232,7 +233,8 @@ TEST_CASE("a client that sends its headers too slowly is disconnected") {
   CHECK(silent.at_eof());
 }
 
-TEST_CASE("sending one byte at a time does not extend the header timeout") {
+TEST_CASE("sending one byte at a time does not extend the header timeout" *
+          doctest::test_suite("timing")) {
   ServerOptions options;
   options.header_timeout = milliseconds(80);
   ServerThread server(options);
@@ -246,7 +248,8 @@ TEST_CASE("sending one byte at a time does not extend the header timeout") {
   CHECK(server.eventually([&] { return server.server().connections() == 0; }));
 }
 
-TEST_CASE("a body that arrives too slowly gets 408 and closes the connection") {
+TEST_CASE("a body that arrives too slowly gets 408 and closes the connection" *
+          doctest::test_suite("timing")) {
   ServerOptions options;
   options.request_timeout = milliseconds(60);
   ServerThread server(options);
@@ -256,7 +259,7 @@ TEST_CASE("a body that arrives too slowly gets 408 and closes the connection") {
   CHECK(client.at_eof());
 }
 
-TEST_CASE("an idle connection is closed without a response") {
+TEST_CASE("an idle connection is closed without a response" * doctest::test_suite("timing")) {
   ServerOptions options;
   options.idle_timeout = milliseconds(60);
   ServerThread server(options);
@@ -266,7 +269,8 @@ TEST_CASE("an idle connection is closed without a response") {
   CHECK(client.at_eof());
 }
 
-TEST_CASE("a client that does not read its response is disconnected and the memory is freed") {
+TEST_CASE("a client that does not read its response is disconnected and the memory is freed" *
+          doctest::test_suite("timing")) {
   ServerOptions options;
   options.write_timeout = milliseconds(100);
   options.budget = std::make_shared<net::ClientBudget>();

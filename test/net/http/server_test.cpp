@@ -266,7 +266,8 @@ TEST_CASE("on web UI paths only the server's own host names are served") {
   CHECK(status_for("localhost.evil.example") == 421);
 }
 
-TEST_CASE("responses are counted and timed by route and status class") {
+TEST_CASE("responses are counted and timed by route and status class" *
+          doctest::test_suite("timing")) {
   constexpr std::size_t routes = 2;
   constexpr auto pause = std::chrono::milliseconds(20);
   ServerThread server({.routes = routes}, [&](const Request& request, Responder respond) {

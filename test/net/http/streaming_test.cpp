@@ -134,7 +134,8 @@ TEST_CASE("dropping the ChunkWriter closes the connection without the final chun
   CHECK(client.at_eof());
 }
 
-TEST_CASE("during a stream, further requests are ignored and a disconnect is detected") {
+TEST_CASE("during a stream, further requests are ignored and a disconnect is detected" *
+          doctest::test_suite("timing")) {
   ChunkSource source;
   ServerThread server({}, source.handler());
   RawClient client(server.port());

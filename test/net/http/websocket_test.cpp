@@ -279,7 +279,8 @@ TEST_CASE("unsent messages are reported when the connection closes") {
   });
 }
 
-TEST_CASE("an idle client is pinged, and disconnected if it does not respond") {
+TEST_CASE("an idle client is pinged, and disconnected if it does not respond" *
+          doctest::test_suite("timing")) {
   ServerOptions options;
   options.websocket.idle_timeout = std::chrono::milliseconds(100);
   EchoServer echo(options);

@@ -172,10 +172,9 @@ inline std::vector<std::uint64_t> sequence(std::uint64_t from, std::uint64_t to)
   return numbers;
 }
 
-// Returns limits with a short handshake timeout and redial delay, to keep tests fast.
+// Returns limits with a short redial delay, to keep tests fast.
 inline peers::Limits fast_limits() {
   peers::Limits limits;
-  limits.handshake_timeout = 200ms;
   limits.redial_max = 50ms;
   limits.stable_after = 0ms;
   return limits;

@@ -80,10 +80,12 @@ TEST_CASE("a message that arrives slowly is reported before it is complete") {
 
 TEST_CASE("a connection that does not complete the handshake in time is closed") {
   boost::asio::io_context loop;
-  TestPeer a(loop, peer_identity(0), fast_limits());
+  Limits limits;
+  limits.handshake_timeout = 200ms;
+  TestPeer a(loop, peer_identity(0), limits);
+  const auto before = Clock::now();
   RawPeer raw(loop, a.network.port());
   raw.write("gra");
-  const auto before = Clock::now();
   REQUIRE(run_until(loop, [&] { return raw.closed(); }));
   CHECK(Clock::now() - before >= 150ms);
   CHECK(a.link_events.empty());

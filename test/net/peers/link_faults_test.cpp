@@ -270,7 +270,7 @@ TEST_CASE("removing a delay fault releases the delayed messages before newer one
   CHECK(b.received_numbers() == sequence(1, 3));
 }
 
-TEST_CASE("an expiring delay fault releases the delayed messages") {
+TEST_CASE("an expiring delay fault releases the delayed messages" * doctest::test_suite("timing")) {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));
@@ -284,7 +284,8 @@ TEST_CASE("an expiring delay fault releases the delayed messages") {
   REQUIRE(a.fault_events.size() == 2);
 }
 
-TEST_CASE("a duplicate follows its original, and reordered messages overtake others") {
+TEST_CASE("a duplicate follows its original, and reordered messages overtake others" *
+          doctest::test_suite("timing")) {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0));
   TestPeer b(loop, peer_identity(1));

@@ -71,7 +71,8 @@ TEST_CASE(
   CHECK(a.count_drops("too-long") == 1);
 }
 
-TEST_CASE("a peer's exit is reported immediately, and the peer is redialed when it returns") {
+TEST_CASE("a peer's exit is reported immediately, and the peer is redialed when it returns" *
+          doctest::test_suite("timing")) {
   boost::asio::io_context loop;
   TestPeer a(loop, peer_identity(0), fast_limits());
   auto b = std::make_unique<TestPeer>(loop, peer_identity(1), fast_limits());
@@ -243,7 +244,8 @@ TEST_CASE("M17: a member that has moved is dialed at its new address") {
   CHECK(run_until(loop, [&] { return moved->received.size() == 1; }));
 }
 
-TEST_CASE("M21: of two processes of one member, the one at the registered address stays") {
+TEST_CASE("M21: of two processes of one member, the one at the registered address stays" *
+          doctest::test_suite("timing")) {
   boost::asio::io_context loop;
   Limits limits = fast_limits();
   limits.superseded_after = 100ms;
@@ -360,7 +362,8 @@ TEST_CASE("a peer that reconnects is dialed immediately, regardless of the redia
       run_until(loop, [&] { return b->saw_link_event("node0 down: the peer closed the stream"); }));
 }
 
-TEST_CASE("a process is superseded even if another server responds at the peer's second address") {
+TEST_CASE("a process is superseded even if another server responds at the peer's second address" *
+          doctest::test_suite("timing")) {
   boost::asio::io_context loop;
   Limits limits = fast_limits();
   limits.superseded_after = 100ms;

@@ -220,7 +220,8 @@ TEST_CASE("lines that vizor rejects with 400 are reported as lost and do not blo
   CHECK(gaps.all()[0].reason == "vizor: HTTP status 400");
 }
 
-TEST_CASE("a slow vizor receives all events in a few large requests") {
+TEST_CASE("a slow vizor receives all events in a few large requests" *
+          doctest::test_suite("timing")) {
   FakeVizor vizor([](std::uint64_t) {
     std::this_thread::sleep_for(20ms);
     return 200U;
