@@ -14,7 +14,6 @@ from harness import Ports, clean_environment, serial
 LEADER_IN_UI_MS_MAX = 5000
 
 
-@serial
 class Demo(unittest.TestCase):
     def setUp(self):
         self.base_port = Ports.allocate(3, offsets=(0, 1000))  # The client ports and the peer ports.
@@ -23,6 +22,7 @@ class Demo(unittest.TestCase):
                         "--build", os.path.dirname(os.path.abspath(harness.graftd())),
                         "--base-port", str(self.base_port), "--vizor-port", str(self.vizor_port)]
 
+    @serial
     def test_the_demo_works_twice_in_a_row_on_the_same_data(self):
         data = tempfile.TemporaryDirectory()
         self.addCleanup(data.cleanup)

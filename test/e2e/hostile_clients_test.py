@@ -14,7 +14,7 @@ import time
 import unittest
 from concurrent import futures
 
-from harness import (REPOSITORY, Cluster, Node, Vizor, graftd, request, wait_until)
+from harness import (REPOSITORY, Cluster, Node, Vizor, graftd, request, serial, wait_until)
 
 LIVEZ_REQUEST = b"GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"
 
@@ -89,6 +89,7 @@ class ConnectionFloods(unittest.TestCase):
 
 
 class GzipBombs(unittest.TestCase):
+    @serial
     def test_a_gzip_bomb_or_a_large_body_does_not_delay_other_requests(self):
         directory = tempfile.mkdtemp(prefix="graftd-e2e-")
         self.addCleanup(shutil.rmtree, directory)

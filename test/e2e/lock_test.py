@@ -62,7 +62,6 @@ class Watchdog(unittest.TestCase):
         self.assertEqual(len(result.stdout.split()), 2)
 
 
-@serial
 class Elections(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(3)
@@ -120,6 +119,7 @@ class Elections(unittest.TestCase):
                        len(read_fences(self.file.path)) > before + 10)
             self.check_fence_order()
 
+    @serial
     def test_L1_a_paused_or_killed_winner_is_replaced_in_time(self):
         for signal_number in (signal.SIGSTOP, signal.SIGKILL):
             winner = wait_until("a running winner", self.winner)
@@ -130,6 +130,7 @@ class Elections(unittest.TestCase):
             winner.process.send_signal(signal.SIGCONT)
             self.check_fence_order()
 
+    @serial
     def test_L1_no_winner_runs_without_a_quorum(self):
         """The program is stopped before its lease expires, and a winner runs again once a quorum is back."""
         stopped = self.cluster.nodes[:2]

@@ -13,8 +13,8 @@ def lines(node):
     return node.stderr().splitlines()
 
 
-@serial
 class OperatorLog(unittest.TestCase):
+    @serial
     def test_a_node_under_steady_load_logs_almost_nothing(self):
         with Cluster(3) as cluster:
             cluster.start()

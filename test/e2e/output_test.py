@@ -13,6 +13,7 @@ LATENCY_S_MAX = 0.5
 
 
 class Output(unittest.TestCase):
+    @serial
     def test_R9_a_blocked_reader_of_the_events_does_not_stall_the_node(self):
         with Cluster(1, flags=[*EVENTS, "-trace", "full"]) as cluster:
             node = cluster.nodes[0]

@@ -4,7 +4,7 @@ import json
 import time
 import unittest
 
-from harness import Cluster, Vizor, chaos, wait_until
+from harness import Cluster, Vizor, chaos, serial, wait_until
 
 
 def plain_text(parts):
@@ -35,6 +35,7 @@ class IncidentTimeline(unittest.TestCase):
     def status_line(self):
         return self.cluster.client("status").stdout.decode().strip().splitlines()[-1]
 
+    @serial
     def test_a_killed_leader_is_reported_within_a_second(self):
         old = self.cluster.wait_leader()
         wait_until("a healthy cluster",

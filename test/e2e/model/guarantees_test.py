@@ -169,7 +169,6 @@ class Compaction(Guarantees):
         self.assertEqual([observer.next()["kv"]["value"] for _ in values], values)
 
 
-@serial
 class Leaders(Guarantees):
     def test_only_streams_that_require_a_leader_end_on_a_partitioned_member(self):
         cluster, _ = self.start(3)
@@ -186,6 +185,7 @@ class Leaders(Guarantees):
         chaos(follower, "clear").check_returncode()
         self.assertIn("events", unrestricted.next())
 
+    @serial
     def test_an_ordinary_election_ends_no_stream(self):
         cluster, _ = self.start(3)
         leader, follower = cluster.wait_leader(), followers_of(cluster)[0]
@@ -194,6 +194,7 @@ class Leaders(Guarantees):
         put(cluster.wait_leader(), "a")
         self.assertIn("events", leader_required.next())
 
+    @serial
     def test_a_stream_that_is_reopened_during_an_election_is_accepted(self):
         cluster, _ = self.start(3, "-election-timeout", "2s")
         leader, (follower, other) = cluster.wait_leader(), followers_of(cluster)
@@ -206,6 +207,7 @@ class Leaders(Guarantees):
         self.addCleanup(resume.join)
         self.watch(follower, "a", REQUIRE_LEADER)
 
+    @serial
     def test_an_unrenewed_lease_expires_while_leaders_change_and_a_renewed_one_does_not(self):
         cluster, node = self.start(3)
         begin = time.monotonic()
