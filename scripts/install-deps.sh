@@ -3,7 +3,8 @@
 # Debian 13 and Ubuntu 24.04. It starts, stops and enables no service. On a system without apt it
 # names what is missing. It does nothing if everything is there already.
 # Usage: scripts/install-deps.sh [GROUP...]
-#   quick      unit tests and lint
+#   test       the short tier of tests
+#   lint       scripts/lint.sh
 #   e2e        end-to-end tests, the web UI's tests and the executed documentation
 #   clang      sanitizers, fuzzers and clang-tidy
 #   static     shellcheck and flake8
@@ -30,11 +31,11 @@ required=(g++:g++ cmake:cmake ninja-build:ninja ccache:ccache protobuf-compiler:
 optional=()
 for group in "$@"; do
   case $group in
-    quick)
-      required+=(python3:python3 perl:perl git:git clang-format-19:clang-format-19 iproute2:tc nftables:nft
-        procps:ps)
-      optional+=(mold:mold libtcmalloc-minimal4:libtcmalloc_minimal.so.4)
+    test)
+      required+=(python3:python3 git:git curl:curl iproute2:tc nftables:nft procps:ps)
+      optional+=(mold:mold libtcmalloc-minimal4:libtcmalloc_minimal.so.4 etcd-client:etcdctl)
       ;;
+    lint) required+=(python3:python3 perl:perl git:git clang-format-19:clang-format-19) ;;
     e2e)
       required+=(python3:python3 curl:curl iproute2:tc nftables:nft procps:ps openssl:openssl nodejs:node
         npm:npm chromium:chromium)

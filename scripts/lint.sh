@@ -149,7 +149,7 @@ check_format() {
   mapfile -t files < <(matching '\.(cpp|hpp)$')
   [ ${#files[@]} -gt 0 ] || return 0
   if ! command -v clang-format-19 >/dev/null; then
-    report 'scripts/lint.sh:1: clang-format-19 is missing; run scripts/install-deps.sh quick'
+    report 'scripts/lint.sh:1: clang-format-19 is missing; run scripts/install-deps.sh lint'
     return 0
   fi
   while IFS= read -r hit; do

@@ -20,6 +20,8 @@ add_library(graftd_test_main OBJECT main.cpp)
 target_link_libraries(graftd_test_main PRIVATE graftd_settings graftd_test_settings)
 target_compile_definitions(graftd_test_main PRIVATE GRAFTD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
+add_custom_target(graftd_unit_tests)
+
 # graftd_add_test(NAME SOURCE... [HEADERS SET] LIBRARIES LIBRARY...)
 # Adds a doctest program. SET is a set of precompiled headers (cmake/precompiled.cmake).
 function(graftd_add_test name)
@@ -33,6 +35,7 @@ function(graftd_add_test name)
     set(arg_HEADERS std)
   endif()
   graftd_precompile(${name} ${arg_HEADERS} TEST)
+  add_dependencies(graftd_unit_tests ${name})
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_BINARY_DIR})
   set_tests_properties(${name} PROPERTIES LABELS unit)
 endfunction()

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Installs missing packages, builds graftd and runs a tier of tests, or the named groups and suites.
 
-  scripts/test.sh --quick    unit tests, scenarios and lint
-  scripts/test.sh            also simulator seeds, end-to-end tests, the web UI and the documentation
-  scripts/test.sh GROUP      sanitizers, compatibility, packaging or simulation; each is for a nightly run
-  scripts/test.sh e2e ui     only these suites
+  scripts/test.sh                  the short tier: unit tests, scenarios, some seeds and end-to-end tests, the tutorial
+  scripts/test.sh extended         the other seeds and end-to-end tests, the web UI, the documentation and lint
+  scripts/test.sh short extended   the CI tests
+  scripts/test.sh GROUP            sanitizers, compatibility, packaging or simulation; each is for a nightly run
+  scripts/test.sh unit lint        only these suites
 
 The last line is "N passed, N failed, N skipped" and counts test cases. The exit code is 1 if a test
 failed. The output of every job is kept in build/test-logs.
@@ -28,9 +29,10 @@ import uuid
 
 REPOSITORY = pathlib.Path(__file__).resolve().parent.parent
 LOGS = REPOSITORY / "build" / "test-logs"
-GROUPS = ("sanitizers", "compatibility", "packaging", "simulation")
+TIERS = ("short", "extended", "sanitizers", "compatibility", "packaging", "simulation")
 EXIT_SKIPPED = 77  # Automake's convention: the job cannot run on this machine
 POOL_SIZE = len(os.sched_getaffinity(0)) + 1  # the end-to-end tests wait for most of their time
+NO_THREADS = {"GRAFTD_HTTP_THREADS": "0"}  # the default below four cores
 GRACE_S = 10  # how long interrupted processes may clean up before they are killed
 # Every process of this run inherits this variable, which names its job. A process group would not do, because Ninja,
 # the browser and some tests start their own.
@@ -58,7 +60,7 @@ class Suite:
     """A named group of jobs, with the packages and build targets that the jobs need."""
 
     name: str
-    tier: str  # "quick", "default", one of GROUPS, or "manual"
+    tier: str  # one of TIERS, or "manual"
     description: str
     jobs: typing.Callable  # takes the build directory and returns a list of Job
     packages: tuple = ()  # groups of scripts/install-deps.sh
@@ -96,17 +98,18 @@ def ctest_jobs(label):
 
 
 def unit_jobs(build):
-    return [dataclasses.replace(job, command=[*job.command, "--test-suite-exclude=slow"])
+    return [dataclasses.replace(job, command=[*job.command, "--test-suite-exclude=slow,timing"])
             for job in ctest_jobs("unit")(build)]
 
 
-def slow_unit_jobs(build):
-    """Returns jobs for the test cases that are marked with doctest::test_suite("slow")."""
-    def has_slow_cases(job):
-        listing = subprocess.run([*job.command, "--list-test-suites"], capture_output=True, check=True)
-        return b"slow" in listing.stdout.splitlines()
-    return [dataclasses.replace(job, name=f"{job.name}_slow", command=[*job.command, "--test-suite=slow"])
-            for job in ctest_jobs("unit")(build) if has_slow_cases(job)]
+def marked_unit_jobs(mark, exclusive):
+    """Returns a Suite.jobs function for the test cases that are marked with doctest::test_suite(mark)."""
+    def has_cases(job):
+        listing = subprocess.run([*job.command, "--list-test-suites"], capture_output=True, check=True, text=True)
+        return mark in listing.stdout.splitlines()
+    return lambda build: [dataclasses.replace(job, name=f"{job.name}_{mark}", exclusive=exclusive,
+                                              command=[*job.command, f"--test-suite={mark}"])
+                          for job in ctest_jobs("unit")(build) if has_cases(job)]
 
 
 def in_background(jobs):
@@ -131,15 +134,21 @@ def lint_jobs(build):
 
 def e2e_jobs(_build):
     return [Job("e2e", ["test/e2e/run.py", "--only", "parallel"], exclusive=False),
-            Job("e2e_serial", ["test/e2e/run.py", "--only", "serial"])]
+            Job("e2e_serial", ["test/e2e/run.py", "--only", "serial"]),
+            Job("e2e_no_threads", ["test/e2e/run.py", "--only", "short"], environment=NO_THREADS)]
 
 
 def static_jobs(_build):
     return [Job("shellcheck", ["scripts/shellcheck.sh"], False), Job("flake8", ["flake8"], False)]
 
 
+def tutorial_jobs(build):
+    return [Job("tutorial", ["test/docs/run.py", "--graftd", build / "graftd", "commands", "README.md"])]
+
+
 def docs_jobs(build):
-    return [Job("docs_commands", ["test/docs/run.py", "--graftd", build / "graftd", "commands"], False),
+    return [Job("docs_commands", ["test/docs/run.py", "--graftd", build / "graftd", "--invert", "commands",
+                                  "README.md"], False),
             Job("docs_runner", ["test/docs/run_test.py"], False)]
 
 
@@ -158,23 +167,32 @@ def kubeadm_jobs(build):
             for job in compat_jobs(name, f"test/compat/{name}.py", exclusive=True)(build)]
 
 
-ALL = ("all",)
+UNIT_TESTS = ("graftd_unit_tests",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 SUITES = [
-    Suite("e2e", "default", "real processes on loopback", e2e_jobs, ("e2e",)),
-    Suite("ui", "default", "the web UI in a browser", command("ui", "viz/ui/test/run.sh", exclusive=False), ("e2e",)),
-    Suite("sim", "default", "a fixed sample of simulator seeds", in_background(ctest_jobs("sim")),
+    Suite("e2e", "extended", "the other end-to-end tests, and the short ones without I/O threads", e2e_jobs,
+          ("e2e",)),
+    Suite("ui", "extended", "the web UI in a browser", command("ui", "viz/ui/test/run.sh", exclusive=False), ("e2e",)),
+    Suite("sim", "extended", "more simulator seeds, in every mode", in_background(ctest_jobs("sim")),
           targets=SIMULATORS),
-    Suite("docs", "default", "the commands in the documentation", docs_jobs, ("e2e",)),
-    Suite("unit-slow", "default", "unit tests that take seconds each", slow_unit_jobs, targets=ALL),
-    Suite("unit", "quick", "the unit tests of every module", unit_jobs, targets=ALL),
-    Suite("scenarios", "quick", "scripted Raft scenarios", in_background(ctest_jobs("scenarios")),
+    Suite("docs", "extended", "the commands in the other documents", docs_jobs, ("e2e",)),
+    Suite("unit-slow", "extended", "unit tests that take seconds each", marked_unit_jobs("slow", exclusive=False),
+          targets=UNIT_TESTS),
+    Suite("unit-timing", "extended", "unit tests that depend on the machine's speed",
+          marked_unit_jobs("timing", exclusive=True), targets=UNIT_TESTS),
+    Suite("lint", "extended", "formatting, layering, and links and flags in the documentation",
+          in_background(lint_jobs), ("lint",)),
+    Suite("sim-short", "short", "50 simulator seeds", in_background(ctest_jobs("sim-short")), targets=("graftd_sim",)),
+    Suite("unit", "short", "the unit tests of every module", unit_jobs, targets=UNIT_TESTS),
+    Suite("scenarios", "short", "scripted Raft scenarios", in_background(ctest_jobs("scenarios")),
           targets=("graftd_scenarios",)),
-    Suite("lint", "quick", "formatting, layering, and links and flags in the documentation", in_background(lint_jobs)),
+    Suite("tutorial", "short", "the commands in the README", tutorial_jobs),
+    Suite("e2e-short", "short", "end-to-end tests of every subcommand and every guarantee",
+          command("e2e_short", "test/e2e/run.py", "--only", "short")),
     Suite("static", "packaging", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
           ("static",), targets=()),
-    Suite("e2e-threads", "simulation", "the end-to-end tests with three HTTP threads per node",
-          command("e2e-threads", "test/e2e/run.py", environment={"GRAFTD_E2E_HTTP_THREADS": "3"}), ("e2e",)),
+    Suite("no-threads", "simulation", "all end-to-end tests without I/O threads",
+          command("no-threads", "test/e2e/run.py", environment=NO_THREADS), ("e2e",)),
     Suite("sim-full", "simulation", "up to 10,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
     Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios")),
@@ -233,7 +251,7 @@ SUITES = [
     Suite("clang-tidy", "packaging", "clang-tidy and the static analyzer on the product's code",
           command("clang-tidy", "scripts/clang-tidy.sh"), ("clang",), targets=()),
     Suite("dev", "packaging", "the preset dev builds, so every file includes what it uses",
-          command("dev", "build/dev/graftd", "version"), preset="dev", targets=ALL),
+          command("dev", "build/dev/graftd", "version"), preset="dev", targets=("all",)),
     Suite("sim-long", "manual", "41,000 more simulator seeds (hours)", ctest_jobs("sim-long"),
           targets=SIMULATORS),
     Suite("large-store", "manual", "3 GiB on three nodes through faults and a restore, and 8 GiB on one node",
@@ -367,7 +385,7 @@ def heading(text, begin):
 
 def run_suites(suites, preset, begin):
     heading("packages", begin)
-    groups = sorted({"quick"}.union(*(suite.packages for suite in suites)))
+    groups = sorted({"test"}.union(*(suite.packages for suite in suites)))
     if subprocess.run(["scripts/install-deps.sh", *groups], cwd=REPOSITORY, check=False).returncode:
         return [Result("install-deps", 0, "The reason is above.", failed=1)]
     targets = sorted({target for suite in suites if not suite.preset for target in suite.targets})
@@ -393,7 +411,14 @@ def summary(results):
                      for outcome in ("passed", "failed", "skipped"))
 
 
-def report(results, begin):
+def report_omitted(suites):
+    print("\nNot run (scripts/test.sh --list describes each suite):")
+    for tier in (*TIERS, "manual"):
+        if omitted := [suite.name for suite in SUITES if suite.tier == tier and suite not in suites]:
+            print(f"  scripts/test.sh {tier if tier in TIERS else 'SUITE':15}{', '.join(omitted)}")
+
+
+def report(suites, results, begin):
     heading("summary", begin)
     for result in results:
         reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |# SKIP|^NOT RUN).*$", result.output, re.M)
@@ -403,28 +428,26 @@ def report(results, begin):
         if result.failed:
             print(f"\nFAILED: {result.name}. The end of its output (build/test-logs/{result.name}.log):")
             print("\n".join(result.output.splitlines()[-60:]))
+    report_omitted(suites)
     print(summary(results))
 
 
 def choose_suites(parser, options):
-    known = ["quick", "default", *GROUPS, *(suite.name for suite in SUITES)]
+    known = [*TIERS, *(suite.name for suite in SUITES)]
     for name in options.suites:
         if name not in known:
             parser.error(f'unknown group or suite "{name}"; the choices are {", ".join(known)}')
-    if options.suites and options.quick:
-        parser.error("give either --quick or the names of groups and suites")
-    names = options.suites or (["quick"] if options.quick else ["quick", "default"])
+    names = options.suites or ["short"]
     return [suite for suite in SUITES if suite.name in names or suite.tier in names]
 
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/test.sh", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--quick", action="store_true", help="run the quick tier")
     parser.add_argument("--list", action="store_true", help="list the suites with their tiers or groups")
     parser.add_argument("--preset", choices=("release", "dev"), default="release",
                         help="the CMake preset to build and test (default: release)")
-    parser.add_argument("suites", nargs="*", metavar="SUITE", help="a group, or a suite from --list")
+    parser.add_argument("suites", nargs="*", metavar="SUITE", help="a tier, a group, or a suite from --list")
     options = parser.parse_args()
     if options.list:
         for suite in SUITES:
@@ -439,7 +462,7 @@ def main():
         signal.signal(signal.SIGHUP, exit_on_signal)
     LOGS.mkdir(parents=True, exist_ok=True)
     results = run_suites(suites, options.preset, begin)
-    report(results, begin)
+    report(suites, results, begin)
     return 1 if any(result.failed for result in results) else 0
 
 

@@ -1,4 +1,4 @@
-# Runs the default tier on every change, and the four groups every night (docs/internals/testing.md).
+# Runs both tiers on every change, and the four groups every night (docs/internals/testing.md).
 name: test
 
 on:
@@ -24,7 +24,7 @@ jobs:
         include:
           - debian: "13"
             group: ""
-    name: ${{ matrix.group || 'default tier' }} on Debian ${{ matrix.debian }}
+    name: ${{ matrix.group || 'CI tests' }} on Debian ${{ matrix.debian }}
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
@@ -49,7 +49,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: scripts/test.sh ${{ matrix.group }}
+      - run: scripts/test.sh ${{ matrix.group || 'short extended' }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks README.md, the other top-level Markdown files and docs/ against the program.
 
-Usage: test/docs/run.py [--graftd PATH] [--root DIR] [links | flags | commands] [PAGE...]
+Usage: test/docs/run.py [--graftd PATH] [--root DIR] [--invert] [links | flags | commands] [PAGE...]
   links      every link, #anchor and mentioned page exists, and every page is reachable from the README
   flags      every documented flag exists, and every flag in --help is documented
   commands   every ```shell block runs successfully; pages.py describes the directives
@@ -73,6 +73,7 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--graftd", default=os.path.join(REPOSITORY, "build", "release", "graftd"))
     parser.add_argument("--root", default=REPOSITORY)
+    parser.add_argument("--invert", action="store_true", help="run the commands of all pages but the named ones")
     parser.add_argument("words", nargs="*")
     options = parser.parse_args()
     options.root = os.path.abspath(options.root)
@@ -83,7 +84,7 @@ def main():
         print(f"docs: {options.graftd} is not an executable file; build it, or pass its path with --graftd")
         return 2
     pages = all_pages(options.root)
-    chosen = [page for page in pages if not names or any(name in page.path for name in names)]
+    chosen = [page for page in pages if not names or any(name in page.path for name in names) != options.invert]
     found, skipped = [], False
     if "links" in checks:
         found += links.findings(options.root, pages)

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Runs the end-to-end tests, which start real processes on loopback. Needs only the standard library.
 
-Usage: test/e2e/run.py [--graftd PATH] [--list] [--only parallel|serial] [NAME...]    NAME: part of a test's name
+Usage: test/e2e/run.py [--graftd PATH] [--list] [--only short|parallel|serial] [NAME...]
+A NAME is part of a test's name. short_test.py selects the short tests, and each other test is parallel or serial.
 Tests marked @serial run one at a time, after the others have run in parallel.
 If a NAME starts with "remedies", the tests come from remedies/table.py instead.
 Servers have three I/O threads, however many cores the machine has, unless GRAFTD_HTTP_THREADS is set.
@@ -20,6 +21,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import harness  # noqa: E402
 import remedies.cases  # noqa: E402
+import short_test  # noqa: E402
 
 PARALLEL_TESTS = 4
 PARALLEL_REMEDIES = 8  # They mostly wait for timeouts.
@@ -101,17 +103,19 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--graftd", help="the program (default: build/release/graftd)")
     parser.add_argument("--list", action="store_true", help="print the names only")
-    parser.add_argument("--only", choices=("parallel", "serial"), help="leave out the other kind of tests")
+    parser.add_argument("--only", choices=("short", "parallel", "serial"), help="run only this kind of test")
     parser.add_argument("names", nargs="*")
     options = parser.parse_args()
     if options.graftd:
         os.environ["GRAFTD"] = os.path.abspath(options.graftd)
     os.environ.setdefault("GRAFTD_HTTP_THREADS", "3")
     wants_remedies = any(name.startswith("remedies") for name in options.names)
-    tests = [test for test in (remedies.cases.all_cases() if wants_remedies else all_tests())
-             if not options.names or any(name in test.id() for name in options.names)]
+    tests = remedies.cases.all_cases() if wants_remedies else all_tests()
     if options.only:
-        tests = [test for test in tests if runs_alone(test) == (options.only == "serial")]
+        short = short_test.select(tests)
+        tests = [test for test in tests
+                 if options.only == ("short" if test in short else "serial" if runs_alone(test) else "parallel")]
+    tests = [test for test in tests if not options.names or any(name in test.id() for name in options.names)]
     if options.list:
         print("\n".join(short_name(test) for test in tests))
         return 0

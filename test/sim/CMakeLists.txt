@@ -57,7 +57,8 @@ endfunction()
 # Each seed is one simulated minute of a cluster under faults. --storage real runs the SQLite store
 # on a simulated disk, --stream feeds the events to vizor's checker, --twice checks determinism, and
 # graftd_timeline_sim checks that vizor names the right leaders and causes.
-graftd_simulate(sim sim graftd_sim --seeds 1..150 --seconds 60)
+graftd_simulate(sim-short sim_short graftd_sim --seeds 1..50 --seconds 60)
+graftd_simulate(sim sim graftd_sim --seeds 51..150 --seconds 60)
 graftd_simulate(sim sim_storage graftd_sim --seeds 1..30 --seconds 60 --storage real)
 graftd_simulate(sim sim_stream graftd_sim --seeds 1..20 --seconds 60 --stream)
 graftd_simulate(sim sim_timeline graftd_timeline_sim --seeds 1..20)

@@ -163,7 +163,7 @@ class UnderFaults(unittest.TestCase):
             self.run_checker(cluster.start().nodes, (pause, isolate), ["-quota", str(QUOTA_BYTES)],
                              ["writes rejected at the quota"])
 
-    # This tests the checker, and a rare bug of etcd must not fail the default tier.
+    # This tests the checker, and a rare bug of etcd must not fail the CI tests.
     @unittest.skipUnless("GRAFTD_MODEL_CHECK_SECONDS" in os.environ, "it belongs to the suite model-check")
     def test_etcd_matches_the_model_apart_from_known_bugs(self):
         program = shutil.which(os.environ.get("ETCD", "etcd"))

@@ -1,0 +1,168 @@
+"""The end-to-end tests of the short tier, which touch every subcommand and every guarantee.
+
+They are this file and the tests that its tables name. All other tests belong to the extended tier. A test that is
+named here must not bound a latency or a rate, and must not need a browser or a real etcd.
+"""
+
+import os
+import pathlib
+import re
+import subprocess
+import unittest
+
+from harness import EVENTS, REPOSITORY, Cluster, Vizor, clean_environment, graftd, run_graftd
+
+# Shell commands that run in this order beside one node. Each must succeed, and its output must match the pattern.
+COMMANDS = [
+    ("version", r"^graftd \d"),
+    ("help client put", "Usage: graftd client put"),
+    ("man client", r"\.TH"),
+    ("completion bash", "complete "),
+    ("completion zsh", "compdef"),
+    ("completion fish", "complete "),
+    ("cert new more n0", "n0"),
+    ("cert renew more", "n0"),
+    ("cert show more", "n0"),
+    ("client put app/color blue", ""),
+    ("client put app/color red", ""),
+    ("client history app/color", "(?s)blue.*red|red.*blue"),
+    ("client revert app/ -to 2 -yes", "app/color"),
+    ("client get app/color", "^blue$"),
+    ("""client txn <<< '{"then": [{"get": "app/color"}]}'""", "blue"),
+    ("client ls app/", "app/color"),
+    ("client du", "app/"),
+    ("client top", "app/"),
+    ("client lock name -- echo locked", "locked"),
+    ("client elect name -- echo elected", "elected"),
+    ("client lease grant 1h | tee lease", r"^\w+$"),
+    ("client lease list | grep -c $(<lease)", "^1$"),
+    ("client lease show $(<lease)", "1h"),
+    ("client lease renew $(<lease)", ""),
+    ("client lease revoke $(<lease)", ""),
+    ("client bench -count 20 -keys 2", "writes"),
+    ("client snapshot save backup", "backup"),
+    ("client del app/color", ""),
+    ("client compact", ""),
+    ("client snapshot inspect backup -o json", '"keys":1,'),
+    ("etcdutl snapshot status backup -w json", '"totalKey"'),
+    ("etcdutl snapshot restore backup --data-dir for-etcd && ls for-etcd", "member"),
+    ("restore -json -id new backup restored", '"keys":1,'),
+    ("export restored exported", "exported"),
+    ("node check -id new restored || test $? = 1", "restored"),  # It also judges the machine.
+    ("client status", "node0"),
+    ("client leader", "node0"),
+    ("client members add node1 127.0.0.1:1 learner", ""),
+    ("client members list", "node1"),
+    ("client members remove node1", ""),
+    ("chaos doctor || test $? = 4", "netem"),  # It also judges the kernel.
+    ("chaos corrupt 1% -dev lo -force -dry-run", "netem .* corrupt 1%"),
+    ("chaos rate 1mbit -dev lo -force -dry-run", "netem .* rate 1mbit"),
+    ("chaos delay 1ms -on $NODE", "delay"),
+    ("chaos loss 1% -on $NODE", "loss"),
+    ("chaos duplicate 1% -on $NODE", "duplicate"),
+    ("chaos reorder 1% -delay 1ms -on $NODE", "reorder"),
+    ("chaos partition node1 -on $NODE", "partition"),
+    ("chaos isolate -on $NODE", "isolate"),
+    ("chaos status -on $NODE", "delay"),
+    ("chaos clear -on $NODE", "ended"),
+    ("client user set admin admin", ""),
+    ("client role set reader read=app/", ""),
+    ("client role list", "reader"),
+    ("client user set ann reader", ""),
+    ("client user password ann <<< long-enough", ""),
+    ("client user list", "ann"),
+    ("client login ann <<< long-enough", "ann"),
+    ("client logout", ""),
+    ("client token new ann > token", ""),
+    ("client token list", "ann"),
+    ("client token revoke $(<token)", ""),
+    ("client user remove ann", ""),
+    ("client role remove reader", ""),
+    ("vizor token tokens ann view && cat tokens", "ann"),
+    ("chaos pause -on $NODE", "pause"),
+    ("chaos resume -on $NODE", "resume"),
+    ("chaos kill -on $NODE", "kill"),
+    ("vizor check node0.out", "violat"),
+    ("vizor explain node0.err", "node0"),
+]
+
+# The subcommands that keep running, or that need several nodes.
+SUBCOMMANDS = {
+    "node": "a_single_node_bootstraps_a_cluster_and_persists_writes",
+    "etcd": "a_link_named_etcd_runs_from_a_yaml_file_and_notifies_systemd",
+    "client watch": "a_command_runs_for_each_change",
+    "client leader transfer": "leadership_is_transferred_to_the_requested_node",
+    "client members promote": "a_learner_follows_until_it_is_promoted",
+    "vizor serve": "a_killed_vizor_reloads_its_event_log",
+    "vizor replay": "vizor_replays_the_events_of_a_node",
+    "vizor lessons": "commands_work_outside_a_lesson",
+}
+
+# By their numbers in docs/reference/guarantees.md.
+GUARANTEES = {
+    1: ["S15_K5_no_acknowledged_write_is_lost_when_leaders_are_killed", "writes_survive_a_restart_of_all_nodes"],
+    2: ["H1_concurrent_conditional_increments_lose_no_update", "a_minority_serves_only_local_reads"],
+    3: ["K1_a_repeated_write_is_applied_once", "K4_a_repeated_write_is_deduplicated_after_all_nodes_restart"],
+    4: ["R4_a_resumed_leader_does_not_serve_a_stale_read"],
+    5: ["a_corrupt_log_is_rejected_and_left_unchanged", "M16_a_node_with_a_wiped_directory_rejoins_as_a_voter"],
+    6: ["R1_an_isolated_leader_steps_down_and_its_uncommitted_writes_are_discarded",
+        "S1_a_lagging_follower_catches_up_from_a_snapshot"],
+    7: ["a_watch_beyond_the_memory_for_long_keys_is_rejected_alone"],
+    8: ["H6_a_watch_delivers_each_revision_once_while_leaders_are_killed"],
+    9: ["keys_are_deleted_with_their_lease"],
+    10: ["the_header_of_a_historical_read_has_the_current_revision",
+         "no_revision_or_lease_id_is_repeated_after_restoring_a_backup_twice"],
+}
+
+
+def select(tests):
+    """Returns the short ones among all `tests`."""
+    short = [test for test in tests if type(test).__module__ == __name__]
+    for name in {*SUBCOMMANDS.values(), *sum(GUARANTEES.values(), [])}:
+        found = [test for test in tests if test.id().endswith(f".test_{name}")]
+        assert len(found) == 1, f"{__file__} names {name}, but {len(found)} tests have that name"
+        short += found
+    return short
+
+
+def subcommands(*path):
+    """Yields each command below `path` that the help lists, such as "client lease grant"."""
+    listing = run_graftd(*path, "--help").stdout.decode().partition("\nCommands:\n")[2].partition("\n\n")[0]
+    for name in re.findall(r"(?m)^  ([a-z-]+)", listing):
+        yield " ".join((*path, name))
+        if name != "help":
+            yield from subcommands(*path, name)
+
+
+class Short(unittest.TestCase):
+    def test_every_subcommand_has_a_row(self):
+        rows = [f"{row} " for row in (*dict(COMMANDS), *SUBCOMMANDS)]
+        names = list(subcommands())
+        self.assertIn("client lease grant", names)
+        self.assertEqual([name for name in names if not any(row.startswith(f"{name} ") for row in rows)], [])
+
+    def test_every_guarantee_has_a_row(self):
+        page = pathlib.Path(REPOSITORY, "docs", "reference", "guarantees.md").read_text(encoding="utf-8")
+        self.assertEqual([int(number) for number in re.findall(r"(?m)^(\d+)\. ", page)],
+                         [number for number, names in GUARANTEES.items() if names])
+
+    def test_the_commands_work(self):
+        with Cluster(1, EVENTS, secure=True) as cluster:
+            cluster.start()
+            environment = {**clean_environment(), "HOME": cluster.directory, "XDG_STATE_HOME": cluster.directory,
+                           "NODE": f"node:{cluster.endpoints()}", "GRAFTD_ENDPOINTS": cluster.endpoints(),
+                           "GRAFTD_CERTS": cluster.certs("admin"), "GRAFTD_TIMEOUT": "30s"}
+            for command, pattern in COMMANDS:
+                with self.subTest(command):
+                    run = subprocess.run(["bash", "-o", "pipefail", "-c", f'"$0" {command}', os.path.abspath(graftd())],
+                                         cwd=cluster.directory, env=environment, stdin=subprocess.DEVNULL,
+                                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60)
+                    self.assertEqual(run.returncode, 0, run.stdout)
+                    self.assertRegex(run.stdout, re.compile(pattern))
+
+    def test_vizor_replays_the_events_of_a_node(self):
+        with Cluster(1, EVENTS) as cluster:
+            node = cluster.start().nodes[0]
+            self.assertEqual(node.terminate(), 0)
+            with Vizor(cluster.directory, "replay", node.log_path("out")) as vizor:
+                self.assertIn(node.id, vizor.get_json("/api/status")["state"]["nodes"])
