@@ -62,6 +62,12 @@ class Durability(unittest.TestCase):
             for writer in writers:
                 writer.start()
             cluster.kill_leaders(KILLS_UNDER_LOAD, every_s=0.5)
+
+            def has_enough_writes():
+                if sum(len(writer.acknowledged) for writer in writers) > 50:
+                    return True
+                cluster.kill_leaders(1, every_s=0.5)  # A slow machine needs more rounds.
+            wait_until("50 acknowledged writes", has_enough_writes, deadline_s=60)
             stop.set()
             for writer in writers:
                 writer.join(10)

@@ -24,7 +24,7 @@ class HttpThreads(unittest.TestCase):
             leader = cluster.wait_leader()
             self.assertEqual(http_threads_of(leader), THREADS)
 
-            result = cluster.client("-o", "json", "bench", "-connections", "48", "-duration", "2s",
+            result = cluster.client("-o", "json", "bench", "-connections", "48", "-count", "4000",
                                     "-reads", "50", "-sessions")
             report = json.loads(result.stdout)
             self.assertEqual(report["errors"], {})

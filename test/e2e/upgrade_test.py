@@ -114,6 +114,7 @@ class UpgradeTest(unittest.TestCase):
                 if PREVIOUS_RELEASE != graftd():
                     self.refuse_downgrade(cluster, cluster.nodes[0])
                 self.rolling_restart(cluster, graftd())
+                wait_until("500 acknowledged writes", lambda: len(writers.acknowledged) > 500)
             print(f"  {len(writers.acknowledged)} writes; the longest gap {writers.longest_gap():.2f} s")
             cluster.wait_caught_up()
             for node in cluster.nodes:  # A version change must not be mistaken for a rolled-back disk.

@@ -61,6 +61,9 @@ class Rotation(unittest.TestCase):
                                    tls=contexts[-1])
                 return response.status != 200 and response.body
 
+            def benchmark_writes():
+                return wait_until("a status", cluster.nodes[0].status)["revision"] - writes.count
+
             def step(name, message):
                 before = [len(node.stderr()) for node in cluster.nodes]
                 run_graftd("cert", "renew", cluster.certs(), "-authority", name).check_returncode()
@@ -70,6 +73,8 @@ class Rotation(unittest.TestCase):
                 wait_until(message, lambda: all(
                     message in node.stderr()[offset:] for node, offset in zip(cluster.nodes, before)))
                 time.sleep(1)  # The benchmark reloads its certificates once a second and does not log it.
+                target = benchmark_writes() + 200
+                wait_until("writes of the benchmark", lambda: benchmark_writes() > target)
 
             bench = start_graftd("client", "-endpoints", cluster.endpoints(), *cluster.credentials(),
                                  "-o", "json", "bench", "-keep", "-rate", "1000", "-reads", "50",
@@ -82,7 +87,7 @@ class Rotation(unittest.TestCase):
             bench.send_signal(signal.SIGINT)
             report = json.loads(bench.communicate(timeout=20)[0])
             self.assertEqual((report["errors"], writes.failures), ({}, []))
-            self.assertGreater(report["writes"]["per_second"], 100)
+            self.assertGreater(report["writes"]["count"], 500)
             self.assertEqual(cluster.wait_leader().status()["term"], term)
             for node in cluster.nodes:
                 with self.assertRaises(OSError):  # This client trusts both CAs but presents the old certificate.
