@@ -128,7 +128,6 @@ def lint_jobs(build):
                 for name in ("lint", "lint_test", "check-reliability", "check-reliability_test")}
     commands["docs_links_and_flags"] = ["test/docs/run.py", "--graftd", build / "graftd", "links", "flags"]
     commands["remedies_table"] = ["test/e2e/remedies/scan.py"]
-    commands["run_test"] = ["test/run_test.py"]
     return [Job(name, argv, exclusive=False) for name, argv in commands.items()] + ctest_jobs("lint")(build)
 
 
@@ -180,8 +179,6 @@ SUITES = [
           targets=UNIT_TESTS),
     Suite("unit-timing", "extended", "unit tests that depend on the machine's speed",
           marked_unit_jobs("timing", exclusive=True), targets=UNIT_TESTS),
-    Suite("lint", "extended", "formatting, layering, and links and flags in the documentation",
-          in_background(lint_jobs), ("lint",)),
     Suite("sim-short", "short", "50 simulator seeds", in_background(ctest_jobs("sim-short")), targets=("graftd_sim",)),
     Suite("unit", "short", "the unit tests of every module", unit_jobs, targets=UNIT_TESTS),
     Suite("scenarios", "short", "scripted Raft scenarios", in_background(ctest_jobs("scenarios")),
@@ -189,6 +186,10 @@ SUITES = [
     Suite("tutorial", "short", "the commands in the README", tutorial_jobs),
     Suite("e2e-short", "short", "end-to-end tests of every subcommand and every guarantee",
           command("e2e_short", "test/e2e/run.py", "--only", "short")),
+    Suite("runner", "extended", "the test runner counts test cases and ends its jobs",
+          command("run_test", "test/run_test.py", exclusive=False), targets=()),
+    Suite("lint", "extended", "formatting, layering, and links and flags in the documentation",
+          in_background(lint_jobs), ("lint",)),
     Suite("static", "packaging", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
           ("static",), targets=()),
     Suite("no-threads", "simulation", "all end-to-end tests without I/O threads",
