@@ -17,15 +17,12 @@ import socket
 import ssl
 import subprocess
 import tempfile
-import threading
 import time
 import unittest
 import urllib.parse
 
 REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 DEADLINE_S = 15.0
-# If set, every node runs this many HTTP threads, as it would by default on a machine with more cores.
-HTTP_THREADS = os.environ.get("GRAFTD_E2E_HTTP_THREADS")
 # Stops a cluster's nodes with SIGTERM instead of SIGKILL, so that they write their coverage counters.
 GRACEFUL_STOP = bool(os.environ.get("GRAFTD_E2E_GRACEFUL_STOP"))
 # Flags that make a node write its events to stdout, which is saved in Node.log_path("out").
@@ -51,10 +48,10 @@ def simulate(path, seed, seconds=10):
 
 
 def clean_environment():
-    """Returns a copy of the environment without the variables that configure graftd."""
+    """Returns a copy of the environment without the variables that configure graftd, except its threads."""
     kept = {}
     for name, value in os.environ.items():
-        if not name.startswith("GRAFTD_") and name not in (
+        if name == "GRAFTD_HTTP_THREADS" or not name.startswith("GRAFTD_") and name not in (
                 "ELECTION_TIMEOUT", "HEARTBEAT_TIMEOUT", "COMMIT_TIMEOUT", "SNAPSHOT_INTERVAL",
                 "SNAPSHOT_THRESHOLD", "TRAILING_LOGS"):
             kept[name] = value
@@ -62,20 +59,32 @@ def clean_environment():
 
 
 class Ports:
-    """Allocates unused TCP ports below the kernel's ephemeral port range. Thread-safe."""
+    """Allocates unused TCP ports below the kernel's ephemeral port range. Thread-safe.
 
-    lock = threading.Lock()
-    next_port = random.Random(os.getpid()).randrange(15000, 30000)
+    A port is unbound before its server starts and during a restart. An abstract Unix socket with the port's number
+    in its name therefore reserves it against all other tests on the machine, until this process exits.
+    """
+
+    reservations = []
 
     @classmethod
-    def allocate(cls, count=1):
-        """Finds `count` consecutive free ports and returns the first. The ports are not kept bound."""
-        with cls.lock:
-            while True:
-                first = cls.next_port
-                cls.next_port = 15000 if first + count > 31000 else first + count
-                if all(cls.is_free(port) for port in range(first, first + count)):
-                    return first
+    def allocate(cls, count=1, offsets=(0,)):
+        """Returns a port, and reserves `count` consecutive ports at each of the `offsets` from it."""
+        while True:
+            first = random.SystemRandom().randrange(15000, 31000)
+            if all(cls.reserve(first + offset + index) for offset in offsets for index in range(count)):
+                return first
+
+    @classmethod
+    def reserve(cls, port):
+        reservation = socket.socket(socket.AF_UNIX)
+        try:
+            reservation.bind(f"\0graftd-test-port-{port}")
+        except OSError:
+            reservation.close()
+            return False
+        cls.reservations.append(reservation)
+        return cls.is_free(port)
 
     @staticmethod
     def is_free(port):
@@ -270,8 +279,6 @@ class Cluster:
     def __init__(self, size=3, flags=(), secure=False):
         self.directory = tempfile.mkdtemp(prefix="graftd-e2e-")
         self.flags = list(flags)
-        if HTTP_THREADS and "-http-threads" not in self.flags:
-            self.flags += ["-http-threads", HTTP_THREADS]
         self.nodes = [Node(self, number) for number in range(size)]
         self.secure = secure
         if secure:
