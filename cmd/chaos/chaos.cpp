@@ -32,6 +32,11 @@ ExitCode run_subcommand(const Options& options, Host& host, const Output& output
   if (options.subcommand == "clear" && options.all && !options.operands.empty()) {
     throw cli::UsageError("clear takes IDs or -all, not both");
   }
+  if (options.stale && (options.all || node)) {
+    throw cli::UsageError(
+        "-stale cannot be combined with -all or -on node:; it selects among this machine's kernel "
+        "faults");
+  }
   if (options.subcommand == "clear" && node) {
     if (!options.device.empty()) {
       throw cli::UsageError(
@@ -49,11 +54,12 @@ ExitCode run_subcommand(const Options& options, Host& host, const Output& output
   }
   Injector injector(host, store, output);
   if (options.subcommand == "clear") {
-    return injector.clear(
-        {.ids = options.operands, .device = options.device, .dry_run = options.dry_run});
+    return injector.clear({.ids = options.operands,
+                           .device = options.device,
+                           .stale = options.stale,
+                           .dry_run = options.dry_run});
   }
-  return options.subcommand == "gc" ? injector.collect_stale()
-                                    : injector.apply(make_apply_request(options, host));
+  return injector.apply(make_apply_request(options, host));
 }
 
 int run_with_host(const Options& options, const cli::Invocation& invocation, Host& host) {

@@ -28,7 +28,7 @@
 // A forgotten kernel fault can cut a machine off the network, so these invariants hold:
 //
 //  * A fault's record is fsynced before the kernel is changed, and stays until the fault is undone.
-//    If the process that should undo a fault dies, the next injection or `chaos gc` undoes it.
+//    If the process that should undo a fault dies, the next injection or `clear -stale` undoes it.
 //  * A plan that fails halfway is rolled back.
 //  * Only objects that graftd created are removed. Another program's root qdisc is replaced only
 //    with -force, and is not restored afterward.

@@ -55,30 +55,18 @@ bool Injector::sweep_unrecorded() {
   return !steps.empty();
 }
 
-void Injector::collect_stale_locked() {
+void Injector::prune_records() {
   const RecordStore::Contents content = store_.load();
   for (const std::string& path : content.unreadable) {
     output_.err << "graftd chaos: " << path
                 << " is not a valid fault record; inspect it and remove it manually\n";
   }
   for (const FaultRecord& record : content.records) {
-    if (record.network_namespace != host_.network_namespace()) {
-      if (!host_.namespace_exists(record.network_namespace)) {
-        store_.remove(record.fault.id);
-      }
-    } else if (is_stale(record)) {
-      undo(record);
+    if (record.network_namespace != host_.network_namespace() &&
+        !host_.namespace_exists(record.network_namespace)) {
+      store_.remove(record.fault.id);
     }
   }
-}
-
-ExitCode Injector::collect_stale() {
-  const RecordLock lock = store_.lock();
-  collect_stale_locked();
-  const std::vector<FaultRecord> remaining = local_records(false);
-  return std::ranges::any_of(remaining, [&](const FaultRecord& record) { return is_stale(record); })
-             ? ExitCode::undo_failed
-             : ExitCode::ok;
 }
 
 std::vector<FaultRecord> Injector::select_records(const ClearRequest& request) const {
@@ -99,7 +87,7 @@ std::vector<FaultRecord> Injector::select_records(const ClearRequest& request) c
         request.ids.empty() || std::ranges::find(request.ids, record.fault.id) != request.ids.end();
     const bool device_matches =
         request.device.empty() || (shaping != nullptr && shaping->device == request.device);
-    return !id_matches || !device_matches;
+    return !id_matches || !device_matches || (request.stale && !is_stale(record));
   });
   return records;
 }
@@ -117,12 +105,13 @@ ExitCode Injector::clear(const ClearRequest& request) {
     return dry_run_clear(select_records(request));
   }
   const RecordLock lock = store_.lock();
+  prune_records();
   const std::vector<FaultRecord> records = select_records(request);
   bool undone = true;
   for (const FaultRecord& record : records) {
     undone = undo(record) && undone;
   }
-  const bool clear_all = request.ids.empty() && request.device.empty();
+  const bool clear_all = request.ids.empty() && request.device.empty() && !request.stale;
   const bool swept = clear_all && undone && sweep_unrecorded();
   if (records.empty() && !swept) {
     print_line("nothing to clear");

@@ -257,7 +257,10 @@ ExitCode Injector::apply(const ApplyRequest& request) {
   check_preconditions(request.fault, request.force);
   {
     const RecordLock lock = store_.lock();
-    collect_stale_locked();
+    prune_records();
+    for (const FaultRecord& record : select_records({.stale = true})) {
+      undo(record);
+    }
     undo_replaced(request.fault);
     inject(request);
   }

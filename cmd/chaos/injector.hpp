@@ -32,10 +32,11 @@ struct ApplyRequest {
   std::string vizor_url;  // Receives the begin and end events; empty for none.
 };
 
-// Selects the kernel faults that Injector::clear() undoes. A fault must match both filters.
+// Selects the kernel faults that Injector::clear() undoes. A fault must match all filters.
 struct ClearRequest {
   std::vector<std::string> ids;  // Fault IDs; empty matches all.
   std::string device;            // Only tc faults on this device; empty matches all.
+  bool stale = false;            // Only expired faults and those whose owner has died.
   bool dry_run = false;          // Only print the commands.
 };
 
@@ -50,20 +51,15 @@ class Injector {
   Injector(Host& host, RecordStore store, Output output)
       : host_(host), store_(std::move(store)), output_(output) {}
 
-  // Undoes stale faults as collect_stale() does, then injects a fault, replacing any with the same
-  // ID. If the request has a duration and is not detached, blocks for that time and then undoes the
-  // fault. Returns ok, interrupted if a signal ended the fault early, or undo_failed. Throws Error
-  // if the fault cannot be injected.
+  // Undoes stale faults, then injects a fault, replacing any with the same ID. If the request has a
+  // duration and is not detached, blocks for that time and then undoes the fault. Returns ok,
+  // interrupted if a signal ended the fault early, or undo_failed. Throws Error if the fault cannot
+  // be injected.
   ExitCode apply(const ApplyRequest& request);
   // Undoes the faults that `request` selects. A request without filters also removes graftd's
   // qdiscs, ifb device and nftables table if they have no record. Returns undo_failed if a recorded
   // fault could not be undone, otherwise ok. Throws Error if a requested ID is unknown.
   ExitCode clear(const ClearRequest& request);
-  // Implements `chaos gc`: undoes the faults that are stale: the process that should undo them
-  // (FaultRecord::owner) has died, or they have no such process and have expired. Also deletes the
-  // records of network namespaces that are gone. Returns undo_failed if a stale fault remains,
-  // otherwise ok.
-  ExitCode collect_stale();
 
  private:
   // Returns the records of the current network namespace, oldest first.
@@ -71,8 +67,9 @@ class Injector {
   std::vector<Fault> local_faults(bool skip_stale) const;
   // Returns true if the record's owner has died, or if the record has no owner and has expired.
   bool is_stale(const FaultRecord& record) const;
-  // Does the work of collect_stale(). Requires: the caller holds the record lock.
-  void collect_stale_locked();
+  // Deletes the records of network namespaces that are gone, and warns about unreadable records.
+  // Requires: the record lock is held.
+  void prune_records();
 
   // Throws Error if the device does not exist, if CAP_NET_ADMIN is missing, or if the device is the
   // loopback or (outside a container) the default-route device and `force` is false.

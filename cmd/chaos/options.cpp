@@ -109,14 +109,13 @@ std::vector<Subcommand> other_subcommands() {
        "[ID...]",
        "remove the given faults, or all of them",
        "graftd chaos clear 7f3a",
-       {"on", "dev", "all", "dry-run", "json", "records"}},
+       {"on", "dev", "all", "stale", "dry-run", "json", "records"}},
       {"status",
        "",
        "list active faults and their packet counters",
        "graftd chaos status -json",
        {"on", "json", "records"}},
       {"doctor", "", "check which faults this machine supports", "graftd chaos doctor", {"json"}},
-      {"gc", "", "remove expired and orphaned faults", "graftd chaos gc", {"json", "records"}},
   };
 }
 
@@ -204,6 +203,7 @@ void declare_control_flags(FlagDeclarer& declarer, Options& options) {
       "replace an existing qdisc, and allow faults on the loopback or default-route device");
   declarer.flag("json", options.json, "print one JSON object per line (same as -o json)");
   declarer.flag("all", options.all, "remove all graftd faults (the default without an ID)");
+  declarer.flag("stale", options.stale, "remove only expired and orphaned faults");
   declarer.option("vizor", options.vizor_url, "report the fault to vizor, e.g. http://vizor:8090");
   declarer.option("certs", options.credentials.certs, cli::certs_help);
   declarer.option("token", options.credentials.token, cli::token_help);

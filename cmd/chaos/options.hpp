@@ -47,7 +47,8 @@ struct Options {
   std::string direction = "both";
   // The tool that implements a partition: "nft" or "tc".
   std::string backend = "nft";
-  bool all = false;  // For `clear`: remove all faults.
+  bool all = false;    // For `clear`: remove all faults.
+  bool stale = false;  // For `clear`: remove only expired and orphaned faults.
   std::string vizor_url;
   std::string records_directory = "/run/graftd-chaos";
   cli::CredentialFlags credentials{};

@@ -128,7 +128,7 @@ test_15_a_fault_expires() {
 has_no_fault() { [ "$(qdiscs "$1")" = "$default_qdiscs" ]; }
 has_fault() { [ "$(qdiscs "$1")" != "$default_qdiscs" ]; }
 
-test_16_gc_removes_the_fault_of_a_killed_injector() {
+test_16_clear_stale_removes_the_fault_of_a_killed_injector() {
   local pid
   # Not started through chaos_on, because $! would then be the PID of a subshell.
   /usr/sbin/ip netns exec n0 graftd chaos delay 300ms -dev eth0 -for 1h -records /run/records0 \
@@ -138,8 +138,8 @@ test_16_gc_removes_the_fault_of_a_killed_injector() {
   kill -9 "$pid"
   wait "$pid" 2>/dev/null
   has_fault 0 || fail 'the fault disappeared when the injector was killed' || return 1
-  chaos_on 0 gc >/dev/null || fail 'gc failed' || return 1
-  [ "$(qdiscs 0)" = "$default_qdiscs" ] || fail "after gc: $(qdiscs 0)"
+  chaos_on 0 clear -stale >/dev/null || fail 'clear -stale failed' || return 1
+  [ "$(qdiscs 0)" = "$default_qdiscs" ] || fail "after clear -stale: $(qdiscs 0)"
 }
 
 test_17_sigterm_removes_the_fault() {

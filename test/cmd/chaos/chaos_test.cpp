@@ -189,6 +189,8 @@ TEST_CASE("an invalid command line is rejected before anything is changed") {
       {{"partition", "10.0.0.1", "-backend", "tc", "-mode", "reset"}, "can only drop"},
       {{"isolate", "-direction", "up"}, "must be one of in, out, both"},
       {{"clear", "a", "-all"}, "not both"},
+      {{"clear", "-stale", "-all"}, "-stale cannot be combined"},
+      {{"clear", "-stale", "-on", "node:127.0.0.1:11000"}, "-stale cannot be combined"},
       {{"slow", "1s"}, "unknown command \"slow\""},
       {{"-dev", "eth0"}, "missing command"},
   };
@@ -370,8 +372,7 @@ TEST_CASE("help has an example for each fault") {
                                  "isolate",
                                  "clear",
                                  "status",
-                                 "doctor",
-                                 "gc"}) {
+                                 "doctor"}) {
     CHECK(shell({subcommand, "-help"}) == 0);
     CHECK(testing::contains(shell.out, std::string("Example:\n  graftd chaos ") + subcommand));
   }

@@ -276,33 +276,35 @@ TEST_CASE("a fault whose owner process has died is undone by the next command") 
   CHECK(fixture.host.roots.empty());
 }
 
-TEST_CASE("gc undoes expired faults and keeps active ones") {
+TEST_CASE("clear -stale undoes expired faults and keeps active ones") {
   InjectorFixture fixture;
   fixture.apply(partition_request("stays", "10.0.0.1"));
   ApplyRequest request = delay_for_30s();
   request.detach = true;
   fixture.apply(request);
-  CHECK(fixture.injector().collect_stale() == ExitCode::ok);
+  fixture.host.command_log.clear();
+  CHECK(fixture.injector().clear({.stale = true}) == ExitCode::ok);
+  CHECK(fixture.host.command_log.empty());
   CHECK(fixture.records().size() == 2);
   FaultRecord expired =
       fixture.records()[0].fault.id == "7f3a" ? fixture.records()[0] : fixture.records()[1];
   expired.owner.reset();
   expired.expires_ms = fixture.host.now - 1;
   fixture.store.write(expired);
-  CHECK(fixture.injector().collect_stale() == ExitCode::ok);
+  CHECK(fixture.injector().clear({.stale = true}) == ExitCode::ok);
   REQUIRE(fixture.records().size() == 1);
   CHECK(fixture.records()[0].fault.id == "stays");
 }
 
-TEST_CASE("gc deletes another namespace's record only when that namespace is deleted") {
+TEST_CASE("clear -stale deletes another namespace's record only when that namespace is deleted") {
   InjectorFixture fixture;
   fixture.apply(delay_request());
   fixture.host.netns = 7;
-  CHECK(fixture.injector().collect_stale() == ExitCode::ok);
+  CHECK(fixture.injector().clear({.stale = true}) == ExitCode::ok);
   CHECK(fixture.records().size() == 1);
   fixture.host.existing_netns = {7};
   fixture.host.command_log.clear();
-  CHECK(fixture.injector().collect_stale() == ExitCode::ok);
+  CHECK(fixture.injector().clear({.stale = true}) == ExitCode::ok);
   CHECK(fixture.records().empty());
   CHECK(fixture.host.command_log.empty());
 }

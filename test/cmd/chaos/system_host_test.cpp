@@ -219,7 +219,7 @@ TEST_CASE("SIGINT, SIGTERM and SIGHUP undo the fault in a real process") {
   }
 }
 
-TEST_CASE("a killed injector leaves its fault active, and gc undoes it") {
+TEST_CASE("a killed injector leaves its fault active, and clear -stale undoes it") {
   if (!require_net_admin()) {
     return;
   }
@@ -230,7 +230,7 @@ TEST_CASE("a killed injector leaves its fault active, and gc undoes it") {
   wait_for_exit_code(pid);
   CHECK(tools.records().load().records.size() == 1);
   CHECK_FALSE(testing::contains(tools.log(), undo_on_lo));
-  CHECK(wait_for_exit_code(tools.start({"gc"})) == 0);
+  CHECK(wait_for_exit_code(tools.start({"clear", "-stale"})) == 0);
   CHECK(testing::contains(tools.log(), undo_on_lo));
   CHECK(tools.records().load().records.empty());
 }
