@@ -6,9 +6,11 @@
 #include "cmd/subcommands.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <exception>
 #include <filesystem>
 #include <iostream>
+#include <map>
 
 // The entry point of the graftd executable, which contains the node, the client, vizor (the web UI)
 // and all tools as subcommands.
@@ -39,21 +41,22 @@ constexpr int exit_usage = 2;
 
 using Arguments = std::vector<std::string>;
 
-// Returns true if the arguments ask for the version. Accepts --version as the last argument of
-// node, vizor and chaos. Otherwise accepts --version after at most two words ("client bench
-// --version") and -v after at most one, so that `client put key --version` writes a value.
+// Returns true if the last argument asks for the version. The number of words before it is limited,
+// so that `client put key --version` writes a value and `client get version` reads a key.
 bool is_version_request(const Arguments& arguments) {
   if (arguments.empty()) {
     return false;
   }
-  const std::string& first = arguments.front();
-  const std::string& last = arguments.back();
-  const bool is_tool = first == "vizor" || first == "chaos";
-  return (last == "--version" && (first == "node" || is_tool)) ||
-         (arguments.size() <= 3 && (last == "--version" || last == "-version")) ||
-         (arguments.size() <= 2 && (last == "-v" || last == "-V")) ||
-         (arguments.size() == 1 && last == "version") ||
-         (arguments.size() == 2 && last == "version" && (first == "client" || is_tool));
+  const std::string& command = arguments.front();
+  const bool is_tool = command == "vizor" || command == "chaos";
+  const std::map<std::string_view, std::size_t> words_before_max = {
+      {"--version", is_tool || command == "node" ? SIZE_MAX : 2},
+      {"-version", 2},
+      {"-v", 1},
+      {"-V", 1},
+      {"version", is_tool || command == "client" ? 1 : 0}};
+  const auto limit = words_before_max.find(arguments.back());
+  return limit != words_before_max.end() && arguments.size() - 1 <= limit->second;
 }
 
 // Rewrites the alternative ways to invoke a command. `executable` is the file name in argv[0].
