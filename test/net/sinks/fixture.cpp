@@ -1,77 +1,36 @@
 #include "test/net/sinks/fixture.hpp"
 
+#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/write.hpp>
+
 #include <algorithm>
-#include <arpa/inet.h>
 #include <charconv>
 #include <chrono>
 #include <fcntl.h>
-#include <netinet/in.h>
-#include <poll.h>
-#include <sys/socket.h>
 #include <unistd.h>
 #include <utility>
 
 namespace graftd::stream_test {
 
-namespace {
-
-// Waits until `descriptor` is readable or closed. Returns false if `stopped` is set first.
-bool wait_readable(int descriptor, const std::atomic<bool>& stopped) {
-  while (!stopped) {
-    pollfd poll_fd{.fd = descriptor, .events = POLLIN, .revents = 0};
-    if (::poll(&poll_fd, 1, 10) > 0) {
-      return true;
-    }
-  }
-  return false;
-}
-
-// Removes the first HTTP request from `buffer` and stores its body in `body`. Returns false if the
-// request is incomplete.
-bool extract_request(std::string& buffer, std::string& body) {
-  const std::size_t headers_end = buffer.find("\r\n\r\n");
-  if (headers_end == std::string::npos) {
-    return false;
-  }
-  std::string headers = buffer.substr(0, headers_end);
-  std::transform(headers.begin(), headers.end(), headers.begin(), [](unsigned char c) {
-    return static_cast<char>(std::tolower(c));
-  });
-  const std::size_t field = headers.find("content-length: ");
-  const std::size_t length = std::stoul(headers.substr(field + 16));
-  if (buffer.size() < headers_end + 4 + length) {
-    return false;
-  }
-  body = buffer.substr(headers_end + 4, length);
-  buffer.erase(0, headers_end + 4 + length);
-  return true;
-}
-
-}  // namespace
+namespace beast = boost::beast;
 
 FakeVizor::FakeVizor(std::function<unsigned(std::uint64_t)> choose_status)
     : choose_status_(std::move(choose_status)) {
-  listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof(address);
-  ::bind(listener_, reinterpret_cast<sockaddr*>(&address), size);
-  ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size);
-  port_ = ntohs(address.sin_port);
+  acceptor_.bind({boost::asio::ip::address_v4::loopback(), 0});
+  port_ = acceptor_.local_endpoint().port();
 }
 
 FakeVizor::~FakeVizor() {
-  stopped_ = true;
+  loop_.stop();
   if (thread_.joinable()) {
     thread_.join();
   }
-  ::close(listener_);
 }
 
 void FakeVizor::start() {
-  ::listen(listener_, 16);
-  thread_ = std::thread([this] { serve(); });
+  acceptor_.listen();
+  accept_next();
+  thread_ = std::thread([this] { loop_.run(); });
 }
 
 std::string FakeVizor::url() const { return "http://127.0.0.1:" + std::to_string(port_); }
@@ -81,37 +40,31 @@ std::vector<std::uint64_t> FakeVizor::seqs() const {
   return seqs_;
 }
 
-void FakeVizor::serve() {
-  while (wait_readable(listener_, stopped_)) {
-    const int socket = ::accept(listener_, nullptr, nullptr);
-    serve_connection(socket);
-    ::close(socket);
-  }
+void FakeVizor::accept_next() {
+  socket_.close();
+  buffer_.clear();
+  acceptor_.async_accept(socket_, [this](beast::error_code) { serve_request(); });
 }
 
-void FakeVizor::serve_connection(int socket) {
-  std::string buffer;
-  std::string body;
-  char chunk[65536];
-  while (wait_readable(socket, stopped_)) {
-    const ssize_t bytes = ::recv(socket, chunk, sizeof(chunk), 0);
-    if (bytes <= 0) {
-      return;
+void FakeVizor::serve_request() {
+  parser_.emplace().body_limit(UINT64_MAX);
+  beast::http::async_read(socket_, buffer_, *parser_, [this](beast::error_code error, std::size_t) {
+    if (error) {
+      return accept_next();
     }
-    buffer.append(chunk, static_cast<std::size_t>(bytes));
-    while (extract_request(buffer, body)) {
-      const unsigned status = choose_status_(++requests_);
-      if (status == 200 || status == hang_up) {
-        record_lines(body);
-      }
-      if (status == hang_up) {
-        return;
-      }
-      const std::string response =
-          "HTTP/1.1 " + std::to_string(status) + " Said\r\nContent-Length: 0\r\n\r\n";
-      ::send(socket, response.data(), response.size(), MSG_NOSIGNAL);
+    const unsigned status = choose_status_(++requests_);
+    if (status == 200 || status == hang_up) {
+      record_lines(parser_->get().body());
     }
-  }
+    if (status == hang_up) {
+      return accept_next();
+    }
+    beast::http::response<beast::http::string_body> response;
+    response.result(status);
+    response.prepare_payload();
+    beast::http::write(socket_, response, error);  // After an error, the next read fails too.
+    serve_request();
+  });
 }
 
 void FakeVizor::record_lines(std::string_view body) {

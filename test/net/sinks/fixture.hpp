@@ -2,10 +2,17 @@
 
 #include "core/event/event.hpp"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+
 #include <atomic>
 #include <cstdint>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -20,7 +27,8 @@ namespace graftd::stream_test {
 constexpr unsigned hang_up = 0;
 
 // A fake of vizor's ingest endpoint on a free loopback port. It refuses connections until start()
-// is called, and then serves them one at a time on its own thread.
+// is called, and then serves them one at a time on its own thread. It uses Beast, because
+// http::Server can neither reserve a port without listening nor hang up on one request.
 class FakeVizor {
  public:
   // `choose_status` runs on the server thread with the number of each request, starting at 1, and
@@ -44,14 +52,17 @@ class FakeVizor {
   std::uint64_t duplicates() const { return duplicates_; }
 
  private:
-  void serve();
-  void serve_connection(int socket);
+  void accept_next();
+  void serve_request();
   void record_lines(std::string_view body);
 
   std::function<unsigned(std::uint64_t)> choose_status_;
-  int listener_ = -1;
+  boost::asio::io_context loop_;
+  boost::asio::ip::tcp::acceptor acceptor_{loop_, boost::asio::ip::tcp::v4()};
+  boost::asio::ip::tcp::socket socket_{loop_};
+  boost::beast::flat_buffer buffer_;
+  std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
   std::uint16_t port_ = 0;
-  std::atomic<bool> stopped_ = false;
   std::atomic<std::uint64_t> requests_ = 0;
   std::atomic<std::uint64_t> duplicates_ = 0;
   mutable std::mutex mutex_;
