@@ -2,9 +2,9 @@
 
 #include "core/json_writer.hpp"
 #include "net/base64.hpp"
+#include "net/json_text.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
@@ -65,19 +65,17 @@ std::string field_text(const boost::json::value& object, std::string_view name) 
 
 std::string format_key_value_json(const std::string& key,
                                   const std::string& value,
-                                  const std::string& revision) {
-  std::string text = "{\"key\":";
-  append_json_string(text, key);
-  std::string quoted;
-  if (append_json_string(quoted, value)) {
-    text += ",\"value\":" + quoted;
+                                  std::optional<std::uint64_t> revision) {
+  boost::json::object line{{"key", key}};
+  if (to_valid_utf8(value) == value) {
+    line["value"] = value;
   } else {
-    text += fmt::format(",\"value_base64\":\"{}\"", net::encode_base64(value));
+    line["value_base64"] = net::encode_base64(value);
   }
-  if (!revision.empty()) {
-    text += ",\"revision\":" + revision;
+  if (revision) {
+    line["revision"] = *revision;
   }
-  return text + "}\n";
+  return net::to_json_text(line) + "\n";
 }
 
 }  // namespace graftd::cli

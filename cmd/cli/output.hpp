@@ -4,6 +4,7 @@
 
 #include <boost/json/value.hpp>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,10 +35,9 @@ std::string format_table(const Streams& streams,
 std::string field_text(const boost::json::value& object, std::string_view name);
 
 // Returns the line {"key":...,"value":...,"revision":...}, including the newline. A value that is
-// not valid UTF-8 is written as "value_base64" instead. `revision` is a decimal number, or empty to
-// omit the field.
+// not valid UTF-8 is written as "value_base64" instead. A `revision` of nullopt is omitted.
 std::string format_key_value_json(const std::string& key,
                                   const std::string& value,
-                                  const std::string& revision);
+                                  std::optional<std::uint64_t> revision);
 
 }  // namespace graftd::cli

@@ -85,6 +85,7 @@ Pairs parse_pairs(Context& context) {
   return pairs;
 }
 
+// A boost::json::object would silently drop a duplicate key, which the node must see and reject.
 std::string encode_pairs(const Pairs& pairs) {
   std::string body;
   for (const auto& [key, value] : pairs) {
@@ -258,7 +259,7 @@ int get_key(Context& context, const std::string& key) {
   const bool is_text = context.options.output == OutputFormat::text;
   if (context.options.output == OutputFormat::json) {
     context.streams.out << cli::format_key_value_json(
-        key, response->body, header_or_empty(*response, "x-graftd-revision"));
+        key, response->body, numeric_header(*response, "x-graftd-revision"));
   } else {
     // If several keys were requested, each value is preceded by its key.
     context.streams.out << (is_text && context.operands.size() > 1 ? escape_controls(key) + "\t"

@@ -2,8 +2,8 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "core/json_writer.hpp"
 #include "net/http/message.hpp"
+#include "net/json_text.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -87,11 +87,11 @@ int add_member(Context& context) {
         "members add takes an ID, a peer address and optionally the word learner: members add "
         "node3 10.0.0.4:12000");
   }
-  std::string body = "{\"id\":";
-  append_json_string(body, context.operands[1]);
-  body += ",\"addr\":";
-  append_json_string(body, context.operands[2]);
-  body += is_learner ? ",\"role\":\"learner\"}" : "}";
+  boost::json::object member{{"id", context.operands[1]}, {"addr", context.operands[2]}};
+  if (is_learner) {
+    member["role"] = "learner";
+  }
+  const std::string body = net::to_json_text(member);
   return report_write(
       context, context.cluster.call("POST", "/v1/members", "", body, cli::RequestKind::write));
 }

@@ -176,7 +176,7 @@ int delete_prefix(Context& context, const std::string& prefix) {
   }
   const std::int64_t deleted = count->get_int64();
   if (context.options.output == OutputFormat::json) {
-    context.streams.out << "{\"deleted\":" << deleted << "}\n";
+    context.streams.out << json::serialize(json::object{{"deleted", deleted}}) << "\n";
   } else if (context.options.output == OutputFormat::text) {
     context.streams.out << deleted << " deleted\n";
   }

@@ -5,6 +5,7 @@
 
 #include <boost/json.hpp>
 
+#include <charconv>
 #include <iostream>
 
 namespace graftd::client {
@@ -16,6 +17,14 @@ bool is_success(const http::Response& response) {
 std::string header_or_empty(const http::Response& response, std::string_view name) {
   const std::string* value = response.header(name);
   return value == nullptr ? std::string() : *value;
+}
+
+std::optional<std::uint64_t> numeric_header(const http::Response& response, std::string_view name) {
+  const std::string text = header_or_empty(response, name);
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(number)
+                                                                  : std::nullopt;
 }
 
 std::optional<http::Response> response_or_report(Context& context, cli::CallResult result) {
@@ -52,14 +61,13 @@ int report_write(Context& context, cli::CallResult result) {
     return report_error(context, *response);
   }
   if (context.options.output == OutputFormat::json) {
-    context.streams.out << "{\"ok\":true";
+    boost::json::object line{{"ok", true}};
     for (const std::string field : {"index", "revision"}) {
-      if (const std::string number = header_or_empty(*response, "x-graftd-" + field);
-          !number.empty()) {
-        context.streams.out << ",\"" << field << "\":" << number;
+      if (const auto number = numeric_header(*response, "x-graftd-" + field)) {
+        line[field] = *number;
       }
     }
-    context.streams.out << "}\n";
+    context.streams.out << boost::json::serialize(line) << "\n";
   } else if (context.options.output == OutputFormat::text) {
     context.streams.out << "OK\n";
   }

@@ -8,6 +8,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -43,6 +44,8 @@ bool is_success(const http::Response& response);
 
 // Returns the value of the header `name`, or an empty string if `response` has no such header.
 std::string header_or_empty(const http::Response& response, std::string_view name);
+// Returns the value of the header `name`, or nullopt if it is missing or not an unsigned number.
+std::optional<std::uint64_t> numeric_header(const http::Response& response, std::string_view name);
 
 // Returns the node's response in `result`, whatever its status. If there is none, prints the reason
 // to standard error and returns nullopt; the caller should then return exit_unavailable.

@@ -9,6 +9,7 @@
 #include "net/backup/snapshot_file.hpp"
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
+#include "net/json_text.hpp"
 
 #include <fmt/core.h>
 
@@ -28,12 +29,11 @@ void print_backup_summary(Context& context,
   const auto seconds = static_cast<std::int64_t>(summary.time_us / 1'000'000);
   const std::string time = format_rfc3339(seconds);
   if (context.options.output == OutputFormat::json) {
-    std::string cluster;
-    // Escaped, because the file is untrusted.
-    append_json_string(cluster, summary.cluster.text);
-    context.streams.out << "{\"cluster\":" << cluster
-                        << ",\"revision\":" << summary.revisions.current.value
-                        << ",\"keys\":" << summary.key_count << ",\"time\":\"" << time << "\"}\n";
+    const boost::json::object line{{"cluster", summary.cluster.text},
+                                   {"revision", summary.revisions.current.value},
+                                   {"keys", summary.key_count},
+                                   {"time", time}};
+    context.streams.out << net::to_json_text(line) << "\n";
   } else {
     context.streams.out << path << " has " << summary.key_count
                         << (summary.key_count == 1 ? " key" : " keys") << " at revision "

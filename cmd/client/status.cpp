@@ -2,8 +2,8 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/client/incident.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "core/json_writer.hpp"
 #include "net/http/served_by_header.hpp"
+#include "net/json_text.hpp"
 #include "viz/diagnosis/finding.hpp"
 #include "viz/diagnosis/member_report.hpp"
 #include "viz/diagnosis/rules.hpp"
@@ -233,26 +233,25 @@ std::string format_status_table(const cli::Streams& streams,
 }
 
 std::string format_status_json(const std::vector<EndpointStatus>& nodes) {
-  std::string json;
+  boost::json::array entries;
   for (const EndpointStatus& node : nodes) {
-    json += std::string(json.empty() ? "" : ",") + "{\"endpoint\":\"" + node.endpoint + "\",";
-    json += node.error.empty() ? "\"status\":" + boost::json::serialize(node.status) : "\"error\":";
-    if (!node.error.empty()) {
-      append_json_string(json, node.error);
+    boost::json::object entry{{"endpoint", node.endpoint}};
+    if (node.error.empty()) {
+      entry["status"] = node.status;
+    } else {
+      entry["error"] = node.error;
     }
     boost::json::array findings;
     for (const diagnosis::Finding& finding : node.findings) {
       findings.push_back(diagnosis::to_json_object(finding));
     }
-    json += ",\"findings\":" + boost::json::serialize(findings);
+    entry["findings"] = std::move(findings);
     if (node.incident) {
-      json += ",\"incident\":{\"from\":" + std::to_string(node.incident->at_us) + ",\"text\":";
-      append_json_string(json, node.incident->text);
-      json += "}";
+      entry["incident"] = {{"from", node.incident->at_us}, {"text", node.incident->text}};
     }
-    json += "}";
+    entries.push_back(std::move(entry));
   }
-  return fmt::format("[{}]\n", json);
+  return net::to_json_text(entries) + "\n";
 }
 
 // Returns a warning if the endpoints belong to different clusters, otherwise an empty string.

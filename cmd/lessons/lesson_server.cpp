@@ -1,7 +1,7 @@
 #include "cmd/lessons/lesson_server.hpp"
 
-#include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
+#include "net/json_text.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/routes.hpp"
 #include "viz/json_value.hpp"
@@ -24,31 +24,27 @@ constexpr Duration advance_interval = std::chrono::milliseconds(25);
 // suspended. This bounds the size of one delivery to vizor.
 constexpr Duration advance_step_max = std::chrono::milliseconds(250);
 
+boost::json::object answer_json(const QuizAnswer& answer) {
+  boost::json::object object{{"text", answer.text}, {"why", answer.explanation}};
+  if (answer.is_correct) {
+    object["right"] = true;
+  }
+  return object;
+}
+
 // `times` are those of LessonRunner::times(), and `start_us` is the Unix time of simulated time 0.
-void append_lesson(std::string& out,
-                   const Lesson& lesson,
-                   const std::vector<Duration>& times,
-                   std::int64_t start_us) {
-  out += "{\"id\":";
-  append_json_string(out, lesson.id);
-  append_field(out, "title", lesson.title);
-  append_field(out, "text", lesson.text);
-  append_field(out, "do", lesson.action_label);
-  out += ",\"steps\":[";
-  append_list(
-      out, lesson.steps, [&](const LessonStep& step) { append_json_string(out, step.text); });
-  out += "],\"times\":[";
-  append_list(out, times, [&](Duration time) { out += std::to_string(start_us + time.count()); });
-  out += ']';
-  append_field(out, "question", lesson.question);
-  out += ",\"replies\":[";
-  append_list(out, lesson.answers, [&](const QuizAnswer& answer) {
-    out += "{\"text\":";
-    append_json_string(out, answer.text);
-    append_field(out, "why", answer.explanation);
-    out += answer.is_correct ? ",\"right\":true}" : "}";
-  });
-  out += "]}";
+boost::json::object lesson_json(const Lesson& lesson,
+                                const std::vector<Duration>& times,
+                                std::int64_t start_us) {
+  return {
+      {"id", lesson.id},
+      {"title", lesson.title},
+      {"text", lesson.text},
+      {"do", lesson.action_label},
+      {"steps", viz::to_json_array(lesson.steps, [](const LessonStep& step) { return step.text; })},
+      {"times", viz::to_json_array(times, [&](Duration time) { return start_us + time.count(); })},
+      {"question", lesson.question},
+      {"replies", viz::to_json_array(lesson.answers, answer_json)}};
 }
 
 // Builds a response in the format that the web UI gets for a command on real nodes.
@@ -148,19 +144,18 @@ void LessonServer::advance() {
 }
 
 std::string LessonServer::lessons_json() const {
-  std::string out = "{\"lessons\":[";
-  append_list(out, all_lessons(), [&](const Lesson& lesson) {
-    append_lesson(out, lesson, runner_.times(lesson), start_us_);
+  boost::json::object body;
+  body["lessons"] = viz::to_json_array(all_lessons(), [&](const Lesson& lesson) {
+    return lesson_json(lesson, runner_.times(lesson), start_us_);
   });
-  out += ']';
-  out += ",\"nodes\":[";
-  append_list(
-      out, cluster_.names(), [&](const std::string& name) { append_json_string(out, name); });
-  out += ']';
+  body["nodes"] = viz::to_json_array(cluster_.names(), viz::string_value);
   if (runner_.current() != nullptr) {
-    append_field(out, "running", runner_.current()->id);
+    body["running"] = runner_.current()->id;
   }
-  return out + (runner_.is_preparing() ? ",\"prepares\":true}" : "}");
+  if (runner_.is_preparing()) {
+    body["prepares"] = true;
+  }
+  return net::to_json_text(body);
 }
 
 void LessonServer::handle_command(std::string_view body, const Responder& respond) {

@@ -4,6 +4,7 @@
 #include "cmd/node/options/certificates.hpp"
 #include "core/json_writer.hpp"
 #include "net/http/client.hpp"
+#include "net/json_text.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -38,7 +39,7 @@ bool are_equal(const Numbers& numbers) {
 
 // Requests the hashes up to `revision`, where 0 is the latest (etcd: etcdserver/corrupt.go).
 KvHashes request_hashes(EtcdVoters& voters, std::int64_t revision) {
-  const std::string request = fmt::format(R"({{"revision":{}}})", revision);
+  const std::string request = net::to_json_text(boost::json::object{{"revision", revision}});
   KvHashes result;
   for (http::Client& client : voters.clients) {
     const auto response =

@@ -13,11 +13,11 @@
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/nodelog/messages.hpp"
 #include "core/host_port.hpp"
-#include "core/json_writer.hpp"
 #include "net/dns_resolver.hpp"
 #include "net/http/client.hpp"
 #include "net/http/fd_limit.hpp"
 #include "net/http/served_by_header.hpp"
+#include "net/json_text.hpp"
 #include "net/sinks/sinks.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/url_userinfo.hpp"
@@ -113,11 +113,11 @@ Finding check_vizor(const std::string& url) {
 constexpr std::array<std::string_view, 3> severity_names = {"ok", "warning", "error"};
 
 void print_json(std::string_view check_name, const Finding& finding) {
-  std::string line = "{\"grade\":\"";
-  line += severity_names.at(static_cast<std::size_t>(finding.severity));
-  line += fmt::format("\",\"part\":\"{}\",\"text\":", check_name);
-  append_json_string(line, finding.message);
-  std::cout << line << "}" << std::endl;
+  const boost::json::object line{
+      {"grade", severity_names.at(static_cast<std::size_t>(finding.severity))},
+      {"part", check_name},
+      {"text", finding.message}};
+  std::cout << net::to_json_text(line) << std::endl;
 }
 
 void print_text(std::string_view check_name, const Finding& finding) {

@@ -1,6 +1,7 @@
 #include "cmd/vizor/check.hpp"
 
 #include "cmd/cli/command.hpp"
+#include "net/json_text.hpp"
 #include "viz/check/check_files.hpp"
 
 #include <fmt/core.h>
@@ -69,7 +70,7 @@ int run_check(const std::vector<std::string>& files, bool json, std::ostream& ou
         files.front()));
   }
   if (json) {
-    out << viz::check::render_json(checker, stats.events) << "\n";
+    out << net::to_json_text(viz::check::render_json(checker, stats.events)) << "\n";
   } else {
     print_summary(checker, stats, elapsed.count(), out);
   }

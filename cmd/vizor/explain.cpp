@@ -3,10 +3,12 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/help_text.hpp"
 #include "core/json_writer.hpp"
+#include "net/json_text.hpp"
 #include "viz/diagnosis/finding.hpp"
 #include "viz/explain/findings.hpp"
 #include "viz/explain/logs.hpp"
 #include "viz/explain/summary.hpp"
+#include "viz/json_value.hpp"
 #include "viz/timeline/format.hpp"
 #include "viz/timeline/timeline.hpp"
 
@@ -94,84 +96,69 @@ bool is_bootstrap(const viz::timeline::Incident& incident) {
   return incident.kind == "first-election" || incident.kind == "cluster-bootstrapped";
 }
 
-void append_members(std::string& line, const std::vector<std::string>& names) {
-  line += ",\"members\":[";
-  append_list(line, names, [&](const std::string& name) { append_json_string(line, name); });
-  line += ']';
+boost::json::object incident_to_json(const viz::timeline::Incident& incident) {
+  using viz::timeline::to_text;
+  const std::string impact = to_text(incident.impact);
+  const std::int64_t no_writes_ms = incident.no_writes_us.value_or(0) / 1000;
+  return {
+      {"type", "incident"},
+      {"start", viz::explain::format_time_us(incident.from.from_us)},
+      {"end",
+       viz::string_or_null(incident.to ? viz::explain::format_time_us(incident.to->to_us) : "")},
+      {"kind", viz::string_or_null(incident.kind)},
+      {"leader", viz::string_or_null(incident.leader)},
+      {"term", incident.term != 0 ? boost::json::value(incident.term) : nullptr},
+      {"members", viz::to_json_array(incident.members, viz::string_value)},
+      {"no_writes_ms", incident.impact_known ? boost::json::value(no_writes_ms) : nullptr},
+      {"text", viz::string_or_null(to_text(incident.title) + (impact.empty() ? "" : " " + impact))},
+      {"cause", viz::string_or_null(incident.cause ? name_of(*incident.cause) : "")},
+      {"explanation", viz::string_or_null(to_text(incident.explanation))},
+      {"certainty", incident.likely ? "likely" : "fact"}};
 }
 
-void append_string_field(std::string& line, std::string_view name, const std::string& text) {
-  line += fmt::format(",\"{}\":", name);
-  if (text.empty()) {
-    line += "null";
-  } else {
-    append_json_string(line, text);
-  }
-}
-
-std::string incident_to_json(const viz::timeline::Incident& incident) {
-  std::string line = "{\"type\":\"incident\",\"start\":\"" +
-                     viz::explain::format_time_us(incident.from.from_us) + "\"";
-  append_string_field(
-      line, "end", incident.to ? viz::explain::format_time_us(incident.to->to_us) : "");
-  append_string_field(line, "kind", incident.kind);
-  append_string_field(line, "leader", incident.leader);
-  line += ",\"term\":" + (incident.term == 0 ? "null" : std::to_string(incident.term));
-  append_members(line, incident.members);
-  line += ",\"no_writes_ms\":";
-  line += incident.impact_known ? std::to_string(incident.no_writes_us.value_or(0) / 1000) : "null";
-  const std::string impact = viz::timeline::to_text(incident.impact);
-  append_string_field(
-      line, "text", viz::timeline::to_text(incident.title) + (impact.empty() ? "" : " " + impact));
-  append_string_field(line, "cause", incident.cause ? std::string(name_of(*incident.cause)) : "");
-  append_string_field(line, "explanation", viz::timeline::to_text(incident.explanation));
-  return line + ",\"certainty\":\"" + (incident.likely ? "likely" : "fact") + "\"}";
-}
-
-// Returns the opening of a JSON line with the fields that findings and other warnings share.
-std::string open_finding_json(std::string_view type, const viz::diagnosis::Finding& finding) {
-  const auto format_time = [](std::int64_t us) {
-    return us == 0 ? std::string() : viz::explain::format_time_us(us);
+// Returns the fields that findings and other warnings share.
+boost::json::object shared_fields(std::string_view type, const viz::diagnosis::Finding& finding) {
+  const auto time_or_null = [](std::int64_t us) {
+    return viz::string_or_null(us == 0 ? "" : viz::explain::format_time_us(us));
   };
-  std::string line = fmt::format(R"({{"type":"{}")", type);
-  append_string_field(line, "start", format_time(finding.first_us));
-  append_string_field(line, "end", format_time(finding.last_us));
-  append_members(line, finding.members);
-  line += fmt::format(",\"count\":{}", finding.count);
-  append_string_field(line, "sample", finding.sample);
-  append_string_field(line, "evidence", finding.evidence);
-  return line;
+  return {{"type", type},
+          {"start", time_or_null(finding.first_us)},
+          {"end", time_or_null(finding.last_us)},
+          {"members", viz::to_json_array(finding.members, viz::string_value)},
+          {"count", finding.count},
+          {"sample", viz::string_or_null(finding.sample)},
+          {"evidence", viz::string_or_null(finding.evidence)}};
 }
 
-std::string finding_to_json(const viz::diagnosis::Finding& finding) {
-  std::string line = open_finding_json("finding", finding);
-  append_string_field(line, "severity", std::string(name_of(finding.severity)));
-  append_string_field(line, "cause", std::string(name_of(finding.cause)));
-  append_string_field(line, "explanation", finding.explanation);
-  append_string_field(line, "consequence", finding.consequence);
-  append_string_field(line, "advice", finding.advice);
-  return line + "}";
+boost::json::object finding_to_json(const viz::diagnosis::Finding& finding) {
+  boost::json::object line = shared_fields("finding", finding);
+  line["severity"] = name_of(finding.severity);
+  line["cause"] = name_of(finding.cause);
+  line["explanation"] = viz::string_or_null(finding.explanation);
+  line["consequence"] = viz::string_or_null(finding.consequence);
+  line["advice"] = viz::string_or_null(finding.advice);
+  return line;
 }
 
 void print_json(const viz::timeline::Timeline& timeline,
                 const viz::explain::LogFindings& found,
                 std::ostream& out) {
   for (const viz::diagnosis::Finding& finding : found.findings) {
-    out << finding_to_json(finding) << "\n";
+    out << net::to_json_text(finding_to_json(finding)) << "\n";
   }
   for (auto incident = timeline.incidents.rbegin(); incident != timeline.incidents.rend();
        ++incident) {
     if (!is_bootstrap(*incident)) {
-      out << incident_to_json(*incident) << "\n";
+      out << net::to_json_text(incident_to_json(*incident)) << "\n";
     }
   }
   for (const viz::explain::Burst& warning : found.other_warnings) {
-    std::string line = open_finding_json("warning", viz::explain::warning_to_finding(warning));
-    append_string_field(line, "message", warning.message);
-    out << line << "}\n";
+    boost::json::object line = shared_fields("warning", viz::explain::warning_to_finding(warning));
+    line["message"] = viz::string_or_null(warning.message);
+    out << net::to_json_text(line) << "\n";
   }
   if (found.unlisted_lines > 0) {
-    out << R"({"type":"unlisted","count":)" << found.unlisted_lines << "}\n";
+    out << net::to_json_text({{"type", "unlisted"}, {"count", found.unlisted_lines}}) << "\n";
   }
 }
 

@@ -2,6 +2,8 @@
 
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
+#include "net/base64.hpp"
+#include "net/json_text.hpp"
 #include "net/rest/key_value_json.hpp"
 #include "net/rest/keys.hpp"
 
@@ -13,6 +15,8 @@
 namespace graftd::rest {
 
 namespace {
+
+namespace json = boost::json;
 
 constexpr std::uint64_t inspection_limit_default = 100;
 constexpr std::uint64_t inspection_limit_max = 10'000;
@@ -30,10 +34,7 @@ ParseResult parse_inspection(const RouteRequest& input, kv::RangeRequest request
   return with_consistency(input, std::move(request));
 }
 
-void append_microseconds(std::string& out, std::string_view name, Duration time) {
-  append_field(out, fmt::format("{}_us", name), static_cast<std::uint64_t>(time.count()));
-}
-
+// Like a range, a history holds many keys and values, so it is written without a JSON tree.
 void append_change(std::string& out, const RouteContext& route, const kv::WatchEvent& event) {
   out += '{';
   append_bytes_field(out, "key", event.key);
@@ -61,53 +62,66 @@ void append_change(std::string& out, const RouteContext& route, const kv::WatchE
   out += '}';
 }
 
-// Leaves the object open.
-void append_usage(std::string& out, const kv::PrefixUsage& usage) {
-  append_bytes_field(out += '{', "prefix", usage.prefix);
-  append_field(out, "keys", usage.keys);
-  append_field(out, "live_bytes", usage.live_bytes);
-  append_field(out, "history_bytes", usage.history_bytes);
+// Encodes `bytes` as append_bytes_field() does.
+void add_bytes(json::object& object, const std::string& name, std::string_view bytes) {
+  if (is_text(bytes)) {
+    object[name] = bytes;
+  } else {
+    object[name + "_base64"] = net::encode_base64(bytes);
+  }
 }
 
-void append_client(std::string& out, const net::ClientName& client) {
-  append_field(out, "user", client.user);
-  append_field(out, "address", client.address);
-  append_field(out, "user_agent", client.user_agent);
+json::object prefix_usage_json(const kv::PrefixUsage& usage) {
+  json::object object;
+  add_bytes(object, "prefix", usage.prefix);
+  object["keys"] = usage.keys;
+  object["live_bytes"] = usage.live_bytes;
+  object["history_bytes"] = usage.history_bytes;
+  return object;
 }
 
-void append_loads(std::string& out, const net::LoadTable& table) {
-  append_list(out, table.heaviest(), [&](const net::LoadTable::Entry& entry) {
-    out += fmt::format("{{\"requests\":{}", entry.load.requests);
-    append_field(out, "bytes", entry.load.bytes);
-    append_microseconds(out, "time", entry.load.time);
-    append_field(out, "watches", entry.load.watches);
-    append_field(out, "watch_lag", entry.load.watch_lag);
-    append_microseconds(out, "watch_stall", entry.load.watch_stall);
-    append_field(out, "leases", entry.load.leases);
+void add_client(json::object& object, const net::ClientName& client) {
+  object["user"] = client.user;
+  object["address"] = client.address;
+  object["user_agent"] = client.user_agent;
+}
+
+json::array loads_json(const net::LoadTable& table) {
+  json::array loads;
+  for (const net::LoadTable::Entry& entry : table.heaviest()) {
+    json::object load{{"requests", entry.load.requests},
+                      {"bytes", entry.load.bytes},
+                      {"time_us", entry.load.time.count()},
+                      {"watches", entry.load.watches},
+                      {"watch_lag", entry.load.watch_lag},
+                      {"watch_stall_us", entry.load.watch_stall.count()},
+                      {"leases", entry.load.leases}};
     if (entry.client) {
-      append_client(out, *entry.client);
+      add_client(load, *entry.client);
     }
     if (const auto prefix = entry.client ? entry.main_prefix() : entry.name) {
-      append_bytes_field(out += ',', "prefix", *prefix);
+      add_bytes(load, "prefix", *prefix);
     }
-    out += '}';
-  });
+    loads.push_back(std::move(load));
+  }
+  return loads;
 }
 
-void append_slow_request(std::string& out, const net::Activity::SlowRequest& slow) {
+json::object slow_request_json(const net::Activity::SlowRequest& slow) {
   const net::RequestRecord& record = slow.record;
-  append_bytes_field(out += '{', "key", record.key);
-  append_bytes_field(out += ',', "range_end", record.range_end);
-  append_field(out, "time", format_rfc3339_us(slow.ended_at));
-  append_field(out, "method", record.method);
-  append_client(out, *record.client);
-  append_field(out, "request_bytes", record.request_bytes);
-  append_field(out, "response_bytes", record.response_bytes);
-  append_microseconds(out, "took", record.stages.total());
+  json::object object;
+  add_bytes(object, "key", record.key);
+  add_bytes(object, "range_end", record.range_end);
+  object["time"] = format_rfc3339_us(slow.ended_at);
+  object["method"] = record.method;
+  add_client(object, *record.client);
+  object["request_bytes"] = record.request_bytes;
+  object["response_bytes"] = record.response_bytes;
+  object["took_us"] = record.stages.total().count();
   for (std::size_t stage = 0; stage < stage_names.size(); ++stage) {
-    append_microseconds(out, stage_names[stage], record.stages.times[stage]);
+    object[fmt::format("{}_us", stage_names[stage])] = record.stages.times[stage].count();
   }
-  out += '}';
+  return object;
 }
 
 }  // namespace
@@ -148,26 +162,23 @@ std::string history_json(const RouteContext& route, const kv::Changes& changes) 
 }
 
 std::string usage_json(const kv::Usage& usage) {
-  std::string out;
-  append_usage(out, usage.total);
-  append_field(out, "segment_count", usage.segments);
-  out += ",\"segments\":[";
-  append_list(out, usage.largest, [&](const kv::PrefixUsage& segment) {
-    append_usage(out, segment);
-    out += '}';
-  });
-  return out + "]}";
+  json::object body = prefix_usage_json(usage.total);
+  body["segment_count"] = usage.segments;
+  json::array& segments = body["segments"].emplace_array();
+  for (const kv::PrefixUsage& segment : usage.largest) {
+    segments.push_back(prefix_usage_json(segment));
+  }
+  return net::to_json_text(std::move(body));
 }
 
 std::string top_json(const net::Activity::Summary& summary) {
-  std::string out = "{\"clients\":[";
-  append_loads(out, summary.tables.clients);
-  out += "],\"prefixes\":[";
-  append_loads(out, summary.tables.prefixes);
-  out += "],\"slow_requests\":[";
-  append_list(
-      out, summary.slow_requests, [&](const auto& slow) { append_slow_request(out, slow); });
-  return out + "]}";
+  json::array slow_requests;
+  for (const net::Activity::SlowRequest& slow : summary.slow_requests) {
+    slow_requests.push_back(slow_request_json(slow));
+  }
+  return net::to_json_text({{"clients", loads_json(summary.tables.clients)},
+                            {"prefixes", loads_json(summary.tables.prefixes)},
+                            {"slow_requests", std::move(slow_requests)}});
 }
 
 }  // namespace graftd::rest

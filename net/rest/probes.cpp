@@ -1,10 +1,10 @@
 #include "net/rest/probes.hpp"
 
-#include "core/json_writer.hpp"
 #include "core/kv/alarms.hpp"
 #include "core/kv/request.hpp"
 #include "core/replica/effects.hpp"
 #include "core/replica/errors.hpp"
+#include "net/json_text.hpp"
 #include "net/rest/responses.hpp"
 
 #include <fmt/core.h>
@@ -161,11 +161,9 @@ http::Response render_health(const ProbeState& probe) {
     return {.headers = {{"Content-Type", "application/json"}},
             .body = R"({"health":"true","reason":""})"};
   }
-  std::string body = R"({"health":"false","reason":)";
-  append_json_string(
-      body,
-      probe.health_reason.empty() ? fmt::format("RANGE ERROR:{}", failure) : probe.health_reason);
-  return http::json_response(503, body + "}");
+  const std::string reason =
+      probe.health_reason.empty() ? fmt::format("RANGE ERROR:{}", failure) : probe.health_reason;
+  return http::json_response(503, net::to_json_text({{"health", "false"}, {"reason", reason}}));
 }
 
 http::Response render_checks(const ProbeState& probe) {

@@ -1,6 +1,7 @@
 #include "viz/check/checker.hpp"
 
 #include "core/json_writer.hpp"
+#include "viz/json_value.hpp"
 
 #include <fmt/core.h>
 
@@ -315,42 +316,35 @@ const Finding* decisive_finding(const Report& report) {
   return found == report.findings().end() ? nullptr : &*found;
 }
 
-void append_evidence(std::string& out, const std::vector<std::string>& evidence) {
-  out += ",\"evidence\":[";
-  append_list(out, limit_evidence(evidence), [&](const std::string& id) {
-    append_ascii_json_string(out, id);
-  });
-  out += ']';
+boost::json::array evidence_json(const Finding& finding) {
+  return to_json_array(limit_evidence(finding.evidence), string_value);
 }
 
-void append_finding(std::string& out, const Finding& finding) {
-  out += finding.violated ? "{\"violated\":true" : "{\"violated\":false";
-  append_field(out, "message", finding.message);
-  append_evidence(out, finding.evidence);
-  out += '}';
+boost::json::object finding_json(const Finding& finding) {
+  return {{"violated", finding.violated},
+          {"message", string_value(finding.message)},
+          {"evidence", evidence_json(finding)}};
 }
 
-void append_property(std::string& out, const Property& property, std::uint64_t upto) {
+boost::json::object property_json(const Property& property, std::uint64_t upto) {
   const Report& report = property.report;
   const Finding* finding = decisive_finding(report);
-  const bool unknown = report.verdict() == Verdict::unknown;
-  out += "{\"name\":";
-  append_ascii_json_string(out, property.name);
-  append_field(out, "title", property.title);
-  append_field(out, "verdict", name_of(report.verdict()));
-  append_field(out, "count", report.checked());
-  append_field(out, "violations", report.violations());
-  append_field(out, "unknown", report.unknowns());
-  append_field(out, "upto", upto);
+  std::string_view missing;
   if (report.verdict() == Verdict::not_checked) {
-    append_field(out, "missing", property.unchecked_reason);
-  } else {
-    append_field(out, "missing", unknown && finding != nullptr ? finding->message : "");
+    missing = property.unchecked_reason;
+  } else if (report.verdict() == Verdict::unknown && finding != nullptr) {
+    missing = finding->message;
   }
-  append_evidence(out, finding == nullptr ? std::vector<std::string>() : finding->evidence);
-  out += ",\"findings\":[";
-  append_list(out, report.findings(), [&](const Finding& item) { append_finding(out, item); });
-  out += "]}";
+  return {{"name", property.name},
+          {"title", property.title},
+          {"verdict", name_of(report.verdict())},
+          {"count", report.checked()},
+          {"violations", report.violations()},
+          {"unknown", report.unknowns()},
+          {"upto", upto},
+          {"missing", string_value(missing)},
+          {"evidence", finding == nullptr ? boost::json::array() : evidence_json(*finding)},
+          {"findings", to_json_array(report.findings(), finding_json)}};
 }
 
 std::string pad_right(std::string text, std::size_t width) {
@@ -360,15 +354,12 @@ std::string pad_right(std::string text, std::size_t width) {
 
 }  // namespace
 
-std::string render_json(const Checker& checker, std::uint64_t upto) {
+boost::json::array render_json(const Checker& checker, std::uint64_t upto) {
   if (checker.events() == 0) {
-    return "[]";
+    return {};
   }
-  std::string out = "[";
-  append_list(out, checker.properties(), [&](const Property& property) {
-    append_property(out, property, upto);
-  });
-  return out + "]";
+  return to_json_array(checker.properties(),
+                       [&](const Property& property) { return property_json(property, upto); });
 }
 
 std::string render_table(const Checker& checker) {

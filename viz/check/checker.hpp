@@ -3,6 +3,8 @@
 #include "viz/check/event.hpp"
 #include "viz/check/property.hpp"
 
+#include <boost/json/array.hpp>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -193,9 +195,9 @@ class Checker {
 };
 
 // Returns the results as a JSON array with one object per property (see
-// docs/reference/invariants.md), or "[]" if no event has been checked. `upto`, the number of events
+// docs/reference/invariants.md), or [] if no event has been checked. `upto`, the number of events
 // that the caller has recorded so far, is copied into each object.
-std::string render_json(const Checker& checker, std::uint64_t upto);
+boost::json::array render_json(const Checker& checker, std::uint64_t upto);
 // Returns the results as a plain-text table: one row per property, followed by its findings.
 std::string render_table(const Checker& checker);
 

@@ -10,7 +10,6 @@
 #include "viz/timeline/json.hpp"
 
 #include <boost/asio/post.hpp>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <fmt/core.h>
 
@@ -140,8 +139,7 @@ std::string explain_files(const std::vector<UploadedFile>& files, std::int64_t n
       {"source", string_value(explain::format_sources(logs.stats()))},
       {"story", timeline::to_json_object(timeline)},
       {"checks",
-       has_all_native_events ? boost::json::parse(check::render_json(checker, number))
-                             : boost::json::value(explain::checks_to_json(logs))},
+       has_all_native_events ? check::render_json(checker, number) : explain::checks_to_json(logs)},
       {"lines", logs.stats().lines},
       {"unparsed", logs.stats().unparsed},
       {"left_out", omitted},

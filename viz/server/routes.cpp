@@ -9,7 +9,6 @@
 #include "viz/server/state.hpp"
 
 #include <boost/asio/post.hpp>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 #include <fmt/core.h>
@@ -220,10 +219,9 @@ http::Response Server::Impl::handle_status() const {
 
 http::Response Server::Impl::handle_checks() const {
   const check::Checker& checker = event_log.checker();
-  return ok_response(
-      {{"verdict", check::name_of(checker.verdict())},
-       {"events", checker.events()},
-       {"checks", json::parse(check::render_json(checker, event_log.journal().next()))}});
+  return ok_response({{"verdict", check::name_of(checker.verdict())},
+                      {"events", checker.events()},
+                      {"checks", check::render_json(checker, event_log.journal().next())}});
 }
 
 http::Response Server::Impl::handle_timeline(const http::Request& request) const {

@@ -258,8 +258,10 @@ void Server::Impl::refresh_ui_state(std::int64_t now_us) {
   }
   if (cached_checks.empty() || now_us - checks_updated_us >= Subscriber::checks_interval_us) {
     const std::uint64_t end = event_log.journal().next();
-    cached_checks = "{\"type\":\"checks\",\"upto\":" + std::to_string(end) +
-                    ",\"checks\":" + check::render_json(event_log.checker(), end) + "}";
+    cached_checks = boost::json::serialize(
+        boost::json::object{{"type", "checks"},
+                            {"upto", end},
+                            {"checks", check::render_json(event_log.checker(), end)}});
     checks_updated_us = now_us;
   }
 }

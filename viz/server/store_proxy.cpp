@@ -148,6 +148,7 @@ http::Response StoreProxy::forward_to_all(const std::vector<HostPort>& addresses
       failure = std::move(response);
     }
   }
+  // The bodies are already serialized, so they are embedded without a JSON tree.
   std::string out = "{\"members\":{";
   append_list(out, bodies, [&](const auto& member) {
     append_json_string(out, member.first);

@@ -26,14 +26,14 @@ TEST_CASE("a JSON field is shown without quotes, and a missing or empty one as a
 }
 
 TEST_CASE("a value that is not UTF-8 is printed in base64") {
-  CHECK(format_key_value_json("k", "v", "5") == "{\"key\":\"k\",\"value\":\"v\",\"revision\":5}\n");
-  CHECK(format_key_value_json("k", "v", "") == "{\"key\":\"k\",\"value\":\"v\"}\n");
-  CHECK(format_key_value_json("k", "\xff", "") == "{\"key\":\"k\",\"value_base64\":\"/w==\"}\n");
-  CHECK(format_key_value_json("k", "\xff\xfe", "") ==
+  CHECK(format_key_value_json("k", "v", 5) == "{\"key\":\"k\",\"value\":\"v\",\"revision\":5}\n");
+  CHECK(format_key_value_json("k", "v", {}) == "{\"key\":\"k\",\"value\":\"v\"}\n");
+  CHECK(format_key_value_json("k", "\xff", {}) == "{\"key\":\"k\",\"value_base64\":\"/w==\"}\n");
+  CHECK(format_key_value_json("k", "\xff\xfe", {}) ==
         "{\"key\":\"k\",\"value_base64\":\"//4=\"}\n");
-  CHECK(format_key_value_json("k", "\xff\xfe\xfd", "") ==
+  CHECK(format_key_value_json("k", "\xff\xfe\xfd", {}) ==
         "{\"key\":\"k\",\"value_base64\":\"//79\"}\n");
-  CHECK(format_key_value_json("k", "\xff\xfe\xfd\xfc", "") ==
+  CHECK(format_key_value_json("k", "\xff\xfe\xfd\xfc", {}) ==
         "{\"key\":\"k\",\"value_base64\":\"//79/A==\"}\n");
 }
 

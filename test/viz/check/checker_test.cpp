@@ -1,5 +1,6 @@
 #include "viz/check/checker.hpp"
 
+#include "net/json_text.hpp"
 #include "test/viz/check/fixture.hpp"
 #include "viz/check/check_files.hpp"
 
@@ -52,8 +53,8 @@ TEST_CASE("a property that was never evaluated is reported as not checked, with 
   EventTrace trace = write_one();
   CHECK(trace.verdict("snapshots") == Verdict::not_checked);
   CHECK(render_table(trace.checker()).find("reason: no snapshot was seen") != std::string::npos);
-  CHECK(render_json(trace.checker(), 0).find(R"("missing":"no snapshot was seen")") !=
-        std::string::npos);
+  CHECK(net::to_json_text(render_json(trace.checker(), 0))
+            .find(R"("missing":"no snapshot was seen")") != std::string::npos);
 }
 
 TEST_CASE("a correct run has no violations and no unknown verdicts") {
@@ -373,7 +374,7 @@ TEST_CASE("the order of lines in a file does not matter") {
 TEST_CASE("verdicts are rendered as JSON and as a table") {
   EventTrace trace = write_one();
   trace.emit("n3", "role.change", 1, R"("to":"leader","tip":"0","votes":["n3","n2"])");
-  const std::string json = render_json(trace.checker(), 42);
+  const std::string json = net::to_json_text(render_json(trace.checker(), 42));
   CHECK(json.find(R"({"name":"election-safety","title":"Election safety","verdict":"violated")") !=
         std::string::npos);
   CHECK(json.find(R"("upto":42,"missing":"","evidence":["n1/1/6","n3/1/2"])") != std::string::npos);
