@@ -1,16 +1,39 @@
 #!/usr/bin/env bash
-# Runs clang-tidy 14 with the checks in .clang-tidy on the product's code, one module per core.
-# Tests are not checked. Exits with 1 if there is a finding.
+# Runs clang-tidy 14, with clang's warnings as errors. The product's code gets all checks in
+# .clang-tidy, and the tests only the limit on the length of a function. Exits with 1 if there is a
+# finding.
 # Usage: scripts/clang-tidy.sh [MODULE...]
-#   MODULE   for example core/raft, or net for the files directly in net/ (default: all modules)
+#   MODULE   for example core/raft, or net for all of net/ (default: everything, with the tests)
 set -eu
 cd "$(dirname "$0")/.."
-if ! command -v clang-tidy-14 >/dev/null; then
-  echo 'clang-tidy: clang-tidy-14 is missing; run scripts/install-deps.sh clang' >&2
-  exit 2
+scripts/install-deps.sh clang
+
+root=${PWD//[^[:alnum:]]/.} # The path may contain the operators of regular expressions.
+# Prints a regular expression for the translation units of the product's directory $1.
+units() { echo "/unity/graftd_${1//\//_}[._]|^$root/$1/"; }
+
+patterns=()
+for module in "${@%/}"; do
+  if ! grep -qE "^${module}[/:]" cmake/module_deps.txt; then
+    echo "clang-tidy: unknown module $module; cmake/module_deps.txt lists the modules" >&2
+    exit 2
+  fi
+  patterns+=("$(units "$module")")
+done
+
+# The static analyzer examines the .cpp files that a unity build includes only if the path of the
+# including file contains "UnifiedSource", a rule that was made for WebKit.
+build=build/UnifiedSource
+cmake --preset release -B $build -D CMAKE_CXX_COMPILER=clang++-14 >/dev/null
+cmake --build $build --target graftd_messages >/dev/null # Generates the protobuf headers.
+
+tidy() { run-clang-tidy-14 -quiet -j "$(nproc)" -p $build "$@"; }
+
+product=$(units '(core|store|net|viz|cmd)')
+status=0
+tidy "${patterns[@]:-$product}" || status=1
+if [ $# -eq 0 ]; then
+  tidy -checks='-*,clang-diagnostic-*,readability-function-size' \
+    "(?!$product)/unity/|^$root/test/" || status=1
 fi
-cmake --preset release >/dev/null
-# Some modules include the headers that protoc generates.
-cmake --build --preset release --target messages/etcd.pb.h messages/health.pb.h \
-  messages/etcd_records.pb.h >/dev/null
-exec python3 scripts/run_clang.py tidy "$@"
+exit "$status"

@@ -1,28 +1,28 @@
 #!/usr/bin/env bash
 # Builds the preset `coverage`, runs the unit tests, the scenarios and a few simulator seeds, and
-# prints the line coverage of each module.
-# Usage: scripts/coverage.sh [--e2e] [--files]
-#   --e2e     also run the end-to-end tests
-#   --files   also print the coverage of each file
+# prints the line coverage of each file with gcovr.
+# Usage: scripts/coverage.sh [--e2e] [DIRECTORY...]
+#   --e2e       also run the end-to-end tests
+#   DIRECTORY   report only on this directory, for example core/raft (default: the whole product)
 # If a test fails, the report is still printed and the exit code is 1.
 set -eu
 cd "$(dirname "$0")/.."
 build=build/coverage
 
 e2e=false
-report_options=()
+filters=()
 for argument in "$@"; do
   case $argument in
     --e2e) e2e=true ;;
-    --files) report_options+=(--files) ;;
-    *)
-      echo "coverage: unknown option $argument; the options are --e2e and --files" >&2
+    -*)
+      echo "coverage: unknown option $argument; the only option is --e2e" >&2
       exit 2
       ;;
+    *) filters+=("--filter=${argument%/}/") ;;
   esac
 done
 
-groups=(quick)
+groups=(quick coverage)
 ! $e2e || groups+=(e2e)
 scripts/install-deps.sh "${groups[@]}"
 cmake --preset coverage >/dev/null
@@ -48,5 +48,5 @@ if $e2e; then
   run e2e env GRAFTD_E2E_GRACEFUL_STOP=1 test/e2e/run.py --graftd "$build/graftd"
 fi
 
-python3 scripts/coverage_report.py "${report_options[@]}" "$build"
+gcovr -j "$(nproc)" "${filters[@]:---filter=(core|store|net|viz|cmd)/}" "$build"
 exit "$status"

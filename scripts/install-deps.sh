@@ -6,6 +6,7 @@
 #   quick      unit tests and lint
 #   e2e        end-to-end tests, the web UI's tests and the executed documentation
 #   clang      sanitizers, fuzzers and clang-tidy
+#   coverage   scripts/coverage.sh
 #   static     shellcheck and flake8
 #   machines   tests in Docker, qemu and fresh Debian systems
 #   programs   Patroni, Prometheus, hashicorp/raft and etcd client libraries
@@ -42,6 +43,7 @@ for group in "$@"; do
         etcd-client:etcdctl faketime:faketime strace:strace)
       ;;
     clang) required+=(clang:clang++ clang-tidy-14:clang-tidy-14) optional+=(libclang-rt-dev) ;;
+    coverage) required+=(gcovr:gcovr) ;;
     static) required+=(shellcheck:shellcheck flake8:flake8) ;;
     machines)
       optional+=(docker.io:dockerd iptables:iptables debootstrap:debootstrap

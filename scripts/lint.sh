@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks the project's rules that the compiler cannot: layering, the determinism of core/, line and
-# function length, and formatting.
+# Checks the project's rules that the compiler cannot: layering, the determinism of core/, line
+# length and formatting.
 # Usage: scripts/lint.sh [DIRECTORY]
 # Prints one line per finding, in the form FILE:LINE: MESSAGE. Exits with 1 if there is a finding.
 set -u
@@ -100,30 +100,6 @@ check_line_lengths() {
              "${files[@]}" | cat)
 }
 
-# Finds the end of a function as the first closing brace with the indentation of the function's first
-# line, which is reliable for code that clang-format has formatted.
-check_function_lengths() {
-  local files hit
-  mapfile -t files < <(matching '\.(cpp|hpp)$')
-  [ ${#files[@]} -gt 0 ] || return 0
-  while IFS= read -r hit; do
-    [ -n "$hit" ] && report "$hit"
-  done < <(awk '
-    function indent_of(text) { match(text, /^ */); return RLENGTH }
-    FNR == 1 { open = 0 }
-    { line[FNR] = $0 }
-    !open && /\) ?(const)? ?(noexcept)? ?(override)?( -> [^{]*)? ?\{$/ && !/^ *[#}]/ {
-      head = FNR
-      while (head > 1 && (line[head] ~ /^ *:/ || line[head - 1] ~ /[,(]$/)) head--
-      if (line[head] !~ /^ *(if|for|while|switch|else|do|return|case)[ (]/) {
-        indent = indent_of(line[head]); start = head; open = 1; next
-      } }
-    open && /^ *\}/ && indent_of($0) == indent {
-      if (FNR - start + 1 > 70)
-        print FILENAME ":" start ": the function has " FNR - start + 1 " lines, but the limit is 70"
-      open = 0 }' "${files[@]}")
-}
-
 check_banned_text() {
   local files
   mapfile -t files < <(matching '\.(cpp|hpp|js|css|html|sh|py|txt|cmake|md|yaml|yml|conf)$|(^|/)Dockerfile')
@@ -161,7 +137,6 @@ check_format() {
 check_layers
 check_core_determinism
 check_line_lengths
-check_function_lengths
 check_banned_text
 check_format
 

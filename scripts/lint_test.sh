@@ -33,11 +33,6 @@ expect() {
 write_file() { printf '%b' "$2" >"$tree/$1"; }
 repeat() { for ((i = 0; i < $2; i++)); do printf '%s' "$1"; done; }
 
-# Function signatures that span several lines, wrapped as clang-format wraps them.
-wide=$(repeat w 50)
-long_signature="int f(int a,\\n      int $wide,\\n      int v$wide)"
-long_constructor="A::A(int $wide, int a)\\n    : a_(a),\\n      b_(a),\\n      c_($wide),\\n      d_($wide)"
-
 reset_tree
 if "$here/lint.sh" "$tree" >/dev/null; then passed=$((passed + 1)); else
   echo 'FAILED: a clean tree has findings'
@@ -112,10 +107,6 @@ expect 'an exception in core' 'core/a.cpp:1: core/ must not use exceptions'
 
 write_file core/a.js "// $(repeat x 98)\\n"
 expect 'a long line' 'core/a.js:1: the line has 101 columns'
-write_file core/a.cpp "$long_signature {\\n$(repeat '  ++a;\n' 67)  return a;\\n}\\n"
-expect 'a long function' 'core/a.cpp:1: the function has 72 lines'
-write_file core/a.cpp "$long_constructor {\\n$(repeat '  ++a;\n' 68)}\\n"
-expect 'a long constructor' 'core/a.cpp:1: the function has 74 lines'
 
 write_file core/a.cpp '// TO''DO: later\n'
 expect 'unfinished work' 'core/a.cpp:1: unfinished work'
