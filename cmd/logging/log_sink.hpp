@@ -9,9 +9,8 @@
 namespace graftd::logging {
 
 // Writes log lines to a file descriptor without waiting for its reader, so that a full pipe does
-// not stall a node (see R9 in docs/internals/reliability.md). A line that cannot be written at once
-// is dropped, and a notice with the number of dropped lines precedes the next line that is written.
-// Not thread-safe.
+// not stall a node. A line that cannot be written at once is dropped, and a notice with the number
+// of dropped lines precedes the next line that is written. Not thread-safe.
 class NonBlockingSink {
  public:
   // Returns the line that reports `count` dropped lines, including its line break.

@@ -31,8 +31,8 @@ class Cluster final : public NodeObserver {
   // Recovers a node from its disk, starts it, and performs the peer handshake with every reachable
   // node. Requires: the node is down.
   void start(std::size_t node_index);
-  // Gives a node an empty disk with a new storage ID; the node ID stays the same. See failure case
-  // M16 (docs/internals/reliability.md). Requires: the node is down.
+  // Gives a node an empty disk with a new storage ID; the node ID stays the same. The node thus
+  // forgets its votes and the entries that it acknowledged. Requires: the node is down.
   void wipe(std::size_t node_index);
   // Returns true if the node's disk can be replaced with an older copy and the cluster would detect
   // that. This is the case if the node is running, a copy of its current disk from before a restart

@@ -231,8 +231,8 @@ void Nemesis::isolate(bool one_way) {
   });
 }
 
-// With a bridge, one node can reach both halves. See failure case V15
-// (docs/internals/reliability.md).
+// With a bridge, one node can reach both halves. A leader that has lost its quorum must not keep
+// that node from voting.
 void Nemesis::partition_halves(bool with_bridge) {
   std::vector<bool> left;
   for (std::size_t i = 0; i < cluster_.nodes.size(); ++i) {

@@ -149,12 +149,12 @@ inline raft::PeerHandshake make_handshake(const PeerInfo& from, const PeerInfo& 
 // Returns true if a message may be delivered, given the storage IDs (data directory IDs) at both
 // ends. `receiver` is the receiving node's configuration.
 //
-// A wiped node is a different node with the same ID: see failure case M16
-// (docs/internals/reliability.md). The configuration of the leader or candidate, which counts the
-// replies, decides which storage ID is valid. Thus a request must reach the storage ID that the
-// sender expects, and a reply must come from the one that the receiver expects. A follower does not
-// check the sender of a request, because it may lag and know only an old storage ID of its leader.
-// Replies to forwarded requests are always accepted.
+// A wiped node is a different node with the same ID, because it has lost its votes and entries. The
+// configuration of the leader or candidate, which counts the replies, decides which storage ID is
+// valid. Thus a request must reach the storage ID that the sender expects, and a reply must come
+// from the one that the receiver expects. A follower does not check the sender of a request,
+// because it may lag and know only an old storage ID of its leader. Replies to forwarded requests
+// are always accepted.
 inline bool accepts_message(const Endpoints& endpoints,
                             const Configuration& receiver,
                             const raft::MessageBody& body) {

@@ -17,7 +17,8 @@ namespace graftd::sim {
 
 // The points in the processing of a batch of inputs at which Node::arm_crash() can make a node
 // crash. A batch sends the messages that need no fsync, writes the log, and then sends the messages
-// that had to wait for the write. See failure cases V1 and D1 (docs/internals/reliability.md).
+// that had to wait for the write. A crash between these steps exposes a vote or acknowledgment that
+// was sent before it was durable.
 enum class CrashPoint : std::uint8_t {
   before_write,           // After the first messages, before the log write starts.
   write_lost,             // While the log write is in flight.

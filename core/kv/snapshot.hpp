@@ -23,8 +23,7 @@ namespace graftd::kv {
 struct SnapshotMetadata {
   Position position;  // The last entry that the snapshot includes; always committed.
   // The configuration in effect at `position`, and its log index. A later configuration may be
-  // uncommitted and could still be truncated; see failure cases S7 and S8
-  // (docs/internals/reliability.md).
+  // uncommitted and could still be truncated.
   Index configuration_index;
   Configuration configuration;
   // The result of compute_state_hash(), with which a reader verifies that it has loaded the

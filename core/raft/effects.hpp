@@ -128,7 +128,7 @@ struct LogWrite {
   std::optional<HardState> hard_state;  // If set, the new term and vote.
   // If set, replaces all stored peer incarnations. They are written even if nothing else has
   // changed, because the server may crash before its next log write and needs them after the
-  // restart. See failure case M20 (docs/internals/reliability.md).
+  // restart.
   std::optional<PeerIncarnations> peer_incarnations{};
 
   // Returns true if the write changes the log, the term or the vote, as opposed to only the peer

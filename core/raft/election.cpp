@@ -38,8 +38,8 @@ bool Raft::can_campaign() const {
 }
 
 // A wiped server that receives old configurations finds its node ID in them, but with the storage
-// ID of its previous data directory. It must not act as that voter. See failure case M16
-// (docs/internals/reliability.md).
+// ID of its previous data directory. It must not act as that voter, whose votes and entries it has
+// lost.
 bool Raft::is_self_voter(const Configuration& configuration) const {
   const Member* member = configuration.find(self_);
   return member != nullptr && member->role == MemberRole::voter &&
@@ -167,8 +167,8 @@ void Raft::count_votes(StepContext& ctx) {
   }
 }
 
-// Only voters of the current configuration count, which also applies to this server's own vote. See
-// failure cases M8 and V16 (docs/internals/reliability.md).
+// Only voters of the current configuration count, which also applies to this server's own vote. A
+// majority of any other set of servers need not overlap with the quorum of another candidate.
 VoteOutcome Raft::tally_among_voters(const std::set<NodeId>& granted,
                                      const std::set<NodeId>& rejected) const {
   std::size_t granted_count = 0;
@@ -288,7 +288,7 @@ void Raft::reject_vote_leader_alive(StepContext& ctx,
 }
 
 // check_term() has ensured that the reply belongs to the current term. Pre-votes and real votes are
-// never counted together. See failure case V6 (docs/internals/reliability.md).
+// never counted together, because a server may grant pre-votes to several candidates in one term.
 void Raft::on_vote_reply(StepContext& ctx, const Message& message, const VoteReply& reply) {
   const Position last = log_.last_position();
   if (reply.last_index != last.index || reply.last_term != last.term) {

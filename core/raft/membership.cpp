@@ -30,8 +30,7 @@ bool is_responsive(const Progress* peer, Instant now, const Options& options) {
 
 // Only one change may be in progress (thesis §4.1), and none may start before the leader has
 // committed an entry in its own term. Without the second rule, two leaders could each remove a
-// different server and end up with disjoint majorities. See Ongaro's 2015 correction and failure
-// case M1 (docs/internals/reliability.md).
+// different server and end up with disjoint majorities. See Ongaro's 2015 correction.
 std::optional<std::string> Raft::membership_obstacle() const {
   ensure(is_leader(), "only a leader changes the membership");
   if (!has_committed_in_term()) {
@@ -110,8 +109,8 @@ void Raft::on_configuration_appended(StepContext& ctx, const Entry& entry, std::
   save_member_incarnations(ctx);
 }
 
-// A truncated configuration entry must have no further effect. See failure case M11
-// (docs/internals/reliability.md).
+// A truncated configuration entry must have no further effect, or this server would count quorums
+// among members that the cluster never agreed on.
 void Raft::roll_back_configurations(StepContext& ctx, Index from) {
   while (configurations_.size() > 1 && configurations_.back().index >= from) {
     const ConfigurationEntry rolled_back = std::move(configurations_.back());
@@ -255,9 +254,8 @@ bool Raft::has_faster_quorum(Instant now) const {
 }
 
 // Thesis §6.2: a leader that has lost its quorum steps down. A leader whose own disk hangs would
-// keep its quorum forever, and therefore checks its own write latency; see failure case V21
-// (docs/internals/reliability.md). The leader stays if no faster quorum exists, because an election
-// would then only interrupt the service.
+// keep its quorum forever, and therefore checks its own write latency. The leader stays if no
+// faster quorum exists, because an election would then only interrupt the service.
 void Raft::check_quorum(StepContext& ctx) {
   Leader& leader = leader_state();
   if (is_disk_stalled(ctx.now.mono) && has_faster_quorum(ctx.now.mono)) {
@@ -332,10 +330,9 @@ void Raft::set_disk_space(StepContext& ctx, DiskSpace space) {
   }
 }
 
-// Another voter may have free disk space; see failure case D6 (docs/internals/reliability.md). A
-// voter that is short of space itself ignores TimeoutNow, so the voters are tried in turn,
-// repeatedly. Requests wait during a transfer, so the pause between attempts lets the leader serve
-// reads.
+// Another voter may have free disk space. A voter that is short of space itself ignores TimeoutNow,
+// so the voters are tried in turn, repeatedly. Requests wait during a transfer, so the pause
+// between attempts lets the leader serve reads.
 void Raft::maybe_transfer_for_disk_space(StepContext& ctx) {
   if (!is_leader() || disk_space_ == DiskSpace::enough || is_transferring() ||
       ctx.now.mono < leader_state().successor_search_due) {
@@ -355,8 +352,7 @@ void Raft::maybe_transfer_for_disk_space(StepContext& ctx) {
 }
 
 // Thesis §3.10. The transfer is aborted after an election timeout, so that an unresponsive
-// successor blocks writes no longer than an election would. See failure case R6
-// (docs/internals/reliability.md).
+// successor blocks writes no longer than an election would.
 void Raft::advance_transfer(StepContext& ctx) {
   if (!is_transferring()) {
     return;

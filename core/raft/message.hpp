@@ -95,8 +95,7 @@ struct VoteReply {
   bool pre_vote = false;  // Echoes VoteRequest::pre_vote.
   bool granted = false;
   // Echoed from the request. The candidate ignores a reply that does not match its own log, because
-  // a forged request in its name may have claimed a longer log. See failure case V22
-  // (docs/internals/reliability.md).
+  // a forged request in its name may have claimed a longer log.
   Index last_index{};
   Term last_term{};
 };

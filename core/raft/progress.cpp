@@ -38,8 +38,7 @@ void Progress::on_sent(Index last, std::uint64_t bytes) {
 // order. Resending the window after each such pair of replies would multiply the traffic. A reply
 // to a request from before the current probe therefore updates the match index but not the state.
 void Progress::on_accepted(Index match, MessageId message, std::uint64_t request_round) {
-  // Replies can be reordered, so the match index never decreases here. See failure case C7
-  // (docs/internals/reliability.md).
+  // Replies can be reordered, so the match index never decreases here.
   match_ = std::max(match_, match);
   last_accept_id_ = std::max(last_accept_id_, message);
   const bool is_stale_reply = state_ == State::probe && request_round < probe_round_;

@@ -154,8 +154,8 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
     reject_message(ctx, message, error);
     return false;
   }
-  // A snapshot chunk shows that the leader is alive, just as AppendEntries does. See failure case
-  // V17 (docs/internals/reliability.md).
+  // A snapshot chunk shows that the leader is alive, just as AppendEntries does. Otherwise a long
+  // transfer would make its receiver campaign.
   const auto* append = std::get_if<AppendRequest>(&message.body);
   const bool resets_timer =
       (append != nullptr || std::holds_alternative<InstallSnapshotRequest>(message.body)) &&
@@ -193,8 +193,8 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
 
 // A stale request gets an empty reply that carries only the current term. The sender may be the
 // leader again by the time the reply arrives, and would mistake an echoed round or index for a
-// reply in its new term; see failure case R3 (docs/internals/reliability.md). Stale replies are
-// dropped (failure cases V4 and C9). A stale VoteRequest is rejected by its own handler.
+// reply in its new term. Stale replies are dropped, because a vote or acknowledgment holds only for
+// its own term. A stale VoteRequest is rejected by its own handler.
 bool Raft::check_term(StepContext& ctx, const Message& message) {
   if (message.term > term()) {
     adopt_term(ctx, message.term, "message");
@@ -234,8 +234,7 @@ void Raft::save_hard_state(StepContext& ctx) {
       ctx, event::HardStatePersist{.term = hard_state_.term, .voted_for = hard_state_.vote});
 }
 
-// The vote of the current term must not be cleared. See failure case V3
-// (docs/internals/reliability.md).
+// The vote of the current term must not be cleared, or this server could vote twice in one term.
 void Raft::become_follower(StepContext& ctx, std::string_view reason) {
   const RaftRole old_role = role();
   if (old_role == RaftRole::follower) {
@@ -300,8 +299,7 @@ void Raft::on_persisted(StepContext& ctx, const Persisted& written) {
   }
 }
 
-// The change is only a hint, because connections also break while both servers are running. See
-// failure cases V14 and V19 (docs/internals/reliability.md).
+// The change is only a hint, because connections also break while both servers are running.
 void Raft::on_peer_link_change(StepContext& ctx, const PeerLinkChange& link) {
   if (is_leader()) {
     Leader& leader = leader_state();

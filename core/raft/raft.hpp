@@ -320,8 +320,7 @@ class Raft {
 
   // Returns the servers to keep connections to: the current members and, while the current
   // configuration is uncommitted, those of the previous one. A leader that removes itself needs
-  // those connections to receive acknowledgments and to announce the commit. See failure case M2
-  // (docs/internals/reliability.md).
+  // those connections to receive acknowledgments and to announce the commit.
   Configuration peers_to_connect() const;
 
   // Returns the position of the last entry that the snapshot on this server's disk includes.

@@ -52,8 +52,8 @@ void Raft::on_read_request(StepContext& ctx,
   }
 }
 
-// Until its no-op entry is committed, a leader's commit index may be outdated. See failure case R2
-// (docs/internals/reliability.md).
+// Until its no-op entry is committed, a leader's commit index may be outdated. A read at that index
+// could miss a write that the previous leader has acknowledged.
 bool Raft::can_start_read_round() const {
   return has_committed_in_term() && !leader_state().active_read_round &&
          (last_requested_read_ < last_read_ || !leader_state().queued_peer_reads.empty());
@@ -94,7 +94,8 @@ void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
 }
 
 // A reply counts for a round only if it echoes that round's number or a later one. Replies from
-// earlier terms have already been dropped. See failure case R3 (docs/internals/reliability.md).
+// earlier terms have already been dropped. A reply that was sent before a read arrived does not
+// prove that this server was still the leader then.
 void Raft::confirm_reads(StepContext& ctx) {
   if (!is_leader() || !leader_state().active_read_round) {
     return;
@@ -144,7 +145,8 @@ void Raft::repeat_overdue_read_request(Instant now) {
 }
 
 void Raft::on_read_reply(StepContext& ctx, const Message& message, const ReadIndexReply& reply) {
-  // Read IDs restart with the process. See failure case R7 (docs/internals/reliability.md).
+  // Read IDs restart with the process, so a reply to an earlier incarnation could give a new read
+  // an outdated index.
   if (reply.incarnation != incarnation_) {
     return;
   }

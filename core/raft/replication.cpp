@@ -154,7 +154,7 @@ void Raft::send_append(StepContext& ctx,
   }
   if (progress.state() == Progress::State::snapshot) {
     // Send a heartbeat at the base of the log. If the follower has that entry after all, its reply
-    // ends the snapshot state. See failure case S2 (docs/internals/reliability.md).
+    // ends the snapshot state.
     prev = log_.base();
     with_entries = false;
   }
@@ -222,7 +222,7 @@ void Raft::send_heartbeat(StepContext& ctx, const NodeId& peer, Progress& progre
 
 // Thesis §3.5. Committed entries are in the log of every later leader, so a request that starts
 // before the commit index is never rejected as a mismatch and never truncates them, however late it
-// arrives. See failure cases C3 and C4 (docs/internals/reliability.md).
+// arrives.
 void Raft::on_append_request(StepContext& ctx,
                              const Message& message,
                              const AppendRequest& request) {
@@ -264,8 +264,7 @@ void Raft::on_append_request(StepContext& ctx,
   diverged_ = false;  // An earlier conflicting request did not come from the real leader.
   accept_entries(ctx, request);
   // Commit and acknowledge only the entries that this request has shown to match. The log may
-  // continue with entries of another leader. See failure cases C2 and C6
-  // (docs/internals/reliability.md).
+  // continue with entries of another leader.
   const Index match{request.prev_index.value + request.entries.size()};
   matched_ = std::max(matched_, match);
   advance_commit(ctx, std::min(request.commit, match), "leader");
@@ -323,8 +322,8 @@ bool Raft::is_decodable(const Entry& entry) const {
 }
 
 // If replies always waited for the write in progress, the leader would consider a follower with a
-// slow disk dead. See failure case V18 (docs/internals/reliability.md). A server with a full disk
-// stays silent, so that another server can become the leader.
+// slow disk dead. A server with a full disk stays silent, so that another server can become the
+// leader.
 bool Raft::is_durable(Index match) const {
   return match <= persisted_ && !vote_pending_since_ && disk_space_ != DiskSpace::none;
 }
@@ -445,7 +444,8 @@ void Raft::on_append_reply(StepContext& ctx, const Message& message, const Appen
 }
 
 // Thesis §3.6.2 and figure 3.7: only an entry of the leader's own term is committed by counting
-// replicas. See failure case C1 (docs/internals/reliability.md).
+// replicas. An older entry can still be overwritten by a later leader, even if a majority has
+// stored it.
 void Raft::advance_commit_by_quorum(StepContext& ctx) {
   std::vector<Index> matches;
   matches.reserve(configuration().members.size());

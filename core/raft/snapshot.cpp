@@ -29,8 +29,8 @@ SnapshotMetadata Raft::snapshot_metadata_at(Index applied) const {
           .configuration = active.configuration};
 }
 
-// A local snapshot can finish after a newer one was installed, and must then be ignored. See
-// failure case S3 (docs/internals/reliability.md).
+// A local snapshot can finish after a newer one was installed, and must then be ignored, because
+// the snapshot position must never move backward.
 void Raft::on_snapshot_written(Position position) {
   if (position.index > snapshot_.index) {
     snapshot_ = position;
@@ -120,8 +120,8 @@ bool Raft::try_skip_snapshot(StepContext& ctx, const Position& position) {
 }
 
 // Thesis figure 5.3, rule 7: the log does not contain the snapshot's last entry, so the whole log
-// is discarded. That includes a conflicting suffix and any uncommitted configuration; see failure
-// cases S1 and S7 (docs/internals/reliability.md). The snapshot is already durable, and the next
+// is discarded. That includes a conflicting suffix and any uncommitted configuration, which would
+// otherwise keep conflicting with the leader's log. The snapshot is already durable, and the next
 // log write resets the log on disk.
 void Raft::on_snapshot_installed(StepContext& ctx,
                                  const SnapshotMetadata& snapshot,

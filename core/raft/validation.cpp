@@ -50,9 +50,8 @@ std::string_view Raft::validate_message(const Message& message) const {
 //
 // A message with a term beyond that is dropped, but moves this server's term a small step toward
 // it. A server that was offline while the other members moved on thus still catches up, and a
-// server that a forged message has moved stays within reach of the others. See failure case V23
-// (docs/internals/reliability.md). While the leader is alive, a term that is far ahead is accepted
-// only from a member.
+// server that a forged message has moved stays within reach of the others. While the leader is
+// alive, a term that is far ahead is accepted only from a member.
 bool Raft::reject_implausible_term(StepContext& ctx, const ReceivedMessage& received) {
   constexpr std::uint64_t plausible_term_max = std::uint64_t{1} << 52;
   // One per millisecond for 7 weeks.

@@ -31,8 +31,8 @@ class AppliedState {
   AppliedState(kv::Snapshot& snapshot, Instant now);
 
   // Applies the committed entry that follows index(). A write that its session has already executed
-  // changes nothing and returns the result of the first execution. See thesis §6.3 and failure
-  // cases K1 and K4 (docs/internals/reliability.md). `hash_key` is the cluster's key.
+  // changes nothing and returns the result of the first execution. See thesis §6.3. `hash_key` is
+  // the cluster's key.
   //
   // Returns nullopt if `budget` was spent before a transaction was complete. The caller must then
   // pass the same entry again. Until it is complete, index(), state_hash() and reads of the store
@@ -54,7 +54,7 @@ class AppliedState {
   // Declares that the snapshot on disk now holds `store` and `sessions`, so that the next
   // incremental save (drain_unsaved()) is computed against them. Call it when a snapshot from the
   // leader was written to disk but not installed, because the log caught up meanwhile. The applied
-  // state is unchanged. See failure cases S3 and S4 (docs/internals/reliability.md).
+  // state is unchanged.
   void rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions);
 
   // Returns the changes since the previous call, as the disk write that brings the snapshot on disk

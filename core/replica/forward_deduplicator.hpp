@@ -11,7 +11,7 @@
 namespace graftd::replica {
 
 // Remembers which forwarded requests this member has accepted, so that a message that the network
-// delivers twice is executed once. See failure case K1 (docs/internals/reliability.md).
+// delivers twice is executed once.
 //
 // A sender is identified by its name and its data directory, because a wiped member numbers its
 // messages from the start. Copies of its old messages may arrive after it was removed or replaced,

@@ -76,7 +76,7 @@ class Forwarder {
 
   // Returns true if the ForwardRequest in `message`, sent from the data directory `storage_id`, is
   // certainly not a duplicate. Otherwise the caller must drop it without a reply, because an error
-  // would claim that it had no effect. See failure cases K1 and K3 (docs/internals/reliability.md).
+  // would claim that it had no effect.
   bool accept(const raft::Message& message, StorageId storage_id);
 
   // Makes accept() reject forwarded requests that were sent in the current term or earlier. Call it

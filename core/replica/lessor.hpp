@@ -60,7 +60,7 @@ class Lessor {
   // once that entry is applied.
   //
   // Requires: a quorum has confirmed the leader since the request arrived, because a deposed leader
-  // must not extend a lease. See failure case L1 (docs/internals/reliability.md).
+  // must not extend a lease.
   std::optional<kv::KeepAliveResponse> renew(std::span<const LeaseId> ids);
 
   // Proposes one checkpoint that clears the saved deadlines of the leases `ids`, and returns its

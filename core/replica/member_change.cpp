@@ -112,8 +112,7 @@ struct MemberEditor {
     return std::nullopt;
   }
 
-  // A lagging voter would delay commits, and an absent one would weaken the quorum. See failure
-  // case M7 (docs/internals/reliability.md).
+  // A lagging voter would delay commits, and an absent one would weaken the quorum.
   Rejection promote() {
     if (!is_learner() && !change.waits_until_voter) {
       return conflict(member_errors::not_learner);

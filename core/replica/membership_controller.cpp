@@ -23,8 +23,8 @@ const NodeId* find_member_by_address(const Configuration& configuration,
 
 // Returns the Member record for a joining server. `existing` is its current record, or null. A
 // member keeps its role unless it returns with another data directory: then it has lost its votes
-// and restarts as a learner. See failure case M16 (docs/internals/reliability.md). A new directory
-// has granted no votes and acknowledged no entries before `min_incarnation`.
+// and restarts as a learner. A new directory has granted no votes and acknowledged no entries
+// before `min_incarnation`.
 Member make_joined_member(const kv::JoinRequest& join,
                           const Member* existing,
                           Incarnation min_incarnation) {
@@ -218,8 +218,7 @@ void MembershipController::advance_member_change(StepContext& ctx,
 }
 
 // A join succeeds once the server is a member, has responded, and is a voter if it is to become
-// one. Until then the server is a learner and does not affect the quorum. See thesis §4.2.1 and
-// failure case M7 (docs/internals/reliability.md).
+// one. Until then the server is a learner and does not affect the quorum. See thesis §4.2.1.
 void MembershipController::advance_join(StepContext& ctx,
                                         PendingId pending_id,
                                         const kv::JoinRequest& join) {
@@ -303,7 +302,7 @@ void MembershipController::reject_duplicate(StepContext& ctx,
 }
 
 // A server that has just hung still looks alive, so the leader probes the voters of the new
-// configuration before it depends on them. See failure case M24 (docs/internals/reliability.md).
+// configuration before it depends on them.
 bool MembershipController::probe_quorum(StepContext& ctx,
                                         PendingId pending_id,
                                         const Configuration& next) {

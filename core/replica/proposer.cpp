@@ -92,8 +92,8 @@ void Proposer::on_applied(StepContext& ctx, const Entry& entry, const kv::Respon
   while (const std::optional<PendingId> pending_id = pending_.find_proposed(entry.index)) {
     const PendingRequest& request = pending_.at(*pending_id);
     const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request);
-    // Only another committed entry at this index proves that a proposal is lost. See failure case
-    // C11 (docs/internals/reliability.md).
+    // Only another committed entry at this index proves that a proposal is lost. A truncation does
+    // not, because another server may still hold the entry and commit it.
     if (std::get<phase::Proposed>(request.phase).term != entry.term) {
       responder_.respond(
           ctx,

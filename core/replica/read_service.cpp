@@ -62,7 +62,7 @@ void ReadService::serve_confirmed(StepContext& ctx) {
   }
   for (; !confirmed_.empty(); confirmed_.pop_front()) {
     const auto [last_read, index] = confirmed_.front();
-    // See failure case R8 (docs/internals/reliability.md).
+    // A read that ran before its index is applied could miss an acknowledged write.
     const bool is_applied = state_.index() >= index;
     const bool can_catch_up =
         index <= raft_.commit_index() || raft_.disk_space() != DiskSpace::none;

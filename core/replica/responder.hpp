@@ -36,8 +36,7 @@ class Responder {
 
   // Completes a pending request with `response`, which invalidates `pending_id` and all references
   // to the request. A kv::Error guarantees that the request had no effect, so it becomes
-  // kv::UnknownOutcome if an earlier attempt may have been applied. See failure case K3
-  // (docs/internals/reliability.md).
+  // kv::UnknownOutcome if an earlier attempt may have been applied.
   void respond(StepContext& ctx, PendingId pending_id, kv::Response response);
 
   // Responds to a local client's request that is not in PendingRequests, such as one that was

@@ -120,10 +120,10 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
   return now.mono + (into_interval < Duration::zero() ? -into_interval : interval - into_interval);
 }
 
-// The entry threshold is checked once per interval, the size limits in every step. See failure case
-// S16 (docs/internals/reliability.md). A compaction frees disk space only once it is saved, so a
-// member that is short of space saves it at once. It saves other entries within a second, because
-// each of them keeps a whole segment of the log on disk.
+// The entry threshold is checked once per interval, the size limits in every step. A compaction
+// frees disk space only once it is saved, so a member that is short of space saves it at once. It
+// saves other entries within a second, because each of them keeps a whole segment of the log on
+// disk.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
   const bool is_space_low = raft_.disk_space() == DiskSpace::low;
   if (is_space_low) {
@@ -180,8 +180,8 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
     return;
   }
   if (superseded_ || (incoming_ && incoming_->metadata)) {
-    // The last chunk has been received (`metadata` is set), and its write must not be interrupted.
-    // See failure case S14 (docs/internals/reliability.md).
+    // The last chunk has been received (`metadata` is set), and its write must not be interrupted,
+    // or two snapshots would be mixed on disk.
     return;
   }
   // If the log already has the snapshot's last entry, this advances the commit index to it.
@@ -213,8 +213,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
   }
   incoming_->last_message_at = ctx.now.mono;
   if (request.acknowledged > incoming_->durable_chunks) {
-    // This member restarted, and then received a late copy of the first chunk. See failure case S10
-    // (docs/internals/reliability.md).
+    // This member restarted, and then received a late copy of the first chunk.
     reject(ctx, "earlier chunks were lost in a restart");
   } else if (request.chunk < incoming_->durable_chunks) {
     raft_.send_snapshot_reply(
@@ -321,8 +320,7 @@ void SnapshotManager::on_chunk_written(StepContext& ctx,
 }
 
 // The snapshot is durable. If the log has caught up with it in the meantime, the applied state
-// stays: its unsaved changes include everything after this snapshot. See failure cases S3 and S4
-// (docs/internals/reliability.md).
+// stays: its unsaved changes include everything after this snapshot.
 void SnapshotManager::install(StepContext& ctx,
                               IncomingSnapshot snapshot,
                               const std::function<void()>& on_restored) {

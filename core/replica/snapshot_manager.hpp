@@ -37,8 +37,8 @@ event::LogLine snapshot_log_line(std::string level,
 //
 // Both kinds of write go to Effects::snapshot_write, and only one is in flight at a time. The last
 // chunk of a received snapshot therefore never overwrites a newer save. A chunk is acknowledged
-// only when it is durable. See failure case S9 (docs/internals/reliability.md). The chunks that
-// arrive during a write share the next one.
+// only when it is durable, because the leader does not send it again. The chunks that arrive during
+// a write share the next one.
 class SnapshotManager {
  public:
   // Schedules the first periodic check for a due snapshot, counting from `now`. `self` is this
@@ -64,7 +64,7 @@ class SnapshotManager {
 
   // Handles a chunk of the leader's snapshot; `chunk` is the decoded payload of `request`. A chunk
   // that has overtaken others waits for them. If earlier chunks are lost or this one is corrupt,
-  // the reply restarts the transfer. See failure case S13 (docs/internals/reliability.md).
+  // the reply restarts the transfer.
   void on_snapshot_request(StepContext& ctx,
                            const raft::Message& message,
                            const raft::InstallSnapshotRequest& request,

@@ -54,7 +54,7 @@ void SnapshotSender::advance(StepContext& ctx) {
   for (auto next = transfers_.begin(); next != transfers_.end();) {
     const auto& [peer, transfer] = *next++;
     if (raft_.progress_of(peer) == nullptr) {
-      // See failure case S12 (docs/internals/reliability.md).
+      // A transfer must not outlive the leader's replication state for its receiver.
       finish(ctx, peer, raft_.is_leader() ? "the member was removed" : "the leader stepped down");
     } else if (!is_awaiting(peer)) {
       finish(ctx, peer, "");
@@ -211,8 +211,7 @@ void SnapshotSender::on_snapshot_reply(StepContext& ctx,
   if (reply.match.value > 0) {
     finish(ctx, message.from, "");
   } else if (reply.next_chunk == 0) {
-    // advance() starts over with a fresh view. See failure case S10
-    // (docs/internals/reliability.md).
+    // The member has lost the earlier chunks, so advance() starts over with a fresh view.
     finish(ctx, message.from, "the member restarted or rejected the snapshot; see its log");
   } else {
     // Only a reply with a match index acknowledges the last chunk.

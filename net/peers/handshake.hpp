@@ -116,8 +116,7 @@ bool is_replaced(StorageId storage_id, const Member& member);
 // Returns true if `body` is a vote or acknowledgment and its sender `from` has a different data
 // directory (`storage_id`) than `configuration` records for that member. The receiver must drop
 // such a message: a server that lost its data has lost its earlier votes and entries, and must not
-// count toward a quorum until it has joined again. See failure case M16
-// (docs/internals/reliability.md).
+// count toward a quorum until it has joined again.
 //
 // Other messages are let through, because a lagging server's configuration may still record the old
 // data directory of the current leader.

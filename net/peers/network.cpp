@@ -292,8 +292,7 @@ void Network::Impl::on_inbound_up(const NodeId& peer) {
 }
 
 // A peer that cannot dial this server, because one of the two has moved, sends on this server's
-// outbound link. A break of that link then signals that the peer died. See failure case M17
-// (docs/internals/reliability.md).
+// outbound link. A break of that link then signals that the peer died.
 void Network::Impl::on_outbound_message(const NodeId& peer) {
   if (acceptor->find(peer) == nullptr && outbound.contains(peer)) {
     outbound_only_peers.insert(peer);
@@ -364,7 +363,7 @@ void Network::Impl::deliver(LinkDirection direction, raft::Message message, Stor
   InboundLink* inbound_link = acceptor->find(message.to);
   // Fall back to the inbound link if the peer cannot be dialed. The configuration has a moved
   // member's old address until the leader commits the new one, and that member can find the leader
-  // only through messages from its peers. See failure case M17 (docs/internals/reliability.md).
+  // only through messages from its peers.
   if (outbound_link != outbound.end() &&
       (inbound_link == nullptr ||
        (!outbound_link->second->is_unreachable() && !inbound_link->may_have_backlog()))) {

@@ -71,9 +71,8 @@ class ScenarioCluster {
   // appended to `output` when the server produces it.
   void submit(const NodeId& id, kv::Request request, Duration timeout);
   // Submits a membership request and completes the heartbeat round with which the leader first
-  // checks that the members respond: failure case M24 (docs/internals/reliability.md). If the
-  // request sends messages but prints nothing, delivers those messages without output, and then
-  // delivers their responses with output.
+  // checks that the members respond. If the request sends messages but prints nothing, delivers
+  // those messages without output, and then delivers their responses with output.
   void submit_and_confirm(const NodeId& id, kv::Request request, Duration timeout);
 
   // While `held` is true, the server's log writes stay pending until finish_log_write(). Setting it

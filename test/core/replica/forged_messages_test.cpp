@@ -91,8 +91,7 @@ TEST_CASE("an implausibly high term is not adopted, so elections remain possible
 }
 
 // Forged messages raised the cluster's term while this server was down, or before it joined. The
-// server's configuration may list outdated storage IDs for the other members. See failure case V23
-// (docs/internals/reliability.md).
+// server's configuration may list outdated storage IDs for the other members.
 TEST_CASE("a server without a leader catches up with a huge term in steps") {
   const Term huge_term{(std::uint64_t{1} << 52) + (std::uint64_t{1} << 32) + 5'000'000};
   for (const RecoveredState& disk : {RecoveredState{}, bootstrap_two_members()}) {

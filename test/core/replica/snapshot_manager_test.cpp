@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
   CHECK(merged.kvs.size() == 3);
   finish_write();
   CHECK(last_acknowledgment() == 4);
-  receive_chunk(7, 6);  // S10: The leader counts chunks that this member does not have.
+  receive_chunk(7, 6);  // The leader counts chunks that this member does not have.
   CHECK(last_acknowledgment() == 0);
 }
 

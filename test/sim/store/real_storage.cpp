@@ -159,8 +159,8 @@ std::uint64_t RealStorage::random_call(std::uint64_t calls) {
 }
 
 // Runs `action`, a write that returns false if the disk is full, and classifies the outcome. Checks
-// that the server does not continue after a failed disk call: failure case D2
-// (docs/internals/reliability.md).
+// that the server does not continue after a failed disk call, because a retried fsync can succeed
+// although the data is lost.
 template <class Action>
 WriteResult RealStorage::attempt(const Action& action) {
   bool done = false;
