@@ -2,11 +2,11 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/client/incident.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "net/diagnosis/finding.hpp"
+#include "net/diagnosis/member_report.hpp"
+#include "net/diagnosis/rules.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/json_text.hpp"
-#include "viz/diagnosis/finding.hpp"
-#include "viz/diagnosis/member_report.hpp"
-#include "viz/diagnosis/rules.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -24,8 +24,6 @@
 
 namespace graftd::client {
 namespace {
-
-namespace diagnosis = viz::diagnosis;
 
 constexpr const char* catching_up = "catching up";
 

@@ -7,8 +7,8 @@
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
 #include "cmd/node/options/sizing.hpp"
+#include "net/diagnosis/member_report.hpp"
 #include "net/rest/chaos.hpp"
-#include "viz/diagnosis/member_report.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -367,7 +367,7 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   liveness_.member->sees_duplicate = std::ranges::any_of(links, [&](const auto& link) {
     return link.second.last_duplicate > now.mono - duplicate_memory;
   });
-  viz::diagnosis::MemberReport report =
+  diagnosis::MemberReport report =
       health_.report({.now = now,
                       .status = status,
                       .members = replica_.members(now.mono),
@@ -401,7 +401,7 @@ void RunningNode::bypass_slow_disk(event::NodeStat stat, Instant sampled_at) {
   stat_timer_.expires_after(stat_delay_max);
   stat_timer_.async_wait([this, stat = std::move(stat), sampled_at](error_code error) {
     if (error || shutdown_.in_progress() ||
-        (events_sent_until_ >= sampled_at && stat.sync_us_max < viz::diagnosis::slow_fsync_us)) {
+        (events_sent_until_ >= sampled_at && stat.sync_us_max < diagnosis::slow_fsync_us)) {
       return;
     }
     const Timestamps now = net::timestamps_now();

@@ -2,7 +2,7 @@
 
 #include "core/event/json_line.hpp"
 #include "core/json_writer.hpp"
-#include "viz/diagnosis/rules.hpp"
+#include "net/diagnosis/rules.hpp"
 
 #include <fmt/core.h>
 
@@ -17,8 +17,6 @@
 
 namespace graftd::node {
 namespace {
-
-namespace diagnosis = viz::diagnosis;
 
 // A round-trip time is reported for this long after the reply that measured it.
 constexpr Duration rtt_validity = std::chrono::seconds(3);

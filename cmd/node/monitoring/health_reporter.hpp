@@ -7,8 +7,8 @@
 #include "core/raft/message.hpp"
 #include "core/types.hpp"
 #include "net/activity.hpp"
+#include "net/diagnosis/member_report.hpp"
 #include "net/peers/stats.hpp"
-#include "viz/diagnosis/member_report.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -21,7 +21,7 @@
 #include <string>
 #include <utility>
 
-// Produces the node's health report (viz/diagnosis/member_report.hpp). The node only measures;
+// Produces the node's health report (net/diagnosis/member_report.hpp). The node only measures;
 // vizor and `graftd client status` derive the findings.
 
 namespace graftd::node {
@@ -59,7 +59,7 @@ class HealthReporter {
 
   // Returns the report without the version, the settings and the certificate dates. Call it
   // once per second.
-  viz::diagnosis::MemberReport report(const Inputs& inputs);
+  diagnosis::MemberReport report(const Inputs& inputs);
 
  private:
   // The times at which the leader had committed indexes that a follower still lacks, oldest first.
@@ -79,12 +79,10 @@ class HealthReporter {
     return samples_[std::min(age, samples_.size() - 1)];
   }
 
-  void add_trends(const Inputs& inputs, viz::diagnosis::MemberReport& report);
-  void add_latencies(const Inputs& inputs, viz::diagnosis::MemberReport& report);
-  void add_peers(const Inputs& inputs, viz::diagnosis::MemberReport& report);
-  void add_lag(const Inputs& inputs,
-               const kv::MemberStatus& member,
-               viz::diagnosis::PeerMetrics& peer);
+  void add_trends(const Inputs& inputs, diagnosis::MemberReport& report);
+  void add_latencies(const Inputs& inputs, diagnosis::MemberReport& report);
+  void add_peers(const Inputs& inputs, diagnosis::MemberReport& report);
+  void add_lag(const Inputs& inputs, const kv::MemberStatus& member, diagnosis::PeerMetrics& peer);
   std::int64_t count_elections(const kv::StatusResponse& status, Instant now);
 
   Instant running_since_;
@@ -110,7 +108,7 @@ class PublishedReport {
  public:
   // Publishes `report`. Events have its names only if `is_open`, which means that the node requires
   // no credentials, because vizor's viewers need not be administrators.
-  void set(viz::diagnosis::MemberReport report, bool is_open);
+  void set(diagnosis::MemberReport report, bool is_open);
 
   // Returns the report with or without its names, or an empty string before the first set().
   std::string get(bool with_names) const;

@@ -245,7 +245,7 @@ void load_certificates(Options& options) {
   }
 }
 
-void report_certificate_expiry(const Options& options, viz::diagnosis::MemberReport& report) {
+void report_certificate_expiry(const Options& options, diagnosis::MemberReport& report) {
   for (const tls::Certificates* port :
        {options.certificates.get(), options.peer_certificates.get()}) {
     if (port != nullptr) {

@@ -11,7 +11,7 @@ namespace graftd::node {
 namespace {
 
 struct ReportingNode {
-  viz::diagnosis::MemberReport tick() {
+  diagnosis::MemberReport tick() {
     now += std::chrono::seconds(1);
     return reporter.report({{now, {}}, status, members, links, requests});
   }

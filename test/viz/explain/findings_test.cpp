@@ -51,7 +51,7 @@ std::string probe_error(const std::string& peer, const std::string& error) {
 std::string causes_in(const std::vector<LogFile>& files) {
   const Analysis analysis = analyze_logs(files);
   std::string text;
-  for (const viz::diagnosis::Finding& finding : analysis.found.findings) {
+  for (const diagnosis::Finding& finding : analysis.found.findings) {
     text += name_of(finding.cause);
     for (const std::string& member : finding.members) {
       text += " " + member;
@@ -71,7 +71,7 @@ std::string incidents_in(const std::vector<LogFile>& files) {
   return text;
 }
 
-viz::diagnosis::Finding first_finding_in(const std::string& log) {
+diagnosis::Finding first_finding_in(const std::string& log) {
   return analyze_logs({{"x", log}}).found.findings.at(0);
 }
 
@@ -260,7 +260,7 @@ TEST_CASE(
   for (const viz::ingest::StoredEvent& event : result.events) {
     logs.add(event, 7);
   }
-  std::vector<viz::diagnosis::Finding> findings;
+  std::vector<diagnosis::Finding> findings;
   logs.append_findings(log_now_us, findings);
   logs.append_findings(log_now_us + 90'000'000, findings);
   REQUIRE(findings.size() == 4);
@@ -356,7 +356,7 @@ TEST_CASE("a shutdown and a cleared alarm are not critical") {
             .empty());
   CHECK(first_finding_in(logged(0, "[WARN] alarm NOSPACE raised") +
                          logged(60, "[WARN] alarm disarmed NOSPACE"))
-            .severity == viz::diagnosis::Severity::warning);
+            .severity == diagnosis::Severity::warning);
 }
 
 TEST_CASE("findings and other warnings keep what the error says") {
@@ -490,12 +490,12 @@ TEST_CASE("a stated reason for an exit is used, and only a kill suggests an OOM 
     CAPTURE(log);
     const Analysis analysis = analyze_logs({{"x", log}});
     CHECK(analysis.found.findings.size() == 1);
-    for (const viz::diagnosis::Finding& finding : analysis.found.findings) {
+    for (const diagnosis::Finding& finding : analysis.found.findings) {
       CHECK(finding.explanation.ends_with("open ca.pem: permission denied."));
       CHECK(finding.advice.find("OOM") == std::string::npos);
     }
     for (const viz::timeline::Incident& incident : analysis.timeline.incidents) {
-      CHECK(incident.cause != viz::diagnosis::CauseCode::process_stopped);
+      CHECK(incident.cause != diagnosis::CauseCode::process_stopped);
     }
   }
   CHECK(first_finding_in(failed).advice.find("OOM") == std::string::npos);

@@ -158,6 +158,6 @@ TEST_CASE("the restart of Raft during Vault's initialization is planned and not 
                                      "07.420" + win});
   const auto incident = analyze_logs({{"v0.log", log}}).timeline.incidents.at(0);
   CHECK(incident.term == 3);
-  CHECK(incident.cause == graftd::viz::diagnosis::CauseCode::planned);
+  CHECK(incident.cause == graftd::diagnosis::CauseCode::planned);
   CHECK_FALSE(incident.no_writes_us);
 }

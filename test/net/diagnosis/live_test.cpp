@@ -1,6 +1,6 @@
-#include "viz/diagnosis/member_report.hpp"
-#include "viz/diagnosis/monitor.hpp"
-#include "viz/diagnosis/rules.hpp"
+#include "net/diagnosis/member_report.hpp"
+#include "net/diagnosis/monitor.hpp"
+#include "net/diagnosis/rules.hpp"
 
 #include <boost/json/parse.hpp>
 #include <doctest/doctest.h>
@@ -11,7 +11,7 @@
 
 // Tests the health reports, the rules and the Monitor.
 
-namespace graftd::viz::diagnosis {
+namespace graftd::diagnosis {
 namespace {
 
 constexpr std::int64_t one_second = 1'000'000;
@@ -251,4 +251,4 @@ TEST_CASE_FIXTURE(ThreeReports, "a disk that fills steadily is reported long bef
   CHECK(causes() == "disk-filling b");
 }
 
-}  // namespace graftd::viz::diagnosis
+}  // namespace graftd::diagnosis

@@ -1,4 +1,4 @@
-#include "viz/json_value.hpp"
+#include "net/json_value.hpp"
 
 #include "core/json_writer.hpp"
 
@@ -7,7 +7,7 @@
 
 #include <cmath>
 
-namespace graftd::viz {
+namespace graftd::net {
 namespace {
 
 namespace json = boost::json;
@@ -114,4 +114,4 @@ json::value string_or_null(std::string_view text) {
   return text.empty() ? json::value() : string_value(text);
 }
 
-}  // namespace graftd::viz
+}  // namespace graftd::net

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "viz/diagnosis/finding.hpp"
-#include "viz/diagnosis/member_report.hpp"
+#include "net/diagnosis/finding.hpp"
+#include "net/diagnosis/member_report.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -12,7 +12,7 @@
 // past. `graftd client status` therefore reaches the same conclusions from one round of requests as
 // vizor does from the event stream. The rules never read the announcements of injected faults.
 
-namespace graftd::viz::diagnosis {
+namespace graftd::diagnosis {
 
 // The thresholds of the rules. docs/operations/troubleshooting.md lists them for operators.
 namespace threshold {
@@ -70,4 +70,4 @@ std::vector<RuleMatch> apply_rules(const std::vector<MemberReport>& reports, std
 // Returns the findings, worst first, for reports that were just fetched from the members.
 std::vector<Finding> diagnose(const std::vector<MemberReport>& reports);
 
-}  // namespace graftd::viz::diagnosis
+}  // namespace graftd::diagnosis

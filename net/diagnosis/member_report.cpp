@@ -1,7 +1,7 @@
-#include "viz/diagnosis/member_report.hpp"
+#include "net/diagnosis/member_report.hpp"
 
 #include "core/json_writer.hpp"
-#include "viz/json_value.hpp"
+#include "net/json_value.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd::viz::diagnosis {
+namespace graftd::diagnosis {
 namespace {
 
 constexpr std::size_t report_text_bytes_max = 200;
@@ -129,15 +129,15 @@ struct MetricReader {
 
   template <class Number>
   void operator()(std::string_view name, Number& value) const {
-    if (const auto* field = find_field(object, name); field != nullptr && field->is_int64()) {
+    if (const auto* field = net::find_field(object, name); field != nullptr && field->is_int64()) {
       value = std::clamp(field->get_int64(), -metric_max, metric_max);
     }
   }
 
-  void operator()(std::string_view name, bool& value) const { value = get_bool(object, name); }
+  void operator()(std::string_view name, bool& value) const { value = net::get_bool(object, name); }
 
   void operator()(std::string_view name, std::string& value) const {
-    value = truncate_utf8(get_string(object, name), report_text_bytes_max);
+    value = truncate_utf8(net::get_string(object, name), report_text_bytes_max);
   }
 };
 
@@ -168,7 +168,7 @@ std::optional<MemberReport> parse_report(const boost::json::object& object) {
   if (report.id.empty() || report.time_us <= 0) {
     return std::nullopt;
   }
-  if (const boost::json::array* peers = find_array(object, "peers")) {
+  if (const boost::json::array* peers = net::find_array(object, "peers")) {
     for (const boost::json::value& item : *peers) {
       PeerMetrics peer;
       if (item.is_object()) {
@@ -182,4 +182,4 @@ std::optional<MemberReport> parse_report(const boost::json::object& object) {
   return report;
 }
 
-}  // namespace graftd::viz::diagnosis
+}  // namespace graftd::diagnosis

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "viz/diagnosis/finding.hpp"
-#include "viz/diagnosis/member_report.hpp"
-#include "viz/diagnosis/rules.hpp"
+#include "net/diagnosis/finding.hpp"
+#include "net/diagnosis/member_report.hpp"
+#include "net/diagnosis/rules.hpp"
 
 #include <boost/json/object.hpp>
 
@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd::viz::diagnosis {
+namespace graftd::diagnosis {
 
 // Follows the health reports of one cluster over time. It applies the rules after each report,
 // merges their matches into findings with a beginning and an end, and keeps each member's recent
@@ -70,4 +70,4 @@ class Monitor {
   std::vector<TrackedFinding> tracked_;
 };
 
-}  // namespace graftd::viz::diagnosis
+}  // namespace graftd::diagnosis

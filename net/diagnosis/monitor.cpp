@@ -1,6 +1,6 @@
-#include "viz/diagnosis/monitor.hpp"
+#include "net/diagnosis/monitor.hpp"
 
-#include "viz/json_value.hpp"
+#include "net/json_value.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
@@ -11,7 +11,7 @@
 #include <tuple>
 #include <utility>
 
-namespace graftd::viz::diagnosis {
+namespace graftd::diagnosis {
 namespace {
 
 constexpr std::int64_t report_interval_us = 1'000'000;
@@ -72,18 +72,18 @@ bool Monitor::add_event(std::string_view line) {
   if (line.find("\"running_us\"") == std::string_view::npos) {
     return false;
   }
-  const std::optional<boost::json::value> value = parse_json(line, {});
+  const std::optional<boost::json::value> value = net::parse_json(line, {});
   if (!value || !value->is_object()) {
     return false;
   }
   const boost::json::object& event = value->get_object();
-  const boost::json::object* details = find_object(event, "d");
-  if (get_string(event, "type") != "node.stat" || details == nullptr) {
+  const boost::json::object* details = net::find_object(event, "d");
+  if (net::get_string(event, "type") != "node.stat" || details == nullptr) {
     return false;
   }
   std::optional<MemberReport> report = parse_report(*details);
-  return report && report->id == get_string(event, "node") &&
-         add(std::string(get_string(event, "run")), *std::move(report));
+  return report && report->id == net::get_string(event, "node") &&
+         add(std::string(net::get_string(event, "run")), *std::move(report));
 }
 
 bool Monitor::add(const std::string& cluster, MemberReport report) {
@@ -213,12 +213,12 @@ boost::json::object Monitor::members_json(std::int64_t idle_us) const {
   boost::json::array members;
   for (const auto& [id, samples] : samples_) {
     const MemberReport& report = *std::ranges::find(reports_, id, &MemberReport::id);
-    boost::json::object member{{"id", string_value(id)},
-                               {"role", string_value(report.role)},
+    boost::json::object member{{"id", net::string_value(id)},
+                               {"role", net::string_value(report.role)},
                                {"current", is_current(report, now_us_ + idle_us)},
                                {"quota_bytes", report.quota_bytes}};
     for (std::size_t i = 0; i < series_names.size(); ++i) {
-      member[series_names[i]] = to_json_array(samples, [i](const Sample& sample) {
+      member[series_names[i]] = net::to_json_array(samples, [i](const Sample& sample) {
         return sample[i] ? boost::json::value(*sample[i]) : boost::json::value();
       });
     }
@@ -227,4 +227,4 @@ boost::json::object Monitor::members_json(std::int64_t idle_us) const {
   return {{"at", now_us_ + idle_us}, {"members", std::move(members)}};
 }
 
-}  // namespace graftd::viz::diagnosis
+}  // namespace graftd::diagnosis

@@ -12,7 +12,7 @@
 // publishes the report in `GET /v1/status` and in its `node.stat` events.
 // docs/reference/events.md lists the JSON fields.
 
-namespace graftd::viz::diagnosis {
+namespace graftd::diagnosis {
 
 // The number of seconds that the latency metrics of a report cover.
 inline constexpr std::size_t latency_window_seconds = 5;
@@ -142,4 +142,4 @@ std::string encode_report(const MemberReport& report);
 // Returns nullopt if the ID or the time is missing. Other invalid fields keep their defaults.
 std::optional<MemberReport> parse_report(const boost::json::object& object);
 
-}  // namespace graftd::viz::diagnosis
+}  // namespace graftd::diagnosis

@@ -1,4 +1,4 @@
-#include "viz/diagnosis/rules.hpp"
+#include "net/diagnosis/rules.hpp"
 
 #include "core/time_format.hpp"
 
@@ -15,7 +15,7 @@
 #include <string>
 #include <utility>
 
-namespace graftd::viz::diagnosis {
+namespace graftd::diagnosis {
 namespace {
 
 using NameSet = std::set<std::string>;
@@ -872,4 +872,4 @@ std::vector<Finding> diagnose(const std::vector<MemberReport>& reports) {
   return findings;
 }
 
-}  // namespace graftd::viz::diagnosis
+}  // namespace graftd::diagnosis
