@@ -137,6 +137,13 @@ def e2e_jobs(_build):
             Job("e2e_no_threads", ["test/e2e/run.py", "--only", "short"], environment=NO_THREADS)]
 
 
+def ui_jobs(_build):
+    """The Python tests judge the health of real clusters, which other jobs would disturb."""
+    names = sorted(path.name.removesuffix("_test.py") for path in REPOSITORY.glob("test/ui/*_test.py"))
+    return [Job("ui", ["test/ui/run.sh"], exclusive=False),
+            Job("ui_clusters", ["test/ui/run.sh", *names], environment={"GRAFTD_HTTP_THREADS": "3"})]
+
+
 def static_jobs(_build):
     return [Job("shellcheck", ["scripts/shellcheck.sh"], False), Job("flake8", ["flake8"], False)]
 
@@ -168,10 +175,11 @@ def kubeadm_jobs(build):
 
 UNIT_TESTS = ("graftd_unit_tests",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
+E2E_PROGRAMS = ("graftd", "graftd_sim", "graftd_modelcheck")
 SUITES = [
     Suite("e2e", "extended", "the other end-to-end tests, and the short ones without I/O threads", e2e_jobs,
-          ("e2e",)),
-    Suite("ui", "extended", "the web UI in a browser", command("ui", "test/ui/run.sh", exclusive=False), ("e2e",)),
+          ("e2e",), targets=E2E_PROGRAMS),
+    Suite("ui", "extended", "the web UI in a browser", ui_jobs, ("e2e",), targets=E2E_PROGRAMS),
     Suite("sim", "extended", "more simulator seeds, in every mode", in_background(ctest_jobs("sim")),
           targets=SIMULATORS),
     Suite("docs", "extended", "the commands in the other documents", docs_jobs, ("e2e",)),
@@ -193,7 +201,7 @@ SUITES = [
     Suite("static", "packaging", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
           ("static",), targets=()),
     Suite("no-threads", "simulation", "all end-to-end tests without I/O threads",
-          command("no-threads", "test/e2e/run.py", environment=NO_THREADS), ("e2e",)),
+          command("no-threads", "test/e2e/run.py", environment=NO_THREADS), ("e2e",), targets=E2E_PROGRAMS),
     Suite("sim-full", "simulation", "up to 10,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
     Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios")),
@@ -201,14 +209,15 @@ SUITES = [
           command("upgrade", "scripts/with-previous-release.sh", "test/e2e/run.py", "upgrade"), ("e2e",)),
     Suite("model-check", "compatibility", "longer model checks of the etcd API under faults, on graftd and etcd",
           command("model-check", "test/e2e/run.py", "model_check",
-                  environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",)),
+                  environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",), targets=E2E_PROGRAMS),
     Suite("restarts", "simulation", "1,000 restarts with random data, and clients that call as soon as a port opens",
           command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000"}), ("e2e",)),
     Suite("remedies", "simulation", "follows every message that advises to force, move, delete, restore or replace",
           command("remedies", "test/e2e/run.py", "remedies"), ("e2e",)),
     Suite("hostile", "simulation", "a minute of attacks on three nodes, beside a legitimate client",
           command("hostile", "test/hostile/run.py", timeout_s=600), ("e2e",)),
-    Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e",)),
+    Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e",),
+          targets=E2E_PROGRAMS),
     Suite("kubernetes", "compatibility", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
           compat_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
     Suite("kubeadm", "compatibility",

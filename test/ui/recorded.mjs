@@ -7,7 +7,8 @@ import { gunzipSync } from "node:zlib";
 import { Replay, stateOf } from "../../viz/ui/core/replay.js";
 
 export function recordedText() {
-  return gunzipSync(readFileSync(new URL("runs/five.ndjson.gz", import.meta.url))).toString();
+  const recording = new URL("../../docs/examples/five-nodes.ndjson.gz", import.meta.url);
+  return gunzipSync(readFileSync(recording)).toString();
 }
 
 export function recordedEvents() {

@@ -3,7 +3,8 @@
 # and chromium.
 # Usage: run.sh [--install | NAME...]
 #   --install   only install the test tools
-#   NAME        run only the browser tests in browser/NAME.test.mjs or NAME_test.py
+#   NAME        run only the browser tests in browser/NAME.test.mjs or NAME_test.py; the latter
+#               need a quiet machine, and run only if they are named
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 root=$(CDPATH='' cd -- "$here/../.." && pwd)
@@ -49,7 +50,6 @@ echo "ui: running the browser tests"
 export PYTHONPATH=$root/test/e2e
 if [ $# -eq 0 ]; then
   node --test browser/*.test.mjs
-  python3 -m unittest discover --verbose --pattern '*_test.py'
 fi
 for name in "$@"; do
   if [ -f "${name}_test.py" ]; then

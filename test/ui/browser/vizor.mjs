@@ -123,8 +123,9 @@ export async function writeMillion(path) {
  * vizor has to order the events as it does for real nodes.
  */
 export async function runSimulator(path, seed, seconds) {
-  const args = ["chaos", "sim", "-seed", String(seed), "-seconds", String(seconds)];
-  await promisify(execFile)(PROGRAM, [...args, "-events", path]);
+  const simulator = PROGRAM.replace(/[^/]*$/, "graftd_sim");
+  const args = ["--seed", String(seed), "--seconds", String(seconds), "--events", path];
+  await promisify(execFile)(simulator, [...args, "--stream", "--event-faults", "none"]);
   return (await readFile(path, "utf8")).replace(/,"n":\d+,"at":\d+}$/gm, "}");
 }
 
