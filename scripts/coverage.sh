@@ -22,7 +22,7 @@ for argument in "$@"; do
   esac
 done
 
-groups=(quick coverage)
+groups=(test coverage)
 ! $e2e || groups+=(e2e)
 scripts/install-deps.sh "${groups[@]}"
 cmake --preset coverage >/dev/null

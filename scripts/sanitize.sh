@@ -48,12 +48,12 @@ build() {
 test_programs() {
   local top
   for top in "$@"; do
-    sed -nE "s|^graftd_test_module\(($top(/[a-z0-9]+)?).*|\1_test|p" test/CMakeLists.txt | tr / _
+    sed -nE "s|^graftd_test_module\(($top(/[a-z0-9]+)*).*|\1_test|p" test/CMakeLists.txt | tr / _
   done
 }
 
 run_address() {
-  local dir=build/asan name units targets=(sim_test graftd_scenarios graftd_sim)
+  local dir=build/asan name units targets=(sim_test modelcheck_test graftd_scenarios graftd_sim)
   mapfile -t units < <(test_programs core store net viz cmd)
   export ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1
   export UBSAN_OPTIONS=print_stacktrace=1
@@ -65,6 +65,7 @@ run_address() {
       --source-file-exclude='*enumeration_test*,*failing_disk_test*,*/log/crash_test*'
   done
   run_suite $dir sim_test $dir/test/sim/sim_test
+  run_suite $dir modelcheck_test $dir/test/modelcheck/modelcheck_test
   run_suite $dir scenarios $dir/graftd_scenarios test/scenarios
   run_suite $dir seeds $dir/graftd_sim --seeds 1..100 --seconds 60 --jobs 2 --within 60
   run_suite $dir seeds_real_store $dir/graftd_sim --storage real --seeds 1..100 --seconds 25 \
@@ -77,7 +78,7 @@ run_thread() {
   # Address space randomization can map memory into the ranges that ThreadSanitizer reserves.
   setarch -R true 2>/dev/null && no_aslr=(setarch -R)
   export TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1
-  build tsan "${units[@]}" graftd
+  build tsan "${units[@]}" graftd graftd_sim graftd_modelcheck
   for name in "${units[@]}"; do
     run_suite $dir "$name" "${no_aslr[@]}" "$dir/test/$name"
   done

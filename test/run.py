@@ -141,7 +141,7 @@ def ui_jobs(_build):
     """The Python tests judge the health of real clusters, which other jobs would disturb."""
     names = sorted(path.name.removesuffix("_test.py") for path in REPOSITORY.glob("test/ui/*_test.py"))
     return [Job("ui", ["test/ui/run.sh"], exclusive=False),
-            Job("ui_clusters", ["test/ui/run.sh", *names], environment={"GRAFTD_HTTP_THREADS": "3"})]
+            *(Job(f"ui_{name}", ["test/ui/run.sh", name], environment={"GRAFTD_HTTP_THREADS": "3"}) for name in names)]
 
 
 def static_jobs(_build):

@@ -94,31 +94,12 @@ void LocalMember::decide(const SurveyResult& survey) {
   const auto [decision, explanation] = formation_.decide(view(), survey);
   dial_members();
   const std::optional<formation::Record> record = formation_.take_changed_record();
-  if (!record) {
-    return execute(decision.action(), explanation);
+  const formation::Action action = decision.action();
+  if (record && action == formation::Action::wait) {
+    save_in_background(*record);
+  } else if (record) {
+    write_record(formation_.directory(), *record);  // The node must serve nobody from here on.
   }
-  // A slow disk must not stall the loop. No survey starts until the record is durable.
-  survey_task_.start_if_idle(
-      [this, record]() -> std::exception_ptr {
-        try {
-          write_record(formation_.directory(), *record);
-          return nullptr;
-        } catch (const store::StoreError&) {
-          return std::current_exception();
-        }
-      },
-      [this, action = decision.action(), explanation = explanation](
-          const std::exception_ptr& error) {
-        if (error) {
-          std::rethrow_exception(error);
-        }
-        if (!shutdown_.in_progress()) {
-          execute(action, explanation);
-        }
-      });
-}
-
-void LocalMember::execute(formation::Action action, const Explanation& explanation) {
   if (action == formation::Action::exit) {
     logging::log_error(explanation.message, {{"detail", explanation.detail}});
     shutdown_.stop(explanation.exit_code);
@@ -128,6 +109,24 @@ void LocalMember::execute(formation::Action action, const Explanation& explanati
   } else if (!explanation.message.empty()) {
     logging::log_persistent_warning(explanation.message, {{"detail", explanation.detail}});
   }
+}
+
+// A slow disk must not stall the loop. No survey starts until the record is durable.
+void LocalMember::save_in_background(const formation::Record& record) {
+  survey_task_.start_if_idle(
+      [this, record]() -> std::exception_ptr {
+        try {
+          write_record(formation_.directory(), record);
+          return nullptr;
+        } catch (const store::StoreError&) {
+          return std::current_exception();
+        }
+      },
+      [](const std::exception_ptr& error) {
+        if (error) {
+          std::rethrow_exception(error);
+        }
+      });
 }
 
 void LocalMember::on_query(const peers::Query& encoded, const peers::QueryResponder& respond) {

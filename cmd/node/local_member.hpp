@@ -69,7 +69,7 @@ class LocalMember {
   formation::View view() const;
   void survey();
   void decide(const SurveyResult& survey);
-  void execute(formation::Action action, const Explanation& explanation);
+  void save_in_background(const formation::Record& record);
   void dial_members();
 
   const Options& options_;

@@ -75,26 +75,28 @@ void with_local_members(ServiceContext& context,
                  });
 }
 
-// Unless `is_complete` is set, the response omits the header and the peer URLs.
+// Patroni lists the members before it logs in, and gets neither the header nor the peer URLs. The
+// credentials are checked last, because a starting member does not know whether it requires any.
 void send_member_list(ServiceContext& context,
-                      bool is_complete,
                       bool committed_only,
                       const Responder<pb::MemberListResponse>& respond) {
-  const auto send = [respond, is_complete](const ServiceContext& self,
-                                           const replica::ClientResponse& result,
-                                           const kv::MembersResponse& list) {
+  const auto send = [respond](ServiceContext& self,
+                              const replica::ClientResponse& result,
+                              const kv::MembersResponse& list) {
     pb::MemberListResponse response;
-    pb::ResponseHeader& header = *response.mutable_header();
-    if (is_complete) {
-      self.write_header(header, result, Revision{});
-    }
+    self.write_header(*response.mutable_header(), result, Revision{});
     for (auto& [id, member] : to_proto_members(list, self.options())) {
-      if (!is_complete) {
-        member.clear_peerurls();
-      }
       *response.add_members() = std::move(member);
     }
-    respond(std::move(response));
+    self.auth_context()->check_optional_credentials([respond, response](bool is_user) mutable {
+      if (!is_user) {
+        response.mutable_header()->Clear();
+        for (auto& member : *response.mutable_members()) {
+          member.clear_peerurls();
+        }
+      }
+      respond(std::move(response));
+    });
   };
   with_local_members(context, respond, send, committed_only);
 }
@@ -173,21 +175,15 @@ void change_member_urls(ServiceContext& context,
 void handle_member_list(ServiceContext& context,
                         const pb::MemberListRequest& request,
                         const Responder<pb::MemberListResponse>& respond) {
-  const auto list_members = [self = context.shared_from_this(),
-                             linearizable = request.linearizable(),
-                             respond](bool is_complete) {
-    if (!linearizable) {
-      return send_member_list(*self, is_complete, false, respond);
-    }
-    auth::Authorizer& authorizer = self->authorizer();
-    authorizer.refresh_state(authorizer.now() + ServiceContext::request_timeout,
-                             [self, is_complete, respond](const auth::AuthResult& failure) {
-                               failure ? respond(to_grpc_status(*failure))
-                                       : send_member_list(*self, is_complete, true, respond);
-                             });
-  };
-  // Patroni lists the members before it logs in.
-  context.auth_context()->check_optional_credentials(list_members);
+  if (!request.linearizable()) {
+    return send_member_list(context, false, respond);
+  }
+  auth::Authorizer& authorizer = context.authorizer();
+  authorizer.refresh_state(
+      authorizer.now() + ServiceContext::request_timeout,
+      [self = context.shared_from_this(), respond](const auth::AuthResult& failure) {
+        failure ? respond(to_grpc_status(*failure)) : send_member_list(*self, true, respond);
+      });
 }
 
 void handle_member_add(ServiceContext& context,

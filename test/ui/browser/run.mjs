@@ -1,4 +1,4 @@
-// Tests the web UI against a real cluster; ui_test.py runs it. Reads the leader's name from the UI,
+// Tests the web UI against a real cluster; cluster_test.py runs it. Reads the leader's name from the UI,
 // writes hostile keys and values through a node, kills the leader, and waits until the UI shows
 // another one.
 //
