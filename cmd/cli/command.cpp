@@ -53,6 +53,7 @@ Flag& Command::option(const std::string& name, Value& target, const std::string&
 }
 
 template Flag& Command::option(const std::string&, std::string&, const std::string&);
+template Flag& Command::option(const std::string&, int&, const std::string&);
 template Flag& Command::option(const std::string&, std::uint64_t&, const std::string&);
 template Flag& Command::option(const std::string&,
                                std::optional<std::uint16_t>&,

@@ -109,7 +109,7 @@ TEST_CASE("a GRAFTD_ variable applies only to a setting that etcd has no equival
   CHECK(options.vizor_url.empty());
   CHECK(options.id.text == "default");
   CHECK(options.replica.heartbeat_interval == 100ms);
-  CHECK(options.policy.access.requires_root_user);
+  CHECK(options.policy.access.open_until_auth_enable);
   CHECK(options.replica.snapshot_threshold == 8192);
   CHECK_THROWS_WITH(options_of({}, {{"GRAFTD_SESSIONS_MAX", "0"}}),
                     "GRAFTD_SESSIONS_MAX: \"0\" is not a number between 1 and 16384");
