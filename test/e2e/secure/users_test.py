@@ -155,12 +155,17 @@ class Users(unittest.TestCase):
                     (root + "role get app", "[app/, app0) (prefix app/)"), (root + "user get ann", "Roles: app"),
                     (root + "role revoke-permission app --prefix app/", "revoked"),
                     (ann + "get app/a", "permission denied"), (root + "user revoke-role ann app", "revoked"),
-                    (root + "role delete app", "deleted"), (root + "user delete ann", "deleted"),
-                    (root + "auth disable", "Authentication Disabled"), ("get app/a", "blue")):
+                    (root + "role delete app", "deleted"), (root + "user delete ann", "deleted")):
                 self.assertIn(expected, etcdctl(arguments), arguments)
             # Repeated logins share one token for each thread that serves HTTP.
             threads = 1 + int(os.environ["GRAFTD_HTTP_THREADS"])
-            self.assertIn(run_checked(cluster, "token list").count("root"), range(1, threads + 1))
+            login = ("-certs", cluster.certs("anybody"), "-user", "root:rootsecret")
+            tokens = run_client("-endpoints", cluster.endpoints(), *login, "token", "list")
+            shared = tokens.stdout.count(b"root") - 1  # graftd client logs in with a token of its own.
+            self.assertIn(shared, range(1, threads + 1), tokens)
+            self.assertIn("Authentication Disabled", etcdctl(root + "auth disable"))
+            self.assertIn("blue", etcdctl("get app/a"))
+            self.assertNotIn("root", run_checked(cluster, "token list"))
 
 
 @serial
