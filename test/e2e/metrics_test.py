@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import Cluster, REPOSITORY, Vizor, is_sanitized, request, run_client, serial
+from harness import Cluster, REPOSITORY, Vizor, request, run_client, serial
 
 MONITORING = os.path.join(REPOSITORY, "container", "monitoring")
 MONITORING_DOC = os.path.join(REPOSITORY, "docs", "operations", "monitoring.md")
@@ -59,9 +59,9 @@ class Metrics(unittest.TestCase):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
-            # Add 3 ms to each write, as a slow disk would. CPU scheduling delays, which only the client
-            # measures, are then small in comparison. A sanitizer makes those delays about ten times as long.
-            delay_ns = 30_000_000 if is_sanitized() else 3_000_000
+            # Add 30 ms to each write, as a slow disk would. The handoffs between threads and the scheduling
+            # delays, which only the client measures, are then small in comparison.
+            delay_ns = 30_000_000
             for peer in cluster.nodes:
                 if peer is not leader:
                     fault = {"peer": peer.id, "direction": "out", "delay_ns": delay_ns}
