@@ -429,7 +429,7 @@ def report_omitted(suites):
 def report(suites, results, begin):
     heading("summary", begin)
     for result in results:
-        reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |# SKIP|^NOT RUN).*$", result.output, re.M)
+        reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |^﹣|^NOT RUN).*$", result.output, re.M)
         for reason in reasons:
             print(f"{result.name}: {reason.strip()[:200]}")
     for result in results:

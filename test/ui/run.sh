@@ -28,12 +28,13 @@ exec 9<&-
 
 [ "${1:-}" != --install ] || exit 0
 
+# Unlike the default for files, the spec reporter repeats the failures at the end of the output.
 if [ $# -eq 0 ]; then
   echo "ui: checking types"
   node node_modules/typescript/bin/tsc -p .
 
   echo "ui: running the unit tests"
-  node --test "$here"/unit/*.test.mjs
+  node --test --test-reporter=spec "$here"/unit/*.test.mjs
 fi
 
 # Test the bundle that the binary embeds if it has been built, and otherwise the sources.
@@ -49,13 +50,13 @@ echo "ui: running the browser tests"
 # The Python tests start real clusters with the harness of the end-to-end tests.
 export PYTHONPATH=$root/test/e2e
 if [ $# -eq 0 ]; then
-  node --test browser/*.test.mjs
+  node --test --test-reporter=spec browser/*.test.mjs
 fi
 for name in "$@"; do
   if [ -f "${name}_test.py" ]; then
     python3 -m unittest --verbose "${name}_test"
   else
-    node --test "browser/$name.test.mjs"
+    node --test --test-reporter=spec "browser/$name.test.mjs"
   fi
 done
 
