@@ -189,7 +189,9 @@ void write_configuration(ByteWriter& out, const Configuration& configuration) {
   }
   out.fixed64(configuration.hash_key.low);
   out.fixed64(configuration.hash_key.high);
-  out.boolean(configuration.is_forming);
+  // In version 1, this byte was only the flag.
+  out.byte(static_cast<std::uint8_t>(2 * (configuration.version - 1) +
+                                     (configuration.is_forming ? 1 : 0)));
 }
 
 Configuration read_configuration(ByteReader& in) {
@@ -205,7 +207,12 @@ Configuration read_configuration(ByteReader& in) {
     configuration.unstarted[member_id] = read_unstarted_member(in);
   }
   configuration.hash_key = {.low = in.fixed64(), .high = in.fixed64()};
-  configuration.is_forming = in.boolean();
+  const std::uint8_t version_and_flag = in.byte();
+  configuration.is_forming = version_and_flag % 2 == 1;
+  configuration.version = static_cast<std::uint8_t>(version_and_flag / 2 + 1);
+  if (configuration.version > cluster_version_max) {
+    in.fail();
+  }
   return configuration;
 }
 

@@ -71,6 +71,9 @@ bool are_valid_peer_urls(const std::vector<std::string>& urls);
 // Returns the "host:port" of `url`, or an empty string if it has none.
 std::string address_of_url(const std::string& url);
 
+// The newest Configuration::version that this build supports.
+constexpr std::uint8_t cluster_version_max = 2;
+
 // The cluster membership: all voters and learners (thesis §4.1). It is empty on a server that has
 // not joined a cluster yet.
 struct Configuration {
@@ -82,6 +85,10 @@ struct Configuration {
   // True from the creation of a cluster until it first has no reason to await voters. No client has
   // written to a log whose latest configuration is forming (core/formation/formation.hpp).
   bool is_forming = false;
+  // The cluster version, which selects the rules for applying later entries. The leader raises it
+  // once all members support that, and it never falls. Version 2 limits the work of a transaction
+  // and binds a session to its user.
+  std::uint8_t version = 1;
   bool operator==(const Configuration&) const = default;
 
   // Returns true if `id` is a member, either a voter or a learner.

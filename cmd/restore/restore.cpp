@@ -161,8 +161,10 @@ Result write_directory(const RestoreOptions& options, const store::etcd::Snapsho
                     .storage_id = store::log::random_storage_id()};
   // The node replaces the configuration when it creates its cluster. A member that receives the
   // snapshot must not take the cluster for established before then.
-  const Configuration alone{
-      .members = {{{options.id}, self}}, .hash_key = cli::make_hash_key(), .is_forming = true};
+  const Configuration alone{.members = {{{options.id}, self}},
+                            .hash_key = cli::make_hash_key(),
+                            .is_forming = true,
+                            .version = cluster_version_max};
   Result result{{},
                 kv::restored_revision(summary.revisions.current,
                                       summary.time_us,

@@ -135,7 +135,7 @@ std::uint64_t Formation::find_place(const Configuration& configuration) const {
 }
 
 Configuration Formation::first_configuration(Member self, const HashKey& hash_key) const {
-  Configuration first{.members = {}, .hash_key = hash_key};
+  Configuration first{.members = {}, .hash_key = hash_key, .version = cluster_version_max};
   self.member_id = record_.etcd_member_id;
   if (settings_.force) {
     return {.members = {{settings_.name, self}}, .hash_key = hash_key, .is_forming = true};

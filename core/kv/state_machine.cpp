@@ -71,6 +71,7 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
     history_.restart_at(revision_);
     quota_.clear_history();
   } else if (const auto* change = std::get_if<ChangeConfiguration>(&*command)) {
+    version_ = change->configuration.version;
     quota_.set_limit(change->configuration);
   } else if (const auto* set_alarm = std::get_if<SetAlarm>(&*command)) {
     set_alarm->is_active ? quota_.alarms().raise(set_alarm->alarm)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/configuration.hpp"
 #include "core/entry.hpp"
 #include "core/raft/options.hpp"
 #include "core/types.hpp"
@@ -173,8 +174,8 @@ std::string_view kind_name(const MessageBody& body);
 
 // The newest version of the peer protocol and of the log entry format that this build supports. A
 // connection uses the newest version that both ends support (net/peers/handshake.hpp). A later
-// version may write a new kind of entry only when Raft::all_members_support() is true for it.
-constexpr std::uint8_t wire_version = 1;
+// version may write a new kind of entry only when Configuration::version has reached it.
+constexpr std::uint8_t wire_version = cluster_version_max;
 // The oldest version of the peer protocol and of the log entry format that this build supports.
 constexpr std::uint8_t wire_version_min = 1;
 

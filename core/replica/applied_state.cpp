@@ -35,7 +35,7 @@ AppliedState::AppliedState(kv::Snapshot& snapshot, Instant now)
       index_(snapshot.metadata.position.index) {
   ensure(state_hash() == snapshot.metadata.state_hash,
          "a recovered snapshot matches its state hash");
-  store_.restore_quota(snapshot.metadata.configuration, snapshot.metadata.alarms);
+  store_.restore_metadata(snapshot.metadata.configuration, snapshot.metadata.alarms);
   sync_session_clock(now);
 }
 

@@ -113,6 +113,13 @@ void MembershipController::advance(StepContext& ctx) {
   if (pending_.any_in_phase<phase::Transferring>()) {
     advance_transfers(ctx);
   }
+  if (raft_.configuration().version < cluster_version_max && raft_.is_leader() &&
+      raft_.all_members_support(cluster_version_max) && !raft_.is_transferring() &&
+      !raft_.membership_obstacle()) {
+    Configuration upgraded = raft_.configuration();
+    upgraded.version = cluster_version_max;
+    raft_.propose_configuration(ctx, upgraded, "update");
+  }
 }
 
 void MembershipController::advance_changes(StepContext& ctx) {

@@ -925,7 +925,7 @@ std::optional<Incarnation> Replica::last_incarnation_of(const NodeId& peer,
 Index Replica::configuration_index() const { return impl_->raft().configuration_index(); }
 
 RecoveredState bootstrap(const NodeId& node, const Member& member, const HashKey& hash_key) {
-  Configuration configuration{.members = {}, .hash_key = hash_key};
+  Configuration configuration{.members = {}, .hash_key = hash_key, .version = cluster_version_max};
   configuration.members[node] = member;
   const Term first_term{1};
   Entry entry{.index = {1},

@@ -333,7 +333,7 @@ void SnapshotManager::install(StepContext& ctx,
     return adopt_superseded(ctx);
   }
   raft_.on_snapshot_installed(ctx, to_raft_metadata(metadata), metadata.state_hash, snapshot.from);
-  snapshot.store.restore_quota(metadata.configuration, metadata.alarms);
+  snapshot.store.restore_metadata(metadata.configuration, metadata.alarms);
   replaced_stores_.push_back(state_.restore(metadata.position.index,
                                             std::move(snapshot.store),
                                             std::move(snapshot.sessions),

@@ -311,6 +311,12 @@ std::optional<HandshakeError> Acceptor::validate(const Hello& hello) const {
   if (auto rejection = validate_hello(hello, identity_)) {
     return rejection;
   }
+  if (hello.max_version < configuration_.version) {
+    return HandshakeError{
+        fmt::format("{} runs an older graftd than the rest of the cluster, whose log it cannot "
+                    "apply; upgrade it",
+                    hello.node.text)};
+  }
   InboundLink* old = find(hello.node);
   if (old != nullptr && hello.storage_id == old->hello().storage_id) {
     return choose_process(*old, hello);

@@ -98,7 +98,8 @@ Member Cluster::make_member(std::size_t node_index, MemberRole role) const {
 }
 
 void Cluster::boot() {
-  Configuration configuration{.members = {}, .hash_key = simulated_hash_key};
+  Configuration configuration{
+      .members = {}, .hash_key = simulated_hash_key, .version = cluster_version_max};
   const std::size_t initial_voters = plan.starts_with_one_node ? 1 : plan.voters;
   for (std::size_t i = 0; i < initial_voters; ++i) {
     configuration.members[nodes[i]->id()] = make_member(i, MemberRole::voter);

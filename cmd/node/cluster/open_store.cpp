@@ -344,7 +344,8 @@ class Opener {
       self.member_id = old->member_id;
     }
     const Configuration alone{.members = {{options_.id, self}},
-                              .hash_key = view_.configuration.hash_key};
+                              .hash_key = view_.configuration.hash_key,
+                              .version = cluster_version_max};
     const raft::LogWrite write = formation::append_first_entries(
         stored_->recovered, alone, make_revision_bump(options_.bump_revision));
     stored_->stores.log.force_new_cluster(cli::make_cluster_id(), write);
