@@ -12,7 +12,7 @@ namespace graftd::kv {
 
 // Identifies the user to whom a lease or an idempotency session counts when these run out. It is a
 // hash of the user name. 0 stands for administrators, and for all clients while authentication is
-// disabled. It grants no access.
+// disabled. A session is also closed to other users.
 struct OwnerId {
   std::uint64_t value = 0;
   auto operator<=>(const OwnerId&) const = default;
@@ -29,7 +29,7 @@ struct AuthGuard {
   // The request may use a lease only if all keys of that lease are in these ranges. With nullopt it
   // may use any lease.
   std::optional<std::vector<KeyRange>> lease_key_ranges{};
-  OwnerId owner{};  // Set only if the request grants a lease or opens a session.
+  OwnerId owner{};  // Set only if the request grants a lease, or opens or uses a session.
   bool operator==(const AuthGuard&) const = default;
 };
 

@@ -23,7 +23,8 @@ std::string format_session_key(const SessionKey& key) {
 
 Sessions::Rejected expired_error(const SessionKey& key) {
   return {
-      "session " + key.id + " has expired or was never opened, so it is unknown whether " +
+      "session " + key.id +
+      " has expired or was never opened by this user, so it is unknown whether " +
       format_session_key(key) +
       " was applied earlier; read the keys to check, then open a session with POST /v1/sessions"};
 }
@@ -59,10 +60,11 @@ void Sessions::open(Index index, const OpenSession& command, OwnerId owner) {
 
 Sessions::CheckResult Sessions::register_write(Index index,
                                                const SessionWrite& command,
-                                               const HashKey& hash_key) {
+                                               const HashKey& hash_key,
+                                               OwnerId writer) {
   advance_clock(command.stamp);
   const auto found = sessions_.find(command.key.id);
-  if (found == sessions_.end()) {
+  if (found == sessions_.end() || (writer != OwnerId{} && writer != found->second.owner)) {
     return expired_error(command.key);
   }
   auto& [id, session] = *found;

@@ -111,10 +111,12 @@ class Sessions {
 
   // Checks whether the write in the log entry at `index` is new, a retry or invalid, and records a
   // new write in its client's session. Also expires idle sessions. Call it exactly once for each
-  // SessionWrite, in log order, and always with the same `hash_key`.
+  // SessionWrite, in log order, and always with the same `hash_key`. Unless `writer` is 0, it may
+  // use only its own sessions.
   CheckResult register_write(Index index,
                              const SessionWrite& command,
-                             const HashKey& hash_key = {});
+                             const HashKey& hash_key = {},
+                             OwnerId writer = {});
   // Stores the result of the write for which register_write() has just returned NewWrite, so that a
   // retry gets the same response.
   void cache_result(const SessionKey& key, const CachedResult& result);

@@ -431,7 +431,10 @@ void AuthContext::authorize(PendingRequest&& pending) {
 
 kv::AuthGuard AuthContext::make_guard(const PendingRequest& pending, const KeyAccess& access) {
   kv::AuthGuard guard{.auth_revision = pending.auth_revision};
-  if ((access.grants_lease || access.opens_session) && key_restrictions() != nullptr) {
+  if (!user_.empty() &&
+      (access.grants_lease || access.opens_session ||
+       replica::traits_of(pending.request).session != nullptr) &&
+      key_restrictions() != nullptr) {
     guard.owner = {digest_of(user_).value | 1U};
   }
   if (const Permissions* permissions = access.leases.empty() ? nullptr : key_restrictions()) {
