@@ -4,11 +4,9 @@
 import { findEvent, idOf } from "./causes.js";
 import { PRESENT } from "./schema.js";
 import { findNearest } from "./search.js";
-import { FETCH_MAX, fetchEvents } from "./source.js";
+import { fetchEvents } from "./source.js";
 
 const LINK_WAIT_MS = 5000;
-/** The number of events to scan for the target of a link that has no ordinal. */
-const LINK_SCAN_MAX = 200_000;
 /** How long the notice about a search stays visible. */
 const NOTICE_MS = 5000;
 
@@ -84,18 +82,20 @@ export function createSeeker(store, selectEvent) {
 }
 
 /**
- * Scans the event log backward for the event with this ID. Returns its ordinal, or -1.
+ * Searches the event log backward for the event with this ID. Returns its ordinal, or -1.
  * @param {Store} store
  * @param {string} id
  */
-async function fetchOrdinal({ position, serverFirst }, id) {
-  for (let to = position; to > Math.max(serverFirst, position - LINK_SCAN_MAX); to -= FETCH_MAX) {
-    // The banner reports a lost connection.
-    const events = await fetchEvents(to - FETCH_MAX, FETCH_MAX).catch(() => []);
-    const found = events.find((event) => idOf(event) === id);
-    if (found) return found.n;
+async function fetchOrdinal({ position }, id) {
+  const text = `"seq":${id.split("/").at(-1)},`;
+  try {
+    for (let n = position; ;) {
+      n = await findNearest(text, n, -1);
+      if (n < 0 || (await fetchEvents(n, 1)).some((event) => idOf(event) === id)) return n;
+    }
+  } catch {
+    return -1;  // The banner reports a lost connection.
   }
-  return -1;
 }
 
 /** @param {number} ms */

@@ -41,7 +41,9 @@ export function createUrlSync(store, events, spacetime, grid) {
      */
     scheduleUrlUpdate() {
       cancelUrlUpdate();
+      const shown = location.hash;
       timer = setTimeout(() => {
+        if (location.hash !== shown) return;  // A navigation has not been handled yet.
         const hash = buildHash(false);
         if (hash !== location.hash && isAdvanced(location.hash)) {
           history.replaceState(null, "", hash);
