@@ -126,8 +126,11 @@ export class FakeVizor {
     }
     if (url.pathname === "/api/explain") return this.#explain(request, send);
     if (url.pathname === "/api/search") {
+      const { q, before } = Object.fromEntries(url.searchParams);
+      const linked = q?.startsWith('"seq":') &&
+        this.events.findLast((event) => event.n < Number(before) && q === `"seq":${event.seq},`);
       return send(200, "application/json",
-        JSON.stringify({ numbers: [], next: 0, first: 0, end: 0 }));
+        JSON.stringify({ numbers: linked ? [linked.n] : [], next: 0, first: 0, end: 0 }));
     }
     // Only the home view requests 12 bins. The advanced views fall back to their loaded events.
     if (url.pathname === "/api/histogram" && url.searchParams.get("bins") === "12") {

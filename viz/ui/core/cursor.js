@@ -87,11 +87,14 @@ export function createSeeker(store, selectEvent) {
  * @param {string} id
  */
 async function fetchOrdinal({ position }, id) {
-  const text = `"seq":${id.split("/").at(-1)},`;
+  const number = Number(id.split("/").at(-1));
+  const matches = async (/** @type {number} */ n) =>
+    (await fetchEvents(n, 1)).some((event) => event.n === n && idOf(event) === id);
   try {
+    if (await matches(number)) return number;  // The event has no sequence number.
     for (let n = position; ;) {
-      n = await findNearest(text, n, -1);
-      if (n < 0 || (await fetchEvents(n, 1)).some((event) => idOf(event) === id)) return n;
+      n = await findNearest(`"seq":${number},`, n, -1);
+      if (n < 0 || await matches(n)) return n;
     }
   } catch {
     return -1;  // The banner reports a lost connection.
