@@ -256,6 +256,7 @@ void ClientAccount::identify(std::string_view user, Trust trust) {
   trust_ = std::max(trust, trust_.load());
   if (is_first_user) {
     user_ = user;
+    user_id_ = std::hash<std::string_view>{}(user);
   }
   budget_->link(*this);
   if (!was_anonymous) {

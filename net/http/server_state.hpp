@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/cpu_shares.hpp"
 #include "net/http/protocol_upgrade.hpp"
 #include "net/http/server.hpp"
 #include "net/http/socket.hpp"
@@ -71,6 +72,7 @@ struct Server::State : std::enable_shared_from_this<State> {
   void finish_if_drained();
 
   boost::asio::io_context& loop;
+  net::CpuShares& cpu = boost::asio::use_service<net::CpuShares>(loop);
   const ServerOptions options;
   const std::shared_ptr<net::ClientBudget> budget;  // Never null.
   Handler handler;

@@ -396,7 +396,16 @@ boost::asio::mutable_buffer Session::read_target() {
   return space;
 }
 
+// The read counts as pending until it is the user's turn.
 void Session::on_read(boost::system::error_code ec, std::size_t size) {
+  if (size == 0 && reader_.buffered().empty()) {
+    return process_input(ec, size);
+  }
+  state_->cpu.run(*account_,
+                  [self = shared_from_this(), ec, size] { self->process_input(ec, size); });
+}
+
+void Session::process_input(boost::system::error_code ec, std::size_t size) {
   reading_ = false;
   if (phase_ == Phase::closed) {
     return;
@@ -579,9 +588,11 @@ void Session::request_next_chunk() {
   if (!chunks_.try_pull([this] { return make_chunk_writer(weak_from_this(), request_id_); })) {
     // A handler that always has a chunk ready must not occupy the loop or overflow the stack.
     boost::asio::post(state_->loop, [self = shared_from_this()] {
-      if (self->phase_ == Phase::awaiting_chunk) {
-        self->request_next_chunk();
-      }
+      self->state_->cpu.run(*self->account_, [self] {
+        if (self->phase_ == Phase::awaiting_chunk) {
+          self->request_next_chunk();
+        }
+      });
     });
   }
 }

@@ -88,6 +88,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   void on_sample(boost::system::error_code ec);
   boost::asio::mutable_buffer read_target();
   void on_read(boost::system::error_code ec, std::size_t size);
+  void process_input(boost::system::error_code ec, std::size_t size);
   void discard_input(std::size_t size);
 
   // Sends an error response and then closes the connection.

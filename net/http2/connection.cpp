@@ -145,7 +145,14 @@ void Connection::resume_input() {
     if (ec || self->is_closed_) {
       return self->close();
     }
-    self->unread_ = self->process_input(self->channel_.input(size, !self->client_.is_anonymous()));
+    const auto process = [&] {
+      self->unread_ =
+          self->process_input(self->channel_.input(size, !self->client_.is_anonymous()));
+    };
+    if (!self->server_->cpu.try_run(*self->client_.account(), process)) {
+      self->unread_ = self->channel_.input(size, !self->client_.is_anonymous());
+      self->update_account();
+    }
     self->schedule_flush();
   });
 }
@@ -306,8 +313,10 @@ void Connection::schedule_destruction() {
 void Connection::schedule_flush() {
   if (!std::exchange(is_flush_scheduled_, true)) {
     boost::asio::post(channel_.socket().get_executor(), [self = shared_from_this()] {
-      self->is_flush_scheduled_ = false;
-      self->flush();
+      self->server_->cpu.run(*self->client_.account(), [self] {
+        self->is_flush_scheduled_ = false;
+        self->flush();
+      });
     });
   }
 }
@@ -320,11 +329,14 @@ void Connection::schedule_retry() {
   retry_timer_.async_wait([self = shared_from_this()](boost::system::error_code) {
     self->is_retry_scheduled_ = false;
     self->may_read_once_ = true;
-    self->flush();
+    self->schedule_flush();
   });
 }
 
 void Connection::flush() {
+  if (std::exchange(is_input_overdue_, false)) {
+    resume_input();  // Read first, or continuous output would starve the input.
+  }
   if (is_closed_ || client_.account()->is_evicted()) {
     return close();
   }
@@ -380,8 +392,8 @@ void Connection::write_later(std::string_view bytes) {
     if (ec) {
       return self->close();
     }
-    self->resume_input();  // Read first, or continuous output would starve the input.
-    self->flush();
+    self->is_input_overdue_ = true;
+    self->schedule_flush();
   });
 }
 

@@ -26,7 +26,8 @@
 //
 // The connection charges everything that it and nghttp2 hold to its net::ClientAccount. The budget,
 // not a setting of the connection, limits the number of streams. A connection whose output is
-// blocked is not read, and each turn of a connection on the event loop is bounded.
+// blocked is not read, and each turn of a connection on the event loop is bounded and counts toward
+// its user's share (net/cpu_shares.hpp).
 //
 // Connection::flush() drives the connection: it resumes waiting streams, writes frames and then
 // resumes the input. Each other class owns one part of the state:
@@ -143,7 +144,8 @@ class Connection final : public http::UpgradedConnection,
   std::string unread_;  // Input that has been read but not passed to nghttp2.
   http::Timer retry_timer_{channel_.socket().get_executor()};
   http::Timer timeout_timer_{channel_.socket().get_executor()};
-  bool may_read_once_ = false;  // A throttled connection is read once per throttle interval.
+  bool may_read_once_ = false;     // A throttled connection is read once per throttle interval.
+  bool is_input_overdue_ = false;  // A blocked write has completed.
   bool is_retry_scheduled_ = false;
   bool is_flush_scheduled_ = false;
   bool has_carried_requests_ = false;
