@@ -28,6 +28,13 @@ constexpr Duration default_lease_ttl = std::chrono::seconds(60);  // For request
 
 kv::KeyRange waiter_range(const std::string& name) { return kv::prefix_range(name + "/"); }
 
+// Charges the copies of `name` that a waiting call holds: its key, and both ends of its range in
+// the read in progress and in the cursor for the next one. The result is empty if memory is scarce.
+net::Charge try_charge_name(net::ClientAccount& account, const std::string& name) {
+  constexpr std::size_t copies = 10;
+  return account.try_charge(net::Resource::memory, copies * name.size());
+}
+
 // Returns "NAME/LEASE_ID", with the ID in hexadecimal and without leading zeros, as in etcd.
 std::string waiter_key(const std::string& name, LeaseId lease) {
   std::string hex;
@@ -141,7 +148,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   Waiter(std::shared_ptr<ServiceContext> context,
          net::ClientAccount& account,
          std::string lock_name,
-         std::string value,
+         SharedBytes value,
          LeaseId lease_id,
          DoneCallback done)
       : name(std::move(lock_name)),
@@ -214,11 +221,12 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   // same lease has no effect. An existing key keeps its create revision, and thus its position.
   void create_key() {
     key = waiter_key(name, lease);
+    const SharedBytes value = std::exchange(value_, {});
     kv::Txn txn;
     txn.comparisons.push_back(create_revision_equals(key, 0));
-    txn.then_ops.emplace_back(kv::PutOp{key, value_, lease});
+    txn.then_ops.emplace_back(kv::PutOp{key, value, lease});
     txn.else_ops.emplace_back(kv::RangeOp{.range = kv::single_key_range(key)});
-    txn.else_ops.emplace_back(kv::PutOp{key, value_, lease});
+    txn.else_ops.emplace_back(kv::PutOp{key, value, lease});
     context_->submit(
         kv::TxnRequest{std::move(txn)},
         [weak = weak_from_this(), context = context_, own_key = key, charges = std::move(charges_)](
@@ -302,7 +310,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   std::shared_ptr<net::ClientAccount> account_;
   std::shared_ptr<service::WatchSet> watch_;  // Null until the waiter has a predecessor.
   bool is_watching_ = false;
-  std::string value_;  // Released once it has been submitted, since the wait can be long.
+  SharedBytes value_;  // Released once it has been submitted, since the wait can be long.
   DoneCallback done_;
   Revision put_revision_;  // The revision at which this Waiter wrote the key.
   // True if giving up must delete the key. False while a key from an earlier call may hold the
@@ -333,7 +341,8 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
     this->pause_requests();  // The method has one request.
     // The transport does not count long-lived calls as requests, but this one begins with a write.
     std::shared_ptr<const void> charges = this->try_charge_request(request.ByteSizeLong());
-    if (charges == nullptr) {
+    name_memory_ = try_charge_name(this->account(), request.name());
+    if (charges == nullptr || !name_memory_) {
       return this->respond(to_grpc_status(kv::Error{kv::ErrorCode::busy, ""}));
     }
     waiter_ = std::make_shared<Waiter>(
@@ -361,6 +370,7 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
     this->respond(std::move(response));
   }
 
+  net::Charge name_memory_;
   std::shared_ptr<Waiter> waiter_;
 };
 
@@ -394,6 +404,10 @@ void submit_if_leader(ServiceContext& context,
 class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderResponse> {
   void on_request(const pb::LeaderRequest& request) override {
     if (!candidates_) {  // The method has one request; any others are ignored.
+      name_memory_ = try_charge_name(account(), request.name());
+      if (!name_memory_) {
+        return finish(to_grpc_status(kv::Error{kv::ErrorCode::busy, ""}));
+      }
       candidates_ = waiter_range(request.name());
       read_candidates();
     }
@@ -476,6 +490,7 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     return output.has_value();
   }
 
+  net::Charge name_memory_;
   std::optional<kv::KeyRange> candidates_;    // The keys of the election; empty before the request.
   std::shared_ptr<service::WatchSet> watch_;  // Null until the candidates have been read.
   bool is_watching_ = false;                  // False while the candidates are being read.
