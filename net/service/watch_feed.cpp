@@ -27,8 +27,9 @@ constexpr std::size_t recent_events_max = 4096;
 constexpr std::size_t recent_bytes_max = 4 << 20;
 // The number of recent events that one read examines, unless a single revision has more.
 constexpr std::ptrdiff_t scanned_events_max = 2048;
-// The number of events beyond which the watches read a revision from the replica.
-constexpr std::ptrdiff_t large_revision_events = kv::watch_part_events_max;
+// The number of events beyond which the watches read a revision from the replica. The first
+// part of a revision exceeds it.
+constexpr std::ptrdiff_t large_revision_events = kv::watch_part_events_max - 1;
 constexpr std::size_t woken_per_lookup_max = 256;
 // A read can occupy the Raft thread for a millisecond or two.
 constexpr std::size_t reads_in_flight_max = 4;
@@ -90,13 +91,15 @@ void WatchFeed::start() {
 }
 
 Revision WatchFeed::dispatched_revision() const {
-  return undispatched_ > 0 ? recent_[recent_.size() - undispatched_]->revision : end_revision_;
+  return undispatched_ > 0 ? recent_[recent_.size() - undispatched_]->revision
+         : resume_at_ != 0 ? end_revision_.prev()
+                           : end_revision_;
 }
 
 void WatchFeed::park(WatchCursor& watch) {
   ensure(is_running_, "a watch waits only while the feed follows the changes");
   ensure(watch.next_revision >= end_revision_, "a watch waits only when it has caught up");
-  if (undispatched_ == 0 && watch.next_revision == end_revision_) {
+  if (watch.next_revision == dispatched_revision()) {
     return add_to_index(watch);
   }
   watch.state = WatchCursor::State::upcoming;
@@ -260,7 +263,7 @@ void WatchFeed::poll() {
   const bool has_lost_leader = options_.leader_contact() == replica::LeaderContact::lost;
   is_polling_ = true;
   authorizer_.read_changes(kv::WatchRequest{.range = {},
-                                            .start_revision = end_revision_,
+                                            .start_revision = dispatched_revision(),
                                             .prev_kv = true,
                                             .is_continuation = true,
                                             .require_leader = !has_lost_leader,
@@ -290,29 +293,31 @@ void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
   if (response == nullptr || watch_count_ == 0) {
     return stop();
   }
-  trim_recent();
+  resume_at_ == 0 ? trim_recent() : drop_later_parts();
   if (response->batch.events.empty()) {
     encoded_events_.release_unused();
   }
   const kv::WatchBatch& batch = response->batch;
+  const Revision first = dispatched_revision();
   for (const kv::WatchEvent& event : batch.events) {
-    SharedEvent shared = std::make_shared<const kv::WatchEvent>(event);
-    batch.is_part ? assembler_.add(std::move(shared)) : add_recent(std::move(shared));
+    ensure(event.revision >= first, "the feed receives each revision once");
+    recent_bytes_ += event_size(event, true);
+    recent_.push_back(std::make_shared<const kv::WatchEvent>(event));
   }
+  undispatched_ = batch.events.size();
   resume_at_ = batch.resume_at;
-  if (batch.is_part && resume_at_ == 0) {
-    for (SharedEvent& event : assembler_.take()) {
-      add_recent(std::move(event));
-    }
-  }
-  end_revision_ = batch.next_revision;
+  end_revision_ = resume_at_ == 0 ? batch.next_revision : batch.next_revision.next();
 }
 
-void WatchFeed::add_recent(SharedEvent event) {
-  ensure(event->revision >= end_revision_, "the feed receives each revision once");
-  recent_bytes_ += event_size(*event, true);
-  recent_.push_back(std::move(event));
-  ++undispatched_;
+// The parts of a large revision only wake the watches, so no thread holds a copy of it. The first
+// part stays, by which read_recent() recognizes such a revision.
+void WatchFeed::drop_later_parts() {
+  for (std::uint64_t left = resume_at_ > kv::watch_part_events_max ? kv::watch_part_events_max : 0;
+       left > 0;
+       --left) {
+    recent_bytes_ -= event_size(*recent_.back(), true);
+    recent_.pop_back();
+  }
 }
 
 void WatchFeed::trim_recent() {
@@ -335,10 +340,10 @@ bool WatchFeed::free_dropped() {
 }
 
 void WatchFeed::stop() {
+  end_revision_ = dispatched_revision();
   is_running_ = false;
   recent_.clear();
   recent_bytes_ = 0;
-  assembler_ = {};
   resume_at_ = 0;
   encoded_events_.release_unused();
   index_ = {};

@@ -6,7 +6,6 @@
 #include "net/round_robin.hpp"
 #include "net/service/encoded_events.hpp"
 #include "net/service/history_window.hpp"
-#include "net/service/revision_assembler.hpp"
 #include "net/service/watch_cursor.hpp"
 
 #include <cstddef>
@@ -112,7 +111,7 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
 
   void poll();
   void on_poll_result(const replica::ClientResponse& result);
-  void add_recent(SharedEvent event);
+  void drop_later_parts();
   void trim_recent();
   // Frees a bounded number of events that are before start_revision_. Returns true if none remain.
   bool free_dropped();
@@ -155,8 +154,7 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   // events may precede them until they are freed.
   std::deque<SharedEvent> recent_;
   std::size_t recent_bytes_ = 0;
-  // The parts of the revision end_revision_ that have arrived, and where the next one starts.
-  RevisionAssembler assembler_;
+  // Where the next part of the revision before end_revision_ starts, or 0 if that is complete.
   std::uint64_t resume_at_ = 0;
   Revision start_revision_;
   Revision end_revision_;
