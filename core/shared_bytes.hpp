@@ -96,6 +96,11 @@ class SharedBytes {
     return view() == std::string_view(other);
   }
 
+  template <StringLike T>
+  std::strong_ordering operator<=>(const T& other) const {
+    return view() <=> std::string_view(other);
+  }
+
  private:
   // From this size on, the bytes have an allocation of their own. Sizes that are powers of two are
   // common, and a header would push them into the allocator's next size class, which is 25% larger.

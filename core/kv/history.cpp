@@ -156,7 +156,7 @@ bool History::discard_compacted(Revision keep_from) {
 void History::relocate(std::size_t first, std::size_t count) {
   for (std::size_t index = first; index < std::min(first + count, changes_.size()); ++index) {
     KeyChange& change = changes_[index];
-    graftd::relocate(change.key);
+    change.key.relocate();
     if (change.old_value) {
       change.old_value->value.relocate();
     }

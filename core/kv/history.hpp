@@ -20,7 +20,9 @@ namespace graftd::kv {
 // A put or delete of one key at one revision, as stored in the MVCC history. The changes of a key
 // form a doubly linked list through their revisions.
 struct KeyChange {
-  std::string key;
+  // Shared with the tombstone, the unsaved version and watch events, so that deleting a key needs
+  // no more copies of it than storing it did.
+  SharedBytes key;
   Revision revision;
   Revision previous_revision;  // The key's previous change, or 0 if none is known.
   Revision next_revision;      // The key's next change in a later revision, or 0 if there is none.
@@ -142,7 +144,7 @@ class History {
 
   // Returns the keys that are currently deleted, each with the revision of its deletion. A
   // tombstone is removed when the key is put again or the deletion is compacted and freed.
-  const std::map<std::string, Revision, std::less<>>& tombstones() const { return tombstones_; }
+  const std::map<SharedBytes, Revision, std::less<>>& tombstones() const { return tombstones_; }
 
   // Compares the compacted revisions and the changes from there on. Ignores older changes that are
   // waiting to be freed, and links to them.
@@ -180,7 +182,7 @@ class History {
   std::deque<std::uint32_t> revision_starts_;
   std::uint32_t freed_changes_ = 0;
   Stamps stamps_;
-  std::map<std::string, Revision, std::less<>> tombstones_;
+  std::map<SharedBytes, Revision, std::less<>> tombstones_;
   Revision compacted_;
   Revision retained_;
   std::uint64_t bytes_ = 0;

@@ -117,18 +117,19 @@ bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
     const KeyMap::Item* item = cursor.item();
     const bool is_deleted =
         tombstone != tombstones.end() && (item == nullptr || tombstone->first < item->key);
-    const std::string* key = is_deleted        ? &tombstone->first
-                             : item != nullptr ? &item->key
-                                               : nullptr;
-    if (key == nullptr || !unread_.contains(*key) || (is_page_full() && segment_.bytes() > 0)) {
+    if (item == nullptr && !is_deleted) {
       break;
     }
-    if (!std::exchange(is_key_started_, false) || *key != unread_.from) {
-      start_key(store, *key, is_deleted ? nullptr : &item->versioned);
-      work.charge_scans(3 + key->size() / 512);
+    const std::string_view key = is_deleted ? tombstone->first.view() : item->key;
+    if (!unread_.contains(key) || (is_page_full() && segment_.bytes() > 0)) {
+      break;
     }
-    if (!add_history(store, *key, work)) {
-      unread_.from = *key;
+    if (!std::exchange(is_key_started_, false) || key != unread_.from) {
+      start_key(store, key, is_deleted ? nullptr : &item->versioned);
+      work.charge_scans(3 + key.size() / 512);
+    }
+    if (!add_history(store, key, work)) {
+      unread_.from = key;
       is_key_started_ = true;
       return false;
     }

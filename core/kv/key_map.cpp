@@ -25,6 +25,8 @@ KeyMetadata read_key_metadata(ByteReader& in) {
 
 namespace {
 
+constexpr std::size_t stale_separator_bytes_max = 256;
+
 std::uint16_t fingerprint_of(std::string_view key) {
   return static_cast<std::uint16_t>(digest_of(key).value);
 }
@@ -75,6 +77,7 @@ VersionedValue& KeyMap::Leaf::insert(std::string_view key, std::uint16_t fingerp
 
 void KeyMap::Leaf::erase(std::size_t index) {
   fingerprints.erase(fingerprints.begin() + to_offset(index));
+  std::string().swap(items[index].key);  // A short key that moves here would keep the buffer.
   items.erase(items.begin() + to_offset(index));
   if (items.size() * 3 < items.capacity()) {
     fingerprints.shrink_to_fit();
@@ -153,9 +156,7 @@ std::size_t KeyMap::split(std::size_t full, std::string_view key) {
   return key < leaf_at(next).separator ? full : next;
 }
 
-// Inserts a leaf into the directory. Recomputes all abbreviations if the common prefix shrinks.
 void KeyMap::add_leaf(std::size_t index, std::string separator, Leaf leaf) {
-  leaf.separator = std::move(separator);
   if (free_slots_.empty()) {
     free_slots_.push_back(static_cast<std::uint32_t>(slots_.size()));
     slots_.emplace_back();
@@ -163,6 +164,13 @@ void KeyMap::add_leaf(std::size_t index, std::string separator, Leaf leaf) {
   directory_.insert(directory_.begin() + to_offset(index), free_slots_.back());
   free_slots_.pop_back();
   leaf_at(index) = std::move(leaf);
+  abbreviations_.insert(abbreviations_.begin() + to_offset(index), 0);
+  set_separator(index, std::move(separator));
+}
+
+// Recomputes all abbreviations if the common prefix shrinks.
+void KeyMap::set_separator(std::size_t index, std::string separator) {
+  leaf_at(index).separator.swap(separator);  // An assignment could keep a large buffer.
   if (directory_.size() == 2) {
     common_prefix_ = leaf_at(1).separator;
   }
@@ -175,8 +183,7 @@ void KeyMap::add_leaf(std::size_t index, std::string separator, Leaf leaf) {
       abbreviations_.push_back(abbreviate(slots_[slot].separator, common_prefix_.size()));
     }
   } else {
-    abbreviations_.insert(abbreviations_.begin() + to_offset(index),
-                          abbreviate(added, common_prefix_.size()));
+    abbreviations_[index] = abbreviate(added, common_prefix_.size());
   }
 }
 
@@ -207,6 +214,10 @@ void KeyMap::erase(std::size_t leaf, std::size_t index) {
   if (leaf_at(leaf).items.empty()) {
     remove_leaf(leaf);
     return;
+  }
+  // The quota no longer counts a deleted key, so a long one must not remain as the separator.
+  if (index == 0 && leaf_at(leaf).separator.size() > stale_separator_bytes_max) {
+    set_separator(leaf, leaf_at(leaf).items.front().key);
   }
   merge_with_next(leaf);
   if (leaf > 0) {

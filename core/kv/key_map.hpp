@@ -151,6 +151,7 @@ class KeyMap {
   // Returns the index of the leaf that can hold `key`, or directory_.size() if the map is empty.
   std::size_t find_leaf(std::string_view key) const;
   void add_leaf(std::size_t index, std::string separator, Leaf leaf);
+  void set_separator(std::size_t index, std::string separator);
   std::size_t split(std::size_t full, std::string_view key);
   void erase(std::size_t leaf, std::size_t index);
   void remove_leaf(std::size_t leaf);

@@ -3,7 +3,7 @@
 namespace graftd::kv {
 
 KeyVersion VersionHeader::with_value(std::string_view value) const {
-  return {.key = std::string(key),
+  return {.key = key,
           .versioned = {.value = value, .mod_revision = revision, .metadata = metadata},
           .deleted = deleted,
           .order = order,

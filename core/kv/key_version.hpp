@@ -14,7 +14,7 @@ namespace graftd::kv {
 // snapshots. Unlike a KeyChange, it holds the new value and not the replaced one, so each value is
 // stored once. Replaying the versions in order rebuilds both the keys and the history.
 struct KeyVersion {
-  std::string key;
+  SharedBytes key;
   VersionedValue versioned;  // A tombstone has only the mod_revision.
   bool deleted = false;      // True for a tombstone.
   std::uint32_t order = 0;   // The same as KeyChange::order.

@@ -70,7 +70,7 @@ std::uint64_t SnapshotReader::read_history(const StateMachine& store,
     }
     if (change.old_value && change.old_value->mod_revision < base_before_) {
       bytes += approximate_bytes(change.key, change.old_value);
-      kvs.push_back({change.key, *change.old_value});
+      kvs.push_back({change.key.str(), *change.old_value});
     }
     changes.push_back(version_written_by(store, index));
     if (next_offset_ == 0) {

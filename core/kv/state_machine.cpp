@@ -133,6 +133,7 @@ void StateMachine::record_change(KeyChange change, const VersionedValue* written
        .order = change.order,
        .replaced_bytes =
            change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0});
+  unsaved_cost_ += approximate_bytes(change.key, unsaved_.back().versioned);
   if (history_.add(std::move(change), stamp_)) {
     unsaved_.back().stamp = history_.stamps().of(unsaved_.back().revision());
   }
@@ -164,8 +165,8 @@ void StateMachine::put(Revision revision,
                        SharedBytes value,
                        LeaseId lease) {
   const auto [stored, inserted] = keys_.find_or_insert(key);
-  preserve_for_views(key, inserted ? nullptr : &stored);
-  KeyChange change{.key = std::string(key), .revision = revision};
+  KeyChange change{.key = key, .revision = revision};
+  preserve_for_views(change.key, inserted ? nullptr : &stored);
   change.order = order;
   KeyMetadata metadata{.create_revision = revision, .version = 1, .lease = lease};
   quota_.add_change(
@@ -192,13 +193,13 @@ bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::strin
   if (found == nullptr) {
     return false;
   }
-  preserve_for_views(key, found);
+  KeyChange change{.key = key, .revision = revision};
+  preserve_for_views(change.key, found);
   quota_.add_change(revision, Quota::change_cost(key.size(), found->value.size(), true));
   quota_.remove_key(Quota::key_cost(key.size(), found->value.size(), found->metadata.lease));
   digest_ -= digest_of_key(key, *found).value;
   std::optional<VersionedValue> old_value = keys_.extract(key);
   leases_.detach(old_value->metadata.lease, key);
-  KeyChange change{.key = std::string(key), .revision = revision};
   change.old_value = std::move(old_value);
   change.deleted = true;
   change.order = order;
@@ -206,7 +207,7 @@ bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::strin
   return true;
 }
 
-void StateMachine::preserve_for_views(std::string_view key, const VersionedValue* old) {
+void StateMachine::preserve_for_views(const SharedBytes& key, const VersionedValue* old) {
   for (auto& [reader, view] : views_) {
     if (view.needs(key)) {
       view.preserve(key, old == nullptr ? std::nullopt : std::optional(*old));
@@ -319,9 +320,9 @@ bool SnapshotView::needs(std::string_view key) const {
   return !finished_ && !is_already_read(key) && !preserved_.contains(key);
 }
 
-void SnapshotView::preserve(std::string_view key, const std::optional<VersionedValue>& old) {
+void SnapshotView::preserve(const SharedBytes& key, const std::optional<VersionedValue>& old) {
   if (needs(key)) {
-    preserved_.emplace(std::string(key), old);
+    preserved_.emplace(key, old);
   }
 }
 
@@ -337,7 +338,7 @@ KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
   while (!preserved_.empty() || item != nullptr) {
     const bool from_preserved =
         !preserved_.empty() && (item == nullptr || preserved_.begin()->first <= item->key);
-    const std::string& key = from_preserved ? preserved_.begin()->first : item->key;
+    const std::string_view key = from_preserved ? preserved_.begin()->first.view() : item->key;
     const std::optional<VersionedValue> value =
         from_preserved ? preserved_.begin()->second : item->versioned;
     const bool is_omitted = !value || value->mod_revision >= before_;

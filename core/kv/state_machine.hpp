@@ -51,8 +51,8 @@
 // cluster's quota, and compacts the history if it no longer fits beside the live data.
 //
 // Transactions (transaction.hpp). A Txn is "if all comparisons are true, run these operations, else
-// those". Every member executes it when its entry is applied. It can compare or delete any number
-// of keys, so TxnExecution (txn_apply.hpp) applies it in slices, between which reads see the
+// those". Every member executes it when its entry is applied. It can compare or delete all
+// keys, so TxnExecution (txn_apply.hpp) applies it in slices, between which reads see the
 // previous revision. Put and Delete are fast paths.
 //
 // Leases (leases.hpp). A lease has a TTL and a set of attached keys. Transactions grant and revoke
@@ -120,7 +120,7 @@ class SnapshotView {
   // Saves the value of `key` in the view; call it before the key changes. `old` is the current
   // value, or nullopt if the key does not exist. Does nothing if the view has already read or saved
   // that key.
-  void preserve(std::string_view key, const std::optional<VersionedValue>& old);
+  void preserve(const SharedBytes& key, const std::optional<VersionedValue>& old);
 
   // Returns true if the view still needs the old value of `key`, because it has neither read nor
   // saved that key. Check it before preserve() to avoid a needless copy.
@@ -142,7 +142,8 @@ class SnapshotView {
 
   Revision before_;
   std::optional<std::string> last_read_key_;
-  KeyValueMap preserved_;  // Old values of unread keys that have changed.
+  // Old values of unread keys that have changed.
+  std::map<SharedBytes, std::optional<VersionedValue>, std::less<>> preserved_;
   bool finished_ = false;
 };
 
@@ -205,8 +206,9 @@ class StateMachine {
   // Their values are shared with the store. Call it when saving a snapshot.
   std::deque<KeyVersion> drain_unsaved() { return std::exchange(unsaved_, {}); }
 
-  // Returns the number of puts and deletes that drain_unsaved() would return.
-  std::size_t unsaved_count() const { return unsaved_.size(); }
+  // Returns what the entries since the previous call cost until a snapshot includes them: the bytes
+  // of their versions, plus one for each visit of a key that a restart would repeat.
+  std::uint64_t drain_unsaved_cost() { return std::exchange(unsaved_cost_, 0); }
 
   // A range read stops once it has returned this many bytes, whatever its limit.
   static constexpr std::uint64_t range_bytes_max = std::uint64_t{4} << 20;
@@ -348,7 +350,7 @@ class StateMachine {
            SharedBytes value,
            LeaseId lease = {});
   bool delete_key(Revision revision, std::uint32_t order, std::string_view key);
-  void preserve_for_views(std::string_view key, const VersionedValue* old);
+  void preserve_for_views(const SharedBytes& key, const VersionedValue* old);
   ApplyResult apply_decoded(Index index, std::string_view payload);
   TxnError compact(const CompactHistory& compaction);
   TxnError set_auth(const AuthRecord& record);
@@ -386,6 +388,7 @@ class StateMachine {
   bool has_unsaved_auth_ = false;
   Quota quota_;
   std::deque<KeyVersion> unsaved_;
+  std::uint64_t unsaved_cost_ = 0;
   std::map<NodeId, SnapshotView> views_;
 };
 

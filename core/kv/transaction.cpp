@@ -349,6 +349,25 @@ std::size_t count_operations(const Txn& txn) {
   return count;
 }
 
+std::size_t count_open_ended(const Txn& txn) {
+  std::size_t count = 0;
+  for (const Comparison& comparison : txn.comparisons) {
+    count += is_one_key(comparison.range) ? 0U : 1U;
+  }
+  for (const std::vector<Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
+    for (const Operation& operation : *operations) {
+      if (const auto* nested = std::get_if<NestedTxn>(&operation)) {
+        count += count_open_ended(nested->nested.front());
+      } else if (const auto* del = std::get_if<DeleteRangeOp>(&operation)) {
+        count += is_one_key(del->range) ? 0U : 1U;
+      } else if (const auto* update = std::get_if<UpdateOp>(&operation)) {
+        count += update->value ? 0U : 1U;
+      }
+    }
+  }
+  return count;
+}
+
 const std::string* key_written_by(const Operation& operation) {
   const auto* put = std::get_if<PutOp>(&operation);
   const auto* update = std::get_if<UpdateOp>(&operation);
@@ -424,7 +443,7 @@ bool decode_flags(std::uint8_t flags, CachedResult& cached) {
   cached.succeeded = (flags & 1U) != 0;
   cached.changed = (flags & 2U) != 0;
   cached.error = static_cast<TxnError>(flags >> 2U);
-  return cached.error <= TxnError::corrupt;
+  return cached.error < TxnError::auth_changed;
 }
 
 }  // namespace graftd::kv

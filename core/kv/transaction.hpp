@@ -170,6 +170,10 @@ constexpr int txn_depth_max = 128;
 // Returns the number of comparisons and operations in both branches, including nested transactions.
 std::size_t count_operations(const Txn& txn);
 
+// Like count_operations(), for those whose cost depends on the stored data instead of the request:
+// comparisons and deletes of ranges, and updates that keep the value.
+std::size_t count_open_ended(const Txn& txn);
+
 // Returns true if both branches of `txn`, and of its nested transactions, only read ranges.
 bool is_read_only(const Txn& txn);
 
@@ -242,6 +246,8 @@ enum class TxnError : std::uint8_t {
   forbidden,        // A lease has keys that the caller may not write.
   quota_exceeded,   // The write would add data beyond the quota, or the alarm is active.
   corrupt,          // A CORRUPT alarm is active.
+  too_many_visits,  // See TxnExecution::visits_max.
+  too_many_copies,  // See TxnExecution::copied_bytes_max.
   auth_changed,     // Another SetAuth came first. Never the result of a transaction.
 };
 
@@ -297,7 +303,7 @@ bool decode_flags(std::uint8_t flags, CachedResult& cached);
 
 // A put or delete of one key, as reported to a watcher.
 struct WatchEvent {
-  std::string key;
+  SharedBytes key;
   Revision revision;                       // The revision of the change.
   std::optional<VersionedValue> current;   // The value written; nullopt for a delete.
   std::optional<VersionedValue> previous;  // The replaced value; nullopt if none or not requested.

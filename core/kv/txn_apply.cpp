@@ -3,6 +3,7 @@
 #include "core/overloaded.hpp"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -65,14 +66,19 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
   if (grant != nullptr && !leases_.has_room_for(guard.owner)) {
     return TxnError::too_many_leases;
   }
+  // Checking a lease takes time for each permission of the user, so it is done once.
+  std::set<LeaseId> checked;
+  const auto validate_once = [&](LeaseId id) {
+    return guard.lease_key_ranges && !checked.insert(id).second ? TxnError::none
+                                                                : validate(id, grant, guard);
+  };
   for (const Operation* operation : operations) {
     const TxnError error = std::visit(
         Overloaded{
-            [&](const PutOp& op) { return validate(op.lease, grant, guard); },
+            [&](const PutOp& op) { return validate_once(op.lease); },
             [&](const UpdateOp& op) {
-              return keys_.find(op.key) == nullptr
-                         ? TxnError::key_not_found
-                         : validate(op.lease.value_or(LeaseId{}), grant, guard);
+              return keys_.find(op.key) == nullptr ? TxnError::key_not_found
+                                                   : validate_once(op.lease.value_or(LeaseId{}));
             },
             [&](const RangeOp& op) {
               const bool is_compacted =
@@ -124,7 +130,9 @@ std::optional<StateMachine::ApplyResult> TxnExecution::run(StateMachine& store,
     if (!select_operations(store, budget)) {
       return std::nullopt;
     }
-    if (const TxnError error = store.validate(operations_, guard_); error != TxnError::none) {
+    const TxnError error = validate(store);
+    store.unsaved_cost_ += visits_;
+    if (error != TxnError::none) {
       store.enforce_quota(error);
       return StateMachine::ApplyResult{
           .revision = store.revision_,
@@ -155,6 +163,9 @@ bool TxnExecution::select_operations(const StateMachine& store, WorkBudget& budg
         return false;
       }
       result.succeeded = *is_true;
+      if (has_too_many_visits(store)) {
+        return true;
+      }
     }
     const std::vector<Operation>& branch = result.succeeded ? txn.then_ops : txn.else_ops;
     if (result.results.size() == branch.size()) {
@@ -199,7 +210,11 @@ std::optional<bool> TxnExecution::evaluate(const KeyMap& keys,
     return satisfies(nullptr, comparison);
   }
   while (satisfies(&cursor.item()->versioned, comparison)) {
-    budget.charge_scan(comparison.value.size());
+    const KeyMap::Item& item = *cursor.item();
+    const std::uint64_t visits = WorkBudget::scan_units(
+        item.key.size() + std::min(comparison.value.size(), item.versioned.value.size()));
+    visits_ += visits;
+    budget.charge_scans(visits);
     cursor.advance();
     if (!is_in_range()) {
       return true;
@@ -210,6 +225,56 @@ std::optional<bool> TxnExecution::evaluate(const KeyMap& keys,
     }
   }
   return false;
+}
+
+bool TxnExecution::has_too_many_visits(const StateMachine& store) const {
+  const std::uint64_t pass =
+      store.size() + WorkBudget::scan_units(store.quota().status().live_bytes);
+  return visits_ > visits_max + passes_max * pass && store.version() >= 2;
+}
+
+// Every delete looks up each key in its range that another operation names.
+void TxnExecution::count_repeated_visits(const StateMachine& store) {
+  std::vector<std::string_view> keys;
+  for (const Operation* operation : operations_) {
+    if (const std::string* key = key_written_by(*operation)) {
+      keys.emplace_back(*key);
+    } else if (const auto* read = std::get_if<RangeOp>(operation)) {
+      keys.emplace_back(read->range.from);
+    }
+  }
+  std::ranges::sort(keys);
+  for (const Operation* operation : operations_) {
+    if (const auto* del = std::get_if<DeleteRangeOp>(operation)) {
+      for (auto key = std::ranges::lower_bound(keys, std::string_view(del->range.from));
+           key != keys.end() && del->range.contains(*key) && !has_too_many_visits(store);
+           ++key) {
+        visits_ += WorkBudget::lookup_units * WorkBudget::scan_units(key->size());
+      }
+    }
+  }
+}
+
+TxnError TxnExecution::validate(const StateMachine& store) {
+  if (store.version() < 2) {
+    return store.validate(operations_, guard_);
+  }
+  std::uint64_t copied_bytes = 0;
+  std::size_t deletes = 0;
+  for (const Operation* operation : operations_) {
+    deletes += std::holds_alternative<DeleteRangeOp>(*operation) ? 1U : 0U;
+    if (const auto* update = std::get_if<UpdateOp>(operation);
+        update != nullptr && !update->value) {
+      const VersionedValue* old = store.keys_.find(update->key);
+      copied_bytes += old != nullptr ? old->value.size() : 0;
+    }
+  }
+  if (deletes > 1) {
+    count_repeated_visits(store);
+  }
+  return has_too_many_visits(store)        ? TxnError::too_many_visits
+         : copied_bytes > copied_bytes_max ? TxnError::too_many_copies
+                                           : store.validate(operations_, guard_);
 }
 
 void TxnExecution::prepare_writes(StateMachine& store) {
@@ -274,6 +339,7 @@ bool TxnExecution::write(StateMachine& store, WorkBudget& budget) {
       // A delete has removed the key, so further deletes have no effect unless a put is among them.
       next_active_ = has_single_key_step_ ? next_active_ + 1 : active_.size();
     } else {
+      budget.charge_scan(sizeof(void*) * active_.size());
       active_.erase(active_.begin() + static_cast<std::ptrdiff_t>(next_active_));
     }
   }

@@ -16,7 +16,7 @@ namespace graftd::kv {
 // not depend on the size of the slices.
 //
 // The phases are: evaluate the comparisons, including nested ones; validate the selected
-// operations; write. Only validation can fail, so a transaction is atomic without rollback.
+// operations; write. Writing cannot fail, so a transaction is atomic without rollback.
 //
 // The write phase visits the affected keys in key order and applies to each key the operations that
 // cover it, in their order. The outcome is the same as that of running the operations one after the
@@ -28,6 +28,16 @@ namespace graftd::kv {
 // all others are returned as DeferredReads (deferred_reads.hpp).
 class TxnExecution {
  public:
+  // From cluster version 2 on, a transaction fails before it writes if it exceeds one of these
+  // limits, which must be the same on all members. Deletes need none, since each key that they
+  // remove took a put to create.
+  //
+  // Visits of keys, in the units of WorkBudget, in addition to `passes_max` passes over the store.
+  static constexpr std::uint64_t visits_max = 10'000'000;
+  static constexpr std::uint64_t passes_max = 4;
+  // The values that are stored again although the request does not contain them (ignore_value).
+  static constexpr std::uint64_t copied_bytes_max = 256 << 20;
+
   // Prepares the transaction in `command`, from the log entry at `index`. With `wants_reads` false,
   // the results of its reads stay empty. Requires: find_txn(command) is not null.
   TxnExecution(Index index, Command command, AuthGuard guard, bool wants_reads);
@@ -61,6 +71,10 @@ class TxnExecution {
   std::optional<bool> evaluate(const KeyMap& keys,
                                const Comparison& comparison,
                                WorkBudget& budget);
+  bool has_too_many_visits(const StateMachine& store) const;
+  // Adds the visits that the write phase will make beyond one for each key.
+  void count_repeated_visits(const StateMachine& store);
+  TxnError validate(const StateMachine& store);
   // Grants the transaction's lease, defers its large reads, and sorts the other steps by key.
   void prepare_writes(StateMachine& store);
   bool write(StateMachine& store, WorkBudget& budget);
@@ -89,6 +103,7 @@ class TxnExecution {
   std::vector<Frame> outer_frames_;
   std::optional<std::string> next_compared_key_;  // Set while a comparison is interrupted.
   std::vector<const Operation*> operations_;      // In execution order, with nesting flattened.
+  std::uint64_t visits_ = 0;                      // The same on all members, whatever their slices.
 
   bool is_writing_ = false;
   bool has_changes_ = false;

@@ -12,6 +12,12 @@ namespace graftd::kv {
 // piece of work, so any budget above 0 makes progress.
 class WorkBudget {
  public:
+  // The costs that charge_lookup() and charge_scan() account for. TxnExecution's limits use them,
+  // so they must be the same on all members.
+  static constexpr std::uint64_t lookup_units = 8;
+
+  static constexpr std::uint64_t scan_units(std::uint64_t bytes) { return 1 + bytes / 512; }
+
   // Creates a budget that is never spent.
   WorkBudget() = default;
 
@@ -20,13 +26,13 @@ class WorkBudget {
   bool is_spent() const { return units_ == 0; }
 
   // Accounts for visiting a key and examining `bytes` of its value.
-  void charge_scan(std::size_t bytes = 0) { charge(1 + bytes / 512); }
+  void charge_scan(std::size_t bytes = 0) { charge(scan_units(bytes)); }
 
   // Accounts for other work that takes as long as visiting `keys` keys.
   void charge_scans(std::uint64_t keys) { charge(keys); }
 
   // Accounts for a search in the keys or the history, or for copying a key into a result.
-  void charge_lookup() { charge(8); }
+  void charge_lookup() { charge(lookup_units); }
 
   // Accounts for putting or deleting a key, which copies or hashes `bytes`.
   void charge_write(std::size_t bytes) { charge(32 + bytes / 128); }

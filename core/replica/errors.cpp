@@ -1,5 +1,7 @@
 #include "core/replica/errors.hpp"
 
+#include "core/kv/txn_apply.hpp"
+
 #include <string>
 
 namespace graftd::replica {
@@ -65,6 +67,18 @@ kv::Error command_error(kv::TxnError error, const kv::StateMachine& store) {
       return {kv::ErrorCode::corrupt,
               "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl "
               "alarm list names, then run etcdctl alarm disarm"};
+    case kv::TxnError::too_many_visits:
+      return {kv::ErrorCode::bad_request,
+              "the transaction examines keys more than " +
+                  std::to_string(kv::TxnExecution::visits_max) +
+                  " times, which would delay all other writes; nothing was written: compare or "
+                  "delete fewer overlapping ranges in one transaction"};
+    case kv::TxnError::too_many_copies:
+      return {kv::ErrorCode::bad_request,
+              "the transaction stores more than " +
+                  std::to_string(kv::TxnExecution::copied_bytes_max >> 20) +
+                  " MiB of values again with ignore_value; nothing was written: update fewer keys "
+                  "in one transaction"};
     case kv::TxnError::auth_changed:
       return stale_auth_error();
     case kv::TxnError::none:

@@ -13,6 +13,9 @@ namespace {
 // Returns the stage in which `phase` begins.
 Stage stage_of(const Phase& phase) {
   return std::visit(Overloaded{[](const phase::Delayed&) { return Stage::queue; },
+                               [](const phase::Queued& queued) {
+                                 return queued.awaits_share ? Stage::queue : Stage::quorum;
+                               },
                                [](const phase::Proposed&) { return Stage::disk; },
                                [](const phase::Scanning&) { return Stage::apply; },
                                [](const phase::Applying&) { return Stage::apply; },

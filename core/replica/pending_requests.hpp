@@ -24,7 +24,9 @@ namespace graftd::replica {
 namespace phase {
 
 // The phase of a request that waits until a leader is known and accepts requests.
-struct Queued {};
+struct Queued {
+  bool awaits_share = false;  // It waits on the leader instead; see ApplyShares.
+};
 
 // The phase of a request that was forwarded to `leader` in `message` and waits for the reply.
 struct Forwarded {

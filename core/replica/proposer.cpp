@@ -31,12 +31,27 @@ void Proposer::append_encoded(StepContext& ctx, PendingId pending_id) {
 }
 
 void Proposer::propose_write(StepContext& ctx, PendingId pending_id) {
-  if (!pending_.any_in_phase<phase::Delayed>() &&
-      throttle_.try_admit(ctx.now.mono, pending_.at(pending_id).bytes)) {
-    append_write(ctx, pending_id);
-  } else {
+  if (pending_.any_in_phase<phase::Delayed>() || !try_write(ctx, pending_id)) {
     pending_.set_phase(pending_id, phase::Delayed{});
   }
+}
+
+bool Proposer::try_write(StepContext& ctx, PendingId pending_id) {
+  const PendingRequest& request = pending_.at(pending_id);
+  const std::size_t weight = ApplyShares::weight_of(request.request);
+  const auto user = [&] { return request.author ? request.author->user : ""; };
+  if (weight > 0 && !shares_.has_room(user())) {
+    pending_.set_phase(pending_id, phase::Queued{.awaits_share = true});
+    return true;
+  }
+  if (!throttle_.try_admit(ctx.now.mono, request.bytes)) {
+    return false;
+  }
+  if (weight > 0) {
+    shares_.add(raft_.log().last_index().next(), user(), weight);
+  }
+  append_write(ctx, pending_id);
+  return true;
 }
 
 void Proposer::advance(StepContext& ctx) {
@@ -44,12 +59,10 @@ void Proposer::advance(StepContext& ctx) {
   total_delay_ += delayed_writes_ * (ctx.now.mono - std::exchange(previous_step_at_, ctx.now.mono));
   while (pending_.any_in_phase<phase::Delayed>() && raft_.is_leader() && !raft_.is_transferring() &&
          raft_.disk_space() != DiskSpace::none) {
-    const PendingId oldest = pending_.oldest_in_phase<phase::Delayed>();
-    if (!throttle_.try_admit(ctx.now.mono, pending_.at(oldest).bytes)) {
+    if (!try_write(ctx, pending_.oldest_in_phase<phase::Delayed>())) {
       resume_at_ = throttle_.retry_at();
       break;
     }
-    append_write(ctx, oldest);
   }
   delayed_writes_ = static_cast<std::int64_t>(pending_.count_in_phase<phase::Delayed>());
 }

@@ -33,14 +33,20 @@ class Proposer {
   // Appends the command for a pending put, delete or transaction request to the log. Under
   // backpressure (write_throttle.hpp), moves the request to phase::Delayed instead. A write in a
   // session is stamped with the leader's session clock and limits, so that all members expire
-  // sessions alike. Leader only.
+  // sessions alike. If its user has no room in shares(), the request returns to phase::Queued.
+  // Leader only.
   void propose_write(StepContext& ctx, PendingId pending_id);
 
   // Proposes the delayed writes that may proceed, oldest first. Call it at the end of every step.
   void advance(StepContext& ctx);
 
-  // Returns when advance() must run next, or nullopt if no write waits for a point in time.
-  std::optional<Instant> next_deadline() const { return resume_at_; }
+  // Returns the shares, which the caller releases. It must then dispatch the queued requests.
+  ApplyShares& shares() { return shares_; }
+
+  // Returns when advance() must run next, or Instant::max() if no write waits for a point in time.
+  Instant next_deadline() const {
+    return std::min(resume_at_.value_or(Instant::max()), shares_.next_deadline());
+  }
 
   // Returns the time that writes have spent in phase::Delayed, summed over all writes.
   Duration total_delay() const { return total_delay_; }
@@ -56,6 +62,8 @@ class Proposer {
   bool abandon(StepContext& ctx, PendingId pending_id);
 
  private:
+  // Returns false if backpressure delays the write.
+  bool try_write(StepContext& ctx, PendingId pending_id);
   void append_write(StepContext& ctx, PendingId pending_id);
   void append_encoded(StepContext& ctx, PendingId pending_id);
   kv::SessionStamp session_stamp(const Timestamps& now) const;
@@ -66,6 +74,7 @@ class Proposer {
   PendingRequests& pending_;
   Responder& responder_;
   WriteThrottle throttle_{options_, raft_};
+  ApplyShares shares_;
   std::optional<Instant> resume_at_;
   Duration total_delay_{};
   std::int64_t delayed_writes_ = 0;  // At the end of the previous step.

@@ -39,6 +39,12 @@ namespace {
 constexpr std::size_t entries_per_apply_event_max = 256;
 // The number of peers whose wrong clocks are logged.
 constexpr std::size_t clock_warnings_max = 64;
+// An entry is logged as slow from this duration on, as in etcd. With fewer slices, the delay was
+// not its own.
+constexpr Duration slow_entry_duration = std::chrono::milliseconds(100);
+constexpr std::uint64_t slow_entry_slices = 16;
+// With this many slices, it is logged however fast the machine is.
+constexpr std::uint64_t large_entry_slices = 256;
 
 bool has_disk_space_for(const kv::Request& request, DiskSpace space) {
   const DiskUse use = traits_of(request).disk_use;
@@ -73,6 +79,14 @@ class Replica::Impl {
   kv::MembersResponse members(Instant now) const { return membership_.member_list(now); }
 
  private:
+  // The latest entry that took more than one slice.
+  struct SlicedEntry {
+    Index index;
+    Instant started_at{};
+    std::uint64_t slices = 0;
+    Duration log_after = std::chrono::seconds(1);  // While it is unfinished.
+  };
+
   const HashKey& hash_key() const { return raft_.configuration().hash_key; }
 
   // Clients may have seen later revisions than those that a recovering member has.
@@ -110,6 +124,7 @@ class Replica::Impl {
   void apply_committed(StepContext& ctx);
   // Returns false if `entry` is only partly applied.
   bool apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBudget& budget);
+  void time_slice(StepContext& ctx, const Entry& entry);
   // Returns true if this member has all that the leader has committed, and has applied it now or at
   // an earlier time. A long transaction therefore does not make a member unready.
   bool is_caught_up() const;
@@ -148,6 +163,7 @@ class Replica::Impl {
   LeaderTracker leader_;
   const Index initial_last_index_ = raft_.log().last_index();
   const Term initial_last_term_ = raft_.log().last_term();
+  SlicedEntry sliced_entry_;
   Index sliced_commit_index_;             // The commit index at the last apply_committed().
   std::optional<Instant> next_slice_;     // When unfinished work continues.
   bool has_caught_up_ = false;            // It has recovered, or is_caught_up() has been true.
@@ -215,7 +231,7 @@ Instant Replica::Impl::deadline() const {
                    next_discard_.value_or(due),
                    pending_.next_deadline().value_or(due),
                    read_views_.next_deadline().value_or(due),
-                   proposer_.next_deadline().value_or(due),
+                   proposer_.next_deadline(),
                    lessor_.next_deadline().value_or(due),
                    leader_.next_deadline().value_or(due)});
 }
@@ -720,6 +736,9 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     has_held_requests_ = false;
     dispatch_queued(ctx);
   }
+  if (proposer_.shares().release(state_.index(), now)) {
+    dispatch_queued(ctx);
+  }
   expire_requests(ctx);
   proposer_.advance(ctx);
   if (state_.index() >= raft_.commit_index() && !txn_results_.has_work() &&
@@ -769,6 +788,9 @@ bool Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBu
       kv::needs_decoding(entry.payload) && pending_.find_proposed(entry.index).has_value();
   const std::optional<AppliedState::Result> applied =
       state_.apply(entry, hash_key(), budget, wants_response);
+  if (!applied || sliced_entry_.index == entry.index) {
+    time_slice(ctx, entry);
+  }
   if (!applied) {
     return false;
   }
@@ -782,6 +804,37 @@ bool Replica::Impl::apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBu
   }
   proposer_.on_applied(ctx, entry, result.response);
   return true;
+}
+
+void Replica::Impl::time_slice(StepContext& ctx, const Entry& entry) {
+  if (sliced_entry_.index != entry.index) {
+    sliced_entry_ = {entry.index, ctx.now.mono};
+  }
+  const Duration took = ctx.now.mono - sliced_entry_.started_at;
+  const bool is_finished = !state_.is_applying();
+  if (++sliced_entry_.slices < slow_entry_slices) {
+    return;
+  }
+  if (is_finished) {
+    // The author pauses for as long, so that slower followers keep up.
+    proposer_.shares().extend(entry.index, ctx.now.mono + took);
+  }
+  if (is_finished ? took < slow_entry_duration && sliced_entry_.slices < large_entry_slices
+                  : took < sliced_entry_.log_after) {
+    return;
+  }
+  sliced_entry_.log_after = 2 * took;
+  event::LogLine line{.level = "warn",
+                      .module = "raft",
+                      .message = is_finished ? "slow log entry delayed later writes"
+                                             : "slow log entry is still being applied",
+                      .fields = {{"index", std::to_string(entry.index.value)},
+                                 {"took", std::to_string(took.count() / 1000) + "ms"}}};
+  if (const SharedAuthor author = kv::stamp_of(entry.payload).author) {
+    line.fields.emplace_back("user", author->user);
+    line.fields.emplace_back("client", author->is_lease_expiry ? "lease expiry" : author->address);
+  }
+  recorder_.record(ctx, std::move(line));
 }
 
 // Watches and backups pin compacted history only while it fits in the margin that the quota leaves.
@@ -808,6 +861,7 @@ void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& p
     }
   }
   if (is_deposed) {
+    proposer_.shares() = {};
     for (const PendingId pending_id : pending_.in_phase<phase::AwaitingRevision>()) {
       if (!is_local_read(pending_.at(pending_id).request)) {
         pending_.set_phase(pending_id, phase::Queued{});

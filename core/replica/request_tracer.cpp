@@ -21,7 +21,7 @@ std::span<const kv::WatchEvent> traced_events(const std::vector<kv::WatchEvent>&
 }
 
 event::WrittenKey to_written_key(const kv::WatchEvent& event) {
-  event::WrittenKey key{.key = event.key};
+  event::WrittenKey key{.key = event.key.str()};
   if (event.current) {
     key.value = event.current->value.view().substr(0, traced_value_bytes_max);
     key.value_bytes = event.current->value.size();
@@ -181,7 +181,7 @@ void RequestTracer::trace_response(event::Context& ctx,
                  [&](const kv::WatchResponse& watch) {
                    traced.status = "ok";
                    for (const kv::WatchEvent& event : traced_events(watch.batch.events)) {
-                     traced.watch_events.push_back({event.key, event.revision});
+                     traced.watch_events.push_back({event.key.str(), event.revision});
                    }
                  },
                  [&](const kv::KeepAliveResponse& keep_alive) {

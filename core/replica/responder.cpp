@@ -168,6 +168,12 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
     return kv::UnknownOutcome{
         "timed out waiting for a quorum to commit the change; it may still be applied"};
   }
+  if (const auto* queued = std::get_if<phase::Queued>(&request.phase);
+      queued != nullptr && queued->awaits_share && raft_.is_leader()) {
+    return kv::Error{kv::ErrorCode::busy,
+                     "the transaction timed out behind other expensive ones of the same user; it "
+                     "was not applied; send fewer at once"};
+  }
   if (std::holds_alternative<phase::Delayed>(request.phase)) {
     return kv::Error{
         kv::ErrorCode::busy,

@@ -14,9 +14,6 @@ namespace {
 
 // The number of keys of a replaced store that one step frees.
 constexpr std::uint64_t keys_freed_per_step = 500;
-// A snapshot is due after this many puts and deletes, because one small entry can delete millions
-// of keys, which take memory until they are saved.
-constexpr std::size_t unsaved_versions_max = 100'000;
 
 template <class Item>
 void append_moved(std::vector<Item>& to, std::vector<Item>& from) {
@@ -140,8 +137,7 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
   const bool has_compacted = state_.store().revisions().compacted > saved_compacted_;
   return (is_check_time && (entries >= options_.snapshot_threshold || has_compacted)) ||
          (is_space_low && (is_check_time || has_compacted)) ||
-         unsaved_bytes_ >= options_.snapshot_bytes_max ||
-         state_.store().unsaved_count() >= unsaved_versions_max;
+         unsaved_bytes_ >= options_.snapshot_bytes_max;
 }
 
 void SnapshotManager::save(StepContext& ctx) {

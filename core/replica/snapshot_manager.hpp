@@ -7,6 +7,7 @@
 #include "core/replica/payloads.hpp"
 #include "core/replica/write_throttle.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -50,9 +51,12 @@ class SnapshotManager {
                   event::Recorder& recorder,
                   Timestamps now);
 
-  // Adds the size of a newly applied entry to the bytes applied since the last snapshot. A snapshot
-  // is due when they reach Options::snapshot_bytes_max.
-  void on_applied(const Entry& entry) { unsaved_bytes_ += approximate_bytes(entry); }
+  // Adds a newly applied entry to the backlog, by its size or by its effect, whichever is larger. A
+  // snapshot is due when the backlog reaches Options::snapshot_bytes_max.
+  void on_applied(const Entry& entry) {
+    unsaved_bytes_ +=
+        std::max<std::uint64_t>(approximate_bytes(entry), state_.store().drain_unsaved_cost());
+  }
 
   // Starts saving a snapshot if one is due, and compacts the log. Entries after `keep_log_after`,
   // if set, are kept for followers unless the log grows too large. If a snapshot from the leader

@@ -15,6 +15,11 @@ constexpr Duration retry_delay_min = std::chrono::milliseconds(1);
 constexpr Duration credit_interval_max = std::chrono::seconds(10);
 constexpr std::uint64_t limited_rate_max = std::uint64_t{1} << 36;
 
+// The weight that a user may have unapplied, and the ordinary operations that weigh as much as one
+// open-ended operation.
+constexpr std::size_t share_weight = 16;
+constexpr std::size_t operations_per_weight = 512;
+
 }  // namespace
 
 std::uint64_t SnapshotPacer::backlog_bytes_max(const Options& options) {
@@ -81,6 +86,45 @@ bool WriteThrottle::try_admit(Instant now, std::uint64_t bytes) {
   }
   credit_ -= static_cast<std::int64_t>(bytes) * microseconds_per_second;
   return true;
+}
+
+std::size_t ApplyShares::weight_of(const kv::Request& request) {
+  const auto* txn = std::get_if<kv::TxnRequest>(&request);
+  return txn == nullptr ? 0
+                        : kv::count_open_ended(txn->txn) +
+                              kv::count_operations(txn->txn) / operations_per_weight;
+}
+
+bool ApplyShares::has_room(const std::string& user) const {
+  std::size_t weight = 0;
+  for (const auto& [index, use] : uses_) {
+    weight += use.user == user ? use.weight : 0;
+  }
+  return weight < share_weight;
+}
+
+void ApplyShares::add(Index index, const std::string& user, std::size_t weight) {
+  uses_[index] = {user, weight};
+}
+
+void ApplyShares::extend(Index index, Instant time) {
+  if (const auto use = uses_.find(index); use != uses_.end()) {
+    use->second.extended_to = time;
+  }
+}
+
+bool ApplyShares::release(Index applied, Instant now) {
+  return std::erase_if(uses_, [&](const auto& use) {
+           return use.first <= applied && use.second.extended_to.value_or(now) <= now;
+         }) > 0;
+}
+
+Instant ApplyShares::next_deadline() const {
+  Instant due = Instant::max();
+  for (const auto& [index, use] : uses_) {
+    due = std::min(due, use.extended_to.value_or(due));
+  }
+  return due;
 }
 
 }  // namespace graftd::replica

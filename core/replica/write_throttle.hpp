@@ -1,10 +1,13 @@
 #pragma once
 
+#include "core/kv/request.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/options.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 
 // Backpressure: keeps the log small by delaying client writes instead of rejecting them.
 //
@@ -72,6 +75,39 @@ class WriteThrottle {
   std::int64_t credit_ = 0;  // In millionths of a byte.
   Instant credited_at_{};
   std::optional<Instant> retry_at_;
+};
+
+// Shares the time for applying entries among users. Every write waits for the entries before it, so
+// the leader lets each user have only a few potentially expensive operations unapplied. They are
+// counted, not estimated, because earlier entries can change what they cost.
+class ApplyShares {
+ public:
+  // Returns the part of its user's share that `request` takes, which is 0 for most requests.
+  static std::size_t weight_of(const kv::Request& request);
+
+  // Returns true if `user` may append another entry, of any weight.
+  bool has_room(const std::string& user) const;
+
+  // Counts the entry at `index` toward the share of `user`.
+  void add(Index index, const std::string& user, std::size_t weight);
+
+  // Keeps the entry at `index` counted until `time`, even if it is applied.
+  void extend(Index index, Instant time);
+
+  // Releases the entries up to `applied`. Returns true if there were any.
+  bool release(Index applied, Instant now);
+
+  // Returns when the next extension ends, or Instant::max().
+  Instant next_deadline() const;
+
+ private:
+  struct Use {
+    std::string user;
+    std::size_t weight = 0;
+    std::optional<Instant> extended_to{};
+  };
+
+  std::map<Index, Use> uses_;
 };
 
 }  // namespace graftd::replica

@@ -36,14 +36,14 @@ constexpr SharedField events_field{pb::WatchResponse::kEventsFieldNumber, "event
 pb::Event to_proto_event(const kv::WatchEvent& source, bool prev_kv) {
   pb::Event event;
   if (source.current) {
-    write_key_value(*event.mutable_kv(), {source.key, *source.current});
+    write_key_value(*event.mutable_kv(), {source.key.str(), *source.current});
   } else {
     event.set_type(pb::Event::DELETE);
-    event.mutable_kv()->set_key(source.key);
+    event.mutable_kv()->set_key(source.key.str());
     event.mutable_kv()->set_mod_revision(static_cast<std::int64_t>(source.revision.value));
   }
   if (prev_kv && source.previous) {
-    write_key_value(*event.mutable_prev_kv(), {source.key, *source.previous});
+    write_key_value(*event.mutable_prev_kv(), {source.key.str(), *source.previous});
   }
   return event;
 }

@@ -23,7 +23,7 @@ constexpr std::size_t watch_chunk_bytes_max = 1 << 20;
 std::string render_event(const kv::WatchEvent& event, bool prev_kv) {
   std::string out;
   if (event.current) {
-    append_key_value(out, {event.key, *event.current}, false);
+    append_key_value(out, {event.key.str(), *event.current}, false);
     out.pop_back();
   } else {
     out += '{';
@@ -32,7 +32,7 @@ std::string render_event(const kv::WatchEvent& event, bool prev_kv) {
   }
   if (prev_kv) {
     out += ",\"prev_kv\":";
-    append_key_value(out, {event.key, *event.previous}, false);
+    append_key_value(out, {event.key.str(), *event.previous}, false);
   }
   out += '}';
   return out;

@@ -147,11 +147,11 @@ void SnapshotWriter::end_stamps_row() {
 }
 
 void SnapshotWriter::add_row(Revision revision,
-                             const std::string& key,
+                             std::string_view key,
                              const kv::VersionedValue* value) {
   row_position_ = std::exchange(row_revision_, revision) == revision ? row_position_ + 1 : 0;
   etcd_records::KeyValue record;
-  record.set_key(key);
+  record.set_key(std::string(key));
   if (value != nullptr) {
     record.set_create_revision(value->metadata.create_revision.value);
     record.set_mod_revision(value->mod_revision.value);

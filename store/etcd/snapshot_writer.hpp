@@ -68,7 +68,7 @@ class SnapshotWriter {
   std::string take_output() { return std::exchange(output_, {}); }
 
  private:
-  void add_row(Revision revision, const std::string& key, const kv::VersionedValue* value);
+  void add_row(Revision revision, std::string_view key, const kv::VersionedValue* value);
   void add_bucket(const std::string& name, const std::map<std::string, std::string>& pairs);
   void add_manifest();
   void end_stamps_row();

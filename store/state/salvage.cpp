@@ -346,11 +346,11 @@ class StateSalvage {
     }
     for (kv::KeyVersion& version : versions) {
       latest_ = std::max(latest_, version.revision());
-      lost_keys_.erase(version.key);
+      lost_keys_.erase(version.key.str());
       // A placeholder remains the latest version if the change that replaced it is lost.
       if ((!has_values || kv::is_placeholder(version.versioned)) &&
           !std::exchange(version.deleted, true)) {
-        lost_keys_.insert(version.key);
+        lost_keys_.insert(version.key.str());
       }
       if (has_values && version.revision() == state_.row.metadata.revisions.current) {
         kv::load_predecessor(state_.state_machine, version);

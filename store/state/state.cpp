@@ -13,8 +13,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <stdexcept>
 #include <utility>
+#include <vector>
 
 namespace graftd::store::state {
 
@@ -47,6 +49,25 @@ std::uint64_t delta_bytes(const kv::SnapshotWrite& write) {
     }
   }
   return bytes;
+}
+
+// Marks the versions that need not be saved because a compacted one has replaced them. Small
+// requests can store a large value again and again, and the quota bounds only the uncompacted
+// versions. A version that changes the size stays, because the garbage collector's estimate depends
+// on it.
+std::vector<bool> find_unreachable(const kv::SnapshotDelta& delta) {
+  std::vector<bool> is_unreachable(delta.versions.size());
+  std::map<std::string_view, std::size_t> latest;
+  for (std::size_t i = 0; i < delta.versions.size() &&
+                          delta.versions[i].revision() < delta.metadata.revisions.compacted;
+       ++i) {
+    const kv::KeyVersion& version = delta.versions[i];
+    if (!version.deleted && version.replaced_bytes == kv::stored_bytes(version)) {
+      const auto [previous, is_first] = latest.try_emplace(version.key, i);
+      is_unreachable[std::exchange(previous->second, i)] = !is_first;
+    }
+  }
+  return is_unreachable;
 }
 
 // Returns true if state.db exists. Throws StoreError if it is missing although the log has been
@@ -104,7 +125,7 @@ struct StateStore::Impl {
   bool run_maintenance(std::uint64_t garbage_bytes_min);
   bool collect_garbage(std::uint64_t garbage_bytes_min);
   void collect_overdue_garbage(std::uint64_t bytes);
-  BlockUsage save_versions(const std::deque<kv::KeyVersion>& versions);
+  BlockUsage save_versions(const kv::SnapshotDelta& delta);
   WriteResult save(const kv::SnapshotDelta& delta);
   WriteResult save(const kv::SnapshotChunk& chunk);
   SnapshotRow write_metadata(std::uint64_t generation, const kv::SnapshotMetadata& metadata);
@@ -235,19 +256,20 @@ SnapshotRow StateStore::Impl::write_metadata(std::uint64_t generation,
 
 // May commit the caller's transaction and begin another. That keeps the delta atomic, because
 // startup ignores blocks that are newer than the revision in the `snapshot` row.
-BlockUsage StateStore::Impl::save_versions(const std::deque<kv::KeyVersion>& versions) {
+BlockUsage StateStore::Impl::save_versions(const kv::SnapshotDelta& delta) {
   const std::uint64_t generation = verified->row.generation;
   const std::uint64_t first_number = collector->next_block_number();
   verified->statements.delete_blocks_from.bind(generation, first_number).run();
   BlockWriter writer(verified->statements, generation, first_number);
   std::uint64_t committed_bytes = 0;
-  for (const kv::KeyVersion& version : versions) {
+  const std::vector<bool> is_unreachable = find_unreachable(delta);
+  for (std::size_t i = 0; const kv::KeyVersion& version : delta.versions) {
     if (writer.usage().bytes - committed_bytes >= transaction_bytes_max) {
       committed_bytes = writer.usage().bytes;
       verified->database.execute("COMMIT");
       verified->database.execute("BEGIN IMMEDIATE");
     }
-    if (version.revision() > verified->row.metadata.revisions.current) {
+    if (!is_unreachable[i++] && version.revision() > verified->row.metadata.revisions.current) {
       writer.add(version);
     }
   }
@@ -256,7 +278,7 @@ BlockUsage StateStore::Impl::save_versions(const std::deque<kv::KeyVersion>& ver
 }
 
 StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotDelta& delta) {
-  WriteResult result{.row = {}, .incoming = incoming, .usage = save_versions(delta.versions)};
+  WriteResult result{.row = {}, .incoming = incoming, .usage = save_versions(delta)};
   result.bytes = result.usage.bytes;
   const std::uint64_t generation = verified->row.generation;
   for (const auto& [name, bytes] : delta.records) {

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import threading
 import unittest
 
@@ -76,6 +77,20 @@ class LargeTransactions(unittest.TestCase):
         self.assertEqual({event["kv"]["mod_revision"] for event in events}, {str(start)})
         self.cluster.wait_caught_up()
         self.assertEqual(len({node.status()["state_hash"] for node in self.cluster.nodes}), 1)
+
+    def test_a_transaction_with_too_much_work_fails_on_all_members_and_is_logged(self):
+        fill(self.leader, "a", 30_000)
+        comparison = {"prefix": "a/", "version": 1}
+
+        def send(comparisons):
+            body = {"if": [comparison] * comparisons, "then": [{"put": "b/", "value": ""}]}
+            return self.follower.request("POST", "/v1/txn?timeout=1m", json.dumps(body), timeout=60)
+
+        self.assertIn(b"fewer overlapping ranges", send(999).body)
+        self.cluster.wait_caught_up()
+        self.assertEqual([count(node, "b", serializable=True) for node in self.cluster.nodes], [0] * 3)
+        self.assertTrue(send(10).json()["succeeded"])
+        wait_until("the log line", lambda: re.search(r"slow log entry.*client=127.0.0.1", self.leader.stderr()))
 
     def test_a_lease_holds_more_than_ten_thousand_keys(self):
         call(self.leader, "lease/grant", TTL=600, ID=7)

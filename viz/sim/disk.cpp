@@ -211,16 +211,16 @@ void Disk::Content::update_key(const std::string& key,
 }
 
 void Disk::Content::add_change(const kv::KeyVersion& change) {
-  update_key(change.key, change.deleted ? std::nullopt : std::optional(change.versioned));
+  update_key(change.key.str(), change.deleted ? std::nullopt : std::optional(change.versioned));
   changes.push_back(change);
 }
 
 void Disk::Content::compact(Revision compacted) {
   for (; !changes.empty() && changes.front().revision() < compacted; changes.pop_front()) {
     if (changes.front().deleted) {
-      base.erase(changes.front().key);
+      base.erase(changes.front().key.str());
     } else {
-      base.insert_or_assign(changes.front().key, changes.front().versioned);
+      base.insert_or_assign(changes.front().key.str(), changes.front().versioned);
     }
   }
 }

@@ -58,7 +58,7 @@ struct RandomWorkload {
 void check_events(const StateMachine& store, Revision from) {
   std::map<std::string, std::vector<WatchEvent>> by_key;
   for (const WatchEvent& event : store.watch_events(prefix_range(""), from, true).events) {
-    by_key[event.key].push_back(event);
+    by_key[event.key.str()].push_back(event);
   }
   for (int number = 0; number < 12; ++number) {
     const std::string key = "k" + std::to_string(number);
@@ -114,7 +114,7 @@ StateMachine transfer_snapshot(StateMachine store) {
 std::string format_events(const WatchBatch& batch) {
   std::string text;
   for (const WatchEvent& event : batch.events) {
-    text += event.key + (event.current ? "=" + event.current->value.str() : "") + "@" +
+    text += event.key.str() + (event.current ? "=" + event.current->value.str() : "") + "@" +
             std::to_string(event.revision.value) + " ";
   }
   return text;

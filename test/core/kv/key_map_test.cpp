@@ -194,4 +194,24 @@ TEST_CASE("random operations give the same results as on a std::map") {
   }
 }
 
+TEST_CASE("deleting long keys frees their bytes, and their neighbors are still found") {
+  kv::KeyMap map;
+  const auto key_of = [](int i) {
+    return std::to_string(10'000 + i) + std::string(i % 8 < 2 ? 1000 : 0, 'k');
+  };
+  for (int i = 0; i < 2000; ++i) {
+    map.find_or_insert(key_of(i));
+  }
+  for (int i = 0; i < 2000; i += 8) {
+    REQUIRE((map.erase(key_of(i)) && map.erase(key_of(i + 1))));
+  }
+  for (auto cursor = map.first(); cursor.item() != nullptr; cursor.advance()) {
+    REQUIRE(cursor.item()->key.capacity() < 1000);
+  }
+  for (int i = 0; i < 2000; ++i) {
+    REQUIRE(map.find_or_insert(key_of(i)).second == (i % 8 < 2));
+    REQUIRE(map.count(map.first(), map.lower_bound(key_of(i))) == i);
+  }
+}
+
 }  // namespace graftd::kv

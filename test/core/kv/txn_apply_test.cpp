@@ -185,4 +185,62 @@ TEST_CASE("a member that does not respond to the client executes no reads") {
   CHECK(applied.txn_result->results.at(0) == OperationResult(RangeResult{}));
 }
 
+TEST_CASE("from cluster version 2 on, a transaction with too much work fails whatever the slices") {
+  // With long keys, few visits reach the limit.
+  const std::string key(1 << 20, 'k');
+  const Comparison exists{
+      .range = prefix_range("k"), .target = CompareTarget::version, .relation = Relation::greater};
+  Txn txn = unconditional({PutOp{"written", ""}});
+  SlicedStore store;
+  store.apply(unconditional({PutOp{key, ""}}), 100);
+  TxnError expected = TxnError::too_many_visits;
+  SUBCASE("comparisons") { txn.comparisons.assign(5000, exists); }
+  SUBCASE("deletes around a read") {
+    txn.then_ops.insert(txn.then_ops.end(), 700, DeleteRangeOp{prefix_range("k")});
+    txn.then_ops.emplace_back(RangeOp{single_key_range(key)});
+  }
+  SUBCASE("kept values") {
+    expected = TxnError::too_many_copies;
+    const SharedBytes value = key;
+    for (int i = 0; i < 257; ++i) {
+      store.apply(unconditional({PutOp{std::to_string(i), value}}), 100);
+      txn.then_ops.emplace_back(UpdateOp{std::to_string(i)});
+    }
+  }
+  SlicedStore older = store;
+  CHECK(older.apply(txn, 1000).error == TxnError::none);
+
+  store.state.apply({++store.index}, encode_command(ChangeConfiguration{{.version = 2}}));
+  const Digest before = store.state.digest();
+  for (const std::uint64_t work : {1U, 1000U, 100'000'000U}) {
+    CHECK(store.apply(txn, work).error == expected);
+    CHECK(store.state.digest() == before);
+  }
+  // The error advises a smaller transaction.
+  txn.comparisons.resize(txn.comparisons.size() / 2);
+  txn.then_ops.resize(txn.then_ops.size() / 2 + 1);
+  CHECK(store.apply(txn, 1000).error == TxnError::none);
+}
+
+TEST_CASE_FIXTURE(SlicedStore,
+                  "a small transaction counts toward the next snapshot by its effect") {
+  fill(1000, {7});
+  apply(unconditional({PutOp{"large", std::string(100'000, 'v')}}), 100);
+  state.drain_unsaved_cost();
+  apply(unconditional({UpdateOp{"large"}}), 100);
+  CHECK(state.drain_unsaved_cost() > 100'000);
+  apply({{{.range = prefix_range("k"), .target = CompareTarget::value, .value = "v"}}, {}, {}},
+        100);
+  CHECK(state.drain_unsaved_cost() == 1000);
+}
+
+TEST_CASE_FIXTURE(SlicedStore, "a deleted key is in memory once") {
+  fill(1, {7});
+  apply(unconditional({DeleteRangeOp{prefix_range("k")}}), 100);
+  const void* key = state.history().changes().back().key.data();
+  CHECK(state.history().tombstones().begin()->first.data() == key);
+  CHECK(state.drain_unsaved().back().key.data() == key);
+  CHECK(state.make_watch_event(1, true).key.data() == key);
+}
+
 }  // namespace graftd::test

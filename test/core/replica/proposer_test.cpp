@@ -45,4 +45,29 @@ TEST_CASE_FIXTURE(MemberFixture, "an abandoned proposal is retried only if it is
   CHECK(std::holds_alternative<kv::UnknownOutcome>(response()));
 }
 
+TEST_CASE_FIXTURE(MemberFixture,
+                  "a user's expensive transactions wait for each other, and nothing else does") {
+  elect();
+  const auto is_proposed = [&](const std::string& user, std::size_t comparisons) {
+    const kv::Txn txn{std::vector(comparisons, kv::Comparison{.range = kv::prefix_range("a")}),
+                      {kv::PutOp{"k", "v"}},
+                      {}};
+    const PendingId id = pending.add(
+        {.request = kv::TxnRequest{txn}, .author = std::make_shared<Author>(Author{user})});
+    proposer.propose_write(ctx, id);
+    return std::holds_alternative<phase::Proposed>(pending.at(id).phase);
+  };
+  CHECK(is_proposed("ann", 100));
+  const Index expensive = raft.log().last_index();
+  CHECK_FALSE(is_proposed("ann", 1));
+  CHECK(is_proposed("ann", 0));
+  CHECK(is_proposed("bob", 100));
+  commit();
+  proposer.shares().extend(expensive, ctx.now.mono + 1s);
+  CHECK(proposer.shares().release(state.index(), ctx.now.mono));
+  CHECK_FALSE(is_proposed("ann", 1));
+  CHECK(proposer.shares().release(state.index(), proposer.next_deadline()));
+  CHECK(is_proposed("ann", 1));
+}
+
 }  // namespace graftd::replica

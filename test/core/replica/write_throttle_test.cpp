@@ -96,7 +96,7 @@ TEST_CASE_FIXTURE(MemberFixture, "delayed writes are proposed in order at the pe
   }
   proposer.advance(ctx);
   CHECK(pending.in_phase<phase::Delayed>() == std::vector{second, third});
-  const Duration delay = proposer.next_deadline().value() - ctx.now.mono;
+  const Duration delay = proposer.next_deadline() - ctx.now.mono;
   CHECK((delay > 80ms && delay < 110ms));
   wait(delay);
   proposer.advance(ctx);
@@ -104,7 +104,7 @@ TEST_CASE_FIXTURE(MemberFixture, "delayed writes are proposed in order at the pe
   CHECK(proposer.total_delay() == 2 * delay);
   raft.set_write_rate(raft::unlimited_rate);
   proposer.advance(ctx);
-  CHECK_FALSE(proposer.next_deadline());
+  CHECK(proposer.next_deadline() == Instant::max());
   commit();
   CHECK(out.responses.size() == 3);
 }

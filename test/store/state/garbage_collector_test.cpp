@@ -188,4 +188,15 @@ TEST_CASE("a collection that runs out of space starts over") {
   CHECK(database.query_integer("SELECT sum(length(vals)) FROM block") == 1000);
 }
 
+TEST_CASE_FIXTURE(SavedState, "a save omits the copies of a value that are already compacted") {
+  source.put("key", std::string(10'000, 'v'));
+  for (int i = 0; i < 100; ++i) {
+    source.apply(kv::Txn{{}, {kv::UpdateOp{"key"}}, {}});
+  }
+  source.put("last", "");
+  source.apply(kv::CompactHistory{});
+  save();
+  CHECK(stored_value_bytes() == 20'000);
+}
+
 }  // namespace graftd::test
