@@ -138,9 +138,9 @@ def e2e_jobs(_build):
 
 
 def ui_jobs(_build):
-    """The Python tests judge the health of real clusters, which other jobs would disturb."""
+    """The tests check frame times and the health of real clusters, which other jobs would disturb."""
     names = sorted(path.name.removesuffix("_test.py") for path in REPOSITORY.glob("test/ui/*_test.py"))
-    return [Job("ui", ["test/ui/run.sh"], exclusive=False),
+    return [Job("ui", ["test/ui/run.sh"]),
             *(Job(f"ui_{name}", ["test/ui/run.sh", name], environment={"GRAFTD_HTTP_THREADS": "3"}) for name in names)]
 
 
@@ -156,6 +156,10 @@ def docs_jobs(build):
     return [Job("docs_commands", ["test/docs/run.py", "--graftd", build / "graftd", "--invert", "commands",
                                   "README.md"], False),
             Job("docs_runner", ["test/docs/run_test.py"], False)]
+
+
+def hostile_jobs(_build):
+    return [Job("hostile", ["test/hostile/run.py"], timeout_s=600), Job("effects", ["test/hostile/effects.py"])]
 
 
 def timing_jobs(_build):
@@ -214,8 +218,8 @@ SUITES = [
           command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000"}), ("e2e",)),
     Suite("remedies", "simulation", "follows every message that advises to force, move, delete, restore or replace",
           command("remedies", "test/e2e/run.py", "remedies"), ("e2e",)),
-    Suite("hostile", "simulation", "a minute of attacks on three nodes, beside a legitimate client",
-          command("hostile", "test/hostile/run.py", timeout_s=600), ("e2e",)),
+    Suite("hostile", "simulation", "attacks on three nodes, and the most expensive request for every method",
+          hostile_jobs, ("e2e",)),
     Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e",),
           targets=E2E_PROGRAMS),
     Suite("kubernetes", "compatibility", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",

@@ -95,7 +95,8 @@ def hpack_literal(name, value, is_indexed=False):
 
 def call_headers(method, token):
     headers = [(":method", "POST"), (":scheme", "https"), (":path", method), (":authority", "localhost"),
-               ("content-type", "application/grpc"), ("te", "trailers")] + [("token", token)] * bool(token)
+               ("content-type", "application/grpc"), ("grpc-encoding", "gzip"), ("te", "trailers")]
+    headers += [("token", token)] * bool(token)
     return [(name.encode(), value.encode("latin-1")) for name, value in headers]
 
 
