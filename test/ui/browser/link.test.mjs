@@ -103,7 +103,7 @@ const CASES = [
 test("U16: a link reproduces the view in a new tab", async () => {
   for (const [name, keys] of CASES) {
     await withRecording(async ({ page }) => {
-      await page.fill("#filter", name === "nodes" ? "-hb term>=2" : "-hb");
+      await page.fill("#filter", name === "nodes" ? "term>=2" : "");
       await page.keyboard.press("Escape");
       for (const key of keys) {
         await page.keyboard.press(key);
@@ -136,7 +136,7 @@ test("U16: an exported file reproduces the view without a server", { skip: SKIP_
         return !/earlier/.test(await page.textContent("#events-summary"));
       });
       await page.keyboard.press("l");
-      await page.fill("#filter", "-hb term>=2");
+      await page.fill("#filter", "term>=2");
       await page.keyboard.press("Escape");
       for (const key of keys) {
         await page.keyboard.press(key);
