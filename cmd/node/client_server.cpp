@@ -511,7 +511,10 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
       scheduler_(loop,
                  requests_,
                  service::lane_limits(options.replica),
-                 {callbacks_.now, callbacks_.estimate_response_bytes, callbacks_.send_to_replica}),
+                 {callbacks_.now,
+                  callbacks_.estimate_response_bytes,
+                  callbacks_.send_to_replica,
+                  callbacks_.longest_key_bytes}),
       server_pool_(
           loop,
           with_access_control(make_http_options(options), budget_, auth_service_),

@@ -98,6 +98,7 @@ struct HttpCallbacks {
   std::shared_ptr<const etcd::LocalMemberState> member = std::make_shared<etcd::LocalMemberState>();
   // Returns the approximate size of the response to a request, without executing it.
   std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes{};
+  std::function<std::size_t()> longest_key_bytes = [] { return 0; };
   // A timer on the router's thread. ClientServer provides it.
   service::CallAtFunction call_at{};
   // Returns the latest health report as a JSON object, with or without the names of clients and

@@ -206,6 +206,7 @@ HttpCallbacks Process::Impl::http_callbacks() {
   callbacks.estimate_response_bytes = [this](const kv::Request& request) {
     return node_ ? node_->estimate_response_bytes(request) : 0;
   };
+  callbacks.longest_key_bytes = [this] { return node_ ? node_->longest_key_bytes() : 0; };
   callbacks.member = liveness_.member;
   callbacks.recent_events = &liveness_.recent_events;
   callbacks.health = [this](bool with_names) { return liveness_.report.get(with_names); };

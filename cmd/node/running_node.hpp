@@ -83,6 +83,8 @@ class RunningNode {
     return replica_.estimate_response_bytes(request);
   }
 
+  std::size_t longest_key_bytes() const { return replica_.store().keys().longest_key_bytes(); }
+
   // Returns the replica's role, indexes and statistics.
   kv::StatusResponse status() const { return replica_.status(net::instant_now()); }
 

@@ -135,6 +135,7 @@ std::pair<VersionedValue&, bool> KeyMap::find_or_insert(std::string_view key) {
     return {items[index].versioned, false};
   }
   ++size_;
+  longest_key_bytes_ = std::max(longest_key_bytes_, key.size());
   if (items.size() == leaf_capacity) {
     leaf = split(leaf, key);
   }

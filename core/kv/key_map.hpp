@@ -104,6 +104,9 @@ class KeyMap {
 
   std::uint64_t size() const { return size_; }
 
+  // Returns the length of the longest key that the map has ever held.
+  std::size_t longest_key_bytes() const { return longest_key_bytes_; }
+
   // Returns the number of leaves in the tree.
   std::size_t leaf_count() const { return directory_.size(); }
 
@@ -166,6 +169,7 @@ class KeyMap {
   std::vector<Leaf> slots_;    // The leaves, in no particular order.
   std::vector<std::uint32_t> free_slots_;
   std::uint64_t size_ = 0;
+  std::size_t longest_key_bytes_ = 0;
 };
 
 }  // namespace graftd::kv

@@ -58,7 +58,8 @@ bool RangeOptions::matches(const kv::VersionedValue& versioned) const {
 void PageCursor::advance(const kv::RangeResult& page) {
   point_ = page.rest_at;
   if (point_ && !page.kvs.empty()) {
-    range_.from = page.kvs.back().key + '\0';
+    const std::string& last = page.kvs.back().key;
+    range_.from.assign(last.c_str(), last.size() + 1);  // With the terminator, it is the next key.
     limit_ -= limit_ == 0 ? 0 : page.kvs.size();
   }
 }

@@ -57,6 +57,11 @@ class PageCursor {
 
   bool has_next() const { return point_.has_value(); }
 
+  // Returns the memory of the position, which contains a stored key.
+  std::size_t held_bytes() const {
+    return range_.from.capacity() + (range_.to ? range_.to->size() : 0);
+  }
+
   // Returns the request for the next page. Requires: has_next().
   kv::RangeRequest next_request() const;
 
@@ -89,7 +94,12 @@ class RangeOutput {
   std::uint64_t protobuf_bytes() const { return protobuf_bytes_; }
 
   // Returns the approximate memory that this object holds, without the values of a sorted range.
-  std::size_t held_bytes() const { return held_bytes_; }
+  std::size_t held_bytes() const {
+    return held_bytes_ + measuring_.pages.held_bytes() +
+           (sending_ ? sending_->pages.held_bytes() : 0);
+  }
+
+  bool is_sorted() const { return options_.needs_sort(); }
 
   bool keys_only() const { return options_.keys_only; }
 

@@ -115,6 +115,7 @@ class RangeStreamHandler final : public ResultHandler {
 
   void send_page(const kv::RangeResult& page) {
     pages_->advance(page);
+    range_charge_.resize(pages_->held_bytes());
     const bool is_last = !pages_->has_next();
     ResponseEncoder message;
     message.open({1, "range_response"});

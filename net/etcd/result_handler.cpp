@@ -74,7 +74,7 @@ void ResultHandler::measure_response() {
   if (response_encoder_.measured_bytes() > response_bytes_max) {
     return fail(response_too_large_error());
   }
-  if (!charge_response(true)) {
+  if (!charge_response(range->is_sorted())) {
     return fail({grpc::StatusCode::resource_exhausted,
                  "graftd: the range has too many keys to sort; set a limit: " +
                      account().describe_refusal(net::Resource::memory)});
@@ -127,7 +127,6 @@ void ResultHandler::send_next_piece() {
   finish({});
 }
 
-// Only a sorted range grows after the first charge.
 bool ResultHandler::charge_response(bool may_refuse) {
   const std::size_t bytes = response_encoder_.held_bytes();
   if (!charge_) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <semaphore>
 #include <utility>
 
 namespace graftd::service {
@@ -28,6 +29,11 @@ constexpr Duration leader_read_timeout = std::chrono::seconds(2);
 constexpr Duration pause_duration = std::chrono::milliseconds(2);
 constexpr Duration total_pause_max = std::chrono::seconds(60);
 
+std::counting_semaphore<>& turns() {
+  static std::counting_semaphore<> available(2);
+  return available;
+}
+
 replica::ClientResponse unavailable(std::string message) {
   return {.body = kv::Error{kv::ErrorCode::unavailable, std::move(message)}};
 }
@@ -41,6 +47,15 @@ BackupStream::BackupStream(SubmitFunction submit, std::int64_t time_us)
 // best backup available, so a failure of that read is ignored. The replica rejects the read of the
 // leases if that state is only a snapshot from before a restart.
 void BackupStream::start(StartCallback done) {
+  has_turn_ = turns().try_acquire();
+  if (!has_turn_ && ++retries_ <= retries_max) {
+    return after(retry_delay, [self = shared_from_this(), done] { self->start(done); });
+  }
+  if (!has_turn_) {
+    const replica::ClientResponse failure =
+        unavailable("this member is sending two other backups; try again later");
+    return done(&failure);
+  }
   on_started_ = std::move(done);
   const kv::RangeRequest barrier{.range = kv::single_key_range(""), .mode = kv::RangeMode::count};
   submit_(barrier,
@@ -109,6 +124,13 @@ void BackupStream::on_members(const kv::MembersResponse& response,
   measure();
 }
 
+void BackupStream::end_turn() {
+  pin_.reset();
+  if (std::exchange(has_turn_, false)) {
+    turns().release();
+  }
+}
+
 // The first pass never pauses, because the client is waiting for its first byte.
 void BackupStream::measure() {
   read([self = shared_from_this()](const replica::ClientResponse* failure) {
@@ -169,13 +191,15 @@ kv::Request BackupStream::next_request() const {
                             .paging = kv::Paging::pinned,
                             .continue_at = kv::ReadPoint{writer_->base_revision().value()}};
   }
-  return kv::WatchRequest{.range = kv::prefix_range(""),
-                          .start_revision = next_revision_,
-                          .respond_immediately = true,
-                          .is_continuation = true,
-                          .bytes_max = read_bytes_target,
-                          .accepts_parts = true,
-                          .resume_at = resume_at_};
+  return kv::WatchRequest{
+      .range = kv::prefix_range(""),
+      // An empty read lets other requests run between the pieces of a revision.
+      .start_revision = is_writing_changes() ? Revision{json_safe_limit} : next_revision_,
+      .respond_immediately = true,
+      .is_continuation = true,
+      .bytes_max = read_bytes_target,
+      .accepts_parts = true,
+      .resume_at = resume_at_};
 }
 
 void BackupStream::read(StartCallback done) {
@@ -192,7 +216,7 @@ void BackupStream::read(StartCallback done) {
     if (const auto* range = std::get_if<kv::RangeResponse>(&result.body)) {
       self->add_keys(range->result);
     } else if (watch == nullptr || !self->add_changes(watch->batch)) {
-      self->pin_.reset();
+      self->end_turn();
       const replica::ClientResponse failure = unavailable(
           "the history of the backup was compacted, or this member is overloaded; try again");
       return done(&failure);
@@ -222,23 +246,24 @@ void BackupStream::add_keys(const kv::RangeResult& result) {
 
 // Returns false if the two passes differ.
 bool BackupStream::add_changes(const kv::WatchBatch& batch) {
-  parts_.insert(parts_.end(), batch.events.begin(), batch.events.end());
-  next_revision_ = batch.next_revision;
-  resume_at_ = batch.resume_at;
-  if (resume_at_ != 0) {
-    return true;
+  if (!is_writing_changes()) {
+    unwritten_.insert(unwritten_.end(), batch.events.begin(), batch.events.end());
+    next_revision_ = batch.next_revision;
+    resume_at_ = batch.resume_at;
+    if (batch.is_part && resume_at_ == 0) {
+      std::ranges::stable_sort(unwritten_, {}, &kv::WatchEvent::operation);
+    }
   }
-  if (batch.is_part) {
-    std::ranges::stable_sort(parts_, {}, &kv::WatchEvent::operation);
+  for (std::size_t bytes = 0; is_writing_changes() && bytes < chunk_bytes_max;
+       unwritten_.pop_front()) {
+    bytes += kv::approximate_bytes(unwritten_.front().key, unwritten_.front().current);
+    writer_->add(unwritten_.front());
   }
-  for (const kv::WatchEvent& event : std::exchange(parts_, {})) {
-    writer_->add(event);
-  }
-  if (next_revision_ <= revision()) {
+  if (!unwritten_.empty() || next_revision_ <= revision()) {
     return true;
   }
   const bool is_consistent = writer_->end_pass();
-  writer_->is_finished() ? pin_.reset() : begin_pass();
+  writer_->is_finished() ? end_turn() : begin_pass();
   return is_consistent;
 }
 

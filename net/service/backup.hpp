@@ -6,11 +6,11 @@
 #include "store/etcd/snapshot_writer.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 // Online backups, streamed by GET /v1/snapshot and by etcd's Snapshot RPC.
 
@@ -19,7 +19,8 @@ namespace graftd::service {
 // Produces a consistent backup of the store at one revision, as an etcd snapshot (store/etcd). It
 // reads the keys and their history piece by piece, once to measure the file and once to write it,
 // so it neither blocks other requests nor copies the values. It pins the history
-// (replica::RevisionPins), so compactions do not interrupt it.
+// (replica::RevisionPins), so compactions do not interrupt it. It does copy the keys, so only two
+// backups of a process run at once, and further ones wait.
 //
 // Not thread-safe. Must be owned by a shared_ptr.
 class BackupStream : public std::enable_shared_from_this<BackupStream> {
@@ -34,6 +35,11 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   // Creates a backup that reads from the replica through `submit`. `time_us` is the Unix time in
   // microseconds.
   BackupStream(SubmitFunction submit, std::int64_t time_us);
+
+  ~BackupStream() { end_turn(); }
+
+  BackupStream(const BackupStream&) = delete;
+  BackupStream& operator=(const BackupStream&) = delete;
 
   // Chooses the backup's revision and measures the file. If a leader is reachable, the backup
   // contains all writes committed before this call; otherwise it contains this member's local
@@ -59,6 +65,7 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   void on_status(const kv::StatusResponse& status, const replica::ClientResponse& result);
   void on_members(const kv::MembersResponse& response, const replica::ClientResponse& result);
   void on_leases(const kv::LeasesResponse& response, const replica::ClientResponse& result);
+  void end_turn();
   void measure();
   void begin_pass();
   // Passes the next piece of the store to the writer, and calls `done` with null or the failure.
@@ -67,6 +74,9 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   kv::Request next_request() const;
   void add_keys(const kv::RangeResult& result);
   bool add_changes(const kv::WatchBatch& batch);
+
+  bool is_writing_changes() const { return resume_at_ == 0 && !unwritten_.empty(); }
+
   void deliver(const ChunkCallback& on_chunk);
 
   SubmitFunction submit_;
@@ -75,6 +85,7 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   store::etcd::Manifest manifest_;  // Moved into the writer.
   std::optional<store::etcd::SnapshotWriter> writer_;
   replica::RevisionPin pin_;
+  bool has_turn_ = false;
   int retries_ = 0;  // How often the current piece was rejected.
 
   // The position within a pass.
@@ -82,7 +93,7 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   std::uint64_t keys_per_read_ = 16;  // Adapts to the size of the keys and values.
   Revision next_revision_;
   std::uint64_t resume_at_ = 0;
-  std::vector<kv::WatchEvent> parts_;  // The events so far of a revision that comes in parts.
+  std::deque<kv::WatchEvent> unwritten_;  // Complete revisions, unless resume_at_ is set.
 
   std::string output_;
   std::size_t output_offset_ = 0;  // The size of the part of output_ that has been delivered.

@@ -109,17 +109,23 @@ bool RequestScheduler::is_abandoned(const Lane& lane, Waiting& waiting, Instant 
 }
 
 // A read that has begun continues, since it holds one page at a time and releases it only by
-// making progress.
-bool RequestScheduler::waits_for_memory(const Call& call, Size size) {
-  return size.has_large_response() && call.origin.purpose == auth::RequestPurpose::ordinary &&
+// making progress. Large requests run one at a time, since they may hold that memory themselves.
+bool RequestScheduler::waits_for_memory(const Lane& lane, const Call& call, Size size) {
+  return (lane.requests > 0 || size.request <= net::small_request_bytes_max) &&
+         size.has_large_response() && call.origin.purpose == auth::RequestPurpose::ordinary &&
          call.origin.account->holds_too_much_memory();
+}
+
+// The last key may exceed the page's budget. Unlike a value, it is copied.
+std::uint64_t RequestScheduler::page_bytes() const {
+  return kv::page_budget.bytes + callbacks_.longest_key_bytes();
 }
 
 RequestScheduler::Size RequestScheduler::measure(const kv::Request& request) const {
   Size size{kv::approximate_bytes(request), callbacks_.estimate_response_bytes(request)};
   if (size.response > kv::page_budget.bytes) {
     size.is_scan = size.response >= kv::StateMachine::range_bytes_max && is_range_read(request);
-    size.response = replica::is_paged(request) ? kv::page_budget.bytes : size.response;
+    size.response = replica::is_paged(request) ? page_bytes() : size.response;
   }
   return size;
 }
@@ -161,7 +167,7 @@ void RequestScheduler::schedule(Call&& call) {
 void RequestScheduler::start_or_enqueue(Call&& call, Size size) {
   Lane* lane = lane_for(call, size);
   if (lane == nullptr || ((lane->has_room() || has_reserved_room(*lane, call, size)) &&
-                          !waits_for_memory(call, size))) {
+                          !waits_for_memory(*lane, call, size))) {
     return start(lane, std::move(call), size);
   }
   enqueue(*lane, std::move(call), size);
@@ -201,7 +207,7 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   std::shared_ptr<net::Charge> reservation;
   if (size.has_large_response() && call.origin.purpose == auth::RequestPurpose::ordinary) {
     // measure() counts one page, but a page exceeds its budget if a single value does.
-    const bool is_capped = size.response == kv::page_budget.bytes && !size.is_scan;
+    const bool is_capped = size.response == page_bytes() && !size.is_scan;
     reservation = reserve_response(
         *call.origin.account,
         is_capped ? callbacks_.estimate_response_bytes(call.request) : size.response);
@@ -253,8 +259,8 @@ void RequestScheduler::start_waiting(Lane& lane) {
     return;
   }
   std::optional<Waiting> next;
-  const auto take_first = [&next](Queue& queue) {
-    if (waits_for_memory(queue.front().call, queue.front().size)) {
+  const auto take_first = [&](Queue& queue) {
+    if (waits_for_memory(lane, queue.front().call, queue.front().size)) {
       return false;
     }
     next = queue.pop();

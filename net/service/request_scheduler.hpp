@@ -48,6 +48,8 @@ class RequestScheduler {
     std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes;
     // Passes a request to the replica, which calls the last argument exactly once.
     auth::SendFunction send_to_replica;
+    // Returns an upper bound on the length of the stored keys.
+    std::function<std::size_t()> longest_key_bytes = [] { return 0; };
   };
 
   // A request with its destination for the response.
@@ -118,10 +120,11 @@ class RequestScheduler {
   // nonetheless or the client is gone.
   static bool is_abandoned(const Lane& lane, Waiting& waiting, Instant now);
 
-  static bool waits_for_memory(const Call& call, Size size);
+  static bool waits_for_memory(const Lane& lane, const Call& call, Size size);
 
   static bool has_reserved_room(Lane& lane, const Call& call, Size size);
 
+  std::uint64_t page_bytes() const;
   Size measure(const kv::Request& request) const;
   // Returns null if the request is passed on directly.
   Lane* lane_for(const Call& call, Size size);

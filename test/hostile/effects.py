@@ -60,7 +60,7 @@ def short_name(method):
 def denied_case(method):
     if method.startswith("/"):
         return Case("denied", PADDING, DENIED)
-    return Case("denied", bytes(60_000 * method.startswith("P")), "http 403", method.split()[1].replace("*", "x"))
+    return Case("denied", b"", "http 403", method.split()[1].replace("*", "x"))
 
 
 class Member(Node):
@@ -251,7 +251,7 @@ def main():
         cluster.nodes.append(member)
         for method, needs_admin in known.items():
             for case in CASES.get(short_name(method), []) + [denied_case(method)] * needs_admin:
-                title, tally = f"{short_name(method)}, {case.what}", Tally()
+                title, tally = f"{short_name(method)}, {case.what} ({case.store})", Tally()
                 if not re.search(pattern, title):
                     continue
                 try:

@@ -316,7 +316,7 @@ bool Interpreter::execute_client(const std::string& command, const Tokens& args)
 }
 
 Configuration Interpreter::parse_members(const Tokens& tokens) const {
-  Configuration members{.members = {}, .hash_key = {1, 2}};
+  Configuration members{.members = {}, .hash_key = {1, 2}, .version = cluster_version_max};
   for (const std::string& token : tokens) {
     const std::size_t equals = token.find('=');
     const NodeId id{token.substr(0, equals)};

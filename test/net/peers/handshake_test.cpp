@@ -97,7 +97,7 @@ TEST_CASE("a hello with too old a version is rejected with a message that names 
   bytes[12] = 0;
   const auto decoded = decode_hello(bytes);
   REQUIRE(std::holds_alternative<HandshakeError>(decoded));
-  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 0 and 1 to 1") !=
+  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 0 and 1 to 2") !=
         std::string::npos);
 }
 
