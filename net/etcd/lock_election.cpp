@@ -5,6 +5,7 @@
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
 #include "net/etcd/submit_txn.hpp"
+#include "net/request_cost.hpp"
 #include "net/service/watch_set.hpp"
 
 #include <fmt/core.h>
@@ -110,8 +111,18 @@ void read_contenders(ServiceContext& context,
   const bool is_first = !request.continue_at;
   request.paging = kv::Paging::pinned;
   request.counts_values = false;
+  // These are stored keys, which may be far longer than the name in the request.
+  const auto key_bytes = [](const std::optional<kv::KeyValue>& kv) {
+    return kv ? kv->key.size() : 0;
+  };
+  const auto memory = std::make_shared<net::Charge>(context.account()->charge(
+      net::Resource::memory,
+      is_first ? 0
+               : net::request_copies_max * request.range.from.size() +
+                     key_bytes(contenders.oldest) + key_bytes(contenders.predecessor)));
   auto on_page = [self = context.shared_from_this(),
                   is_first,
+                  memory,
                   pages = PageCursor({.range = request.range}),
                   contenders = std::move(contenders),
                   done = std::move(done)](const replica::ClientResponse& result) mutable {

@@ -95,9 +95,9 @@ LEADER = field(1, field(2, VALUES[0]))
 # A method that only administrators may call needs no row: by default, "app" sends the largest body and is denied.
 CASES = {
     "KV/Range": [Case("all keys", ALL, STARTED),
-                 Case("sorted by value", ALL + field(3, 1) + field(5, 2) + field(6, 4)),
+                 Case("sorted by value", ALL + field(3, 1) + field(5, 2) + field(6, 4), STARTED),
                  Case("sorted without a limit", prefix_range(b"a/small/") + field(5, 2) + field(6, 3), "grpc 8"),
-                 Case("filtered", ALL + field(10, 1 << 40))],
+                 Case("filtered", ALL + field(10, 1 << 40), STARTED)],
     "KV/RangeStream": [Case("all keys", ALL, STARTED), Case("a long range", prefix_range(LONG_NAME))],
     "KV/Put": [write("a compressed value", field(1, b"a/x") + field(2, bytes(LARGE))),
                write("ignore_value and prev_kv", field(1, VALUES[0]) + field(4, 1) + field(5, 1))],
@@ -136,7 +136,7 @@ CASES = {
         write("a large value", field(1, b"a/value") + field(2, WAITER_LEASE) + field(3, bytes(LARGE)), WAITS)],
     "Election/Proclaim": [write("a large value", LEADER + field(2, bytes(LARGE)), "grpc 2")],
     "Election/Leader": [Case("many candidates", field(1, b"a/small")), Case("a large value", field(1, b"a/value")),
-                        Case("long candidates", field(1, b"a/long"))],
+                        Case("long candidates", field(1, b"a/long"), STARTED)],
     "Election/Observe": [Case("a long name", field(1, LONG_NAME), STARTED),
                          Case("a large value", field(1, b"a/value"), STARTED),
                          Case("without permission", field(1, bytes(LARGE)), DENIED)],
