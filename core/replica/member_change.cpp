@@ -79,13 +79,15 @@ struct MemberEditor {
     }
     const MemberCounts counts = count();
     // A cluster of one could never grow if it had to keep a started quorum.
-    const bool loses_quorum =
-        !as_learner && counts.voters > 1 && 2 * counts.started_voters <= counts.voters + 1;
-    if ((options.strict_reconfig_check && loses_quorum) ||
+    const auto are_too_few = [&](std::size_t voters) {
+      return options.strict_reconfig_check && counts.voters > 1 && 2 * voters <= counts.voters + 1;
+    };
+    if ((!as_learner && are_too_few(counts.started_voters)) ||
         next.unstarted.size() >= unstarted_members_max) {
       return conflict(member_errors::not_enough_started);
     }
-    if (options.strict_reconfig_check && counts.connected_voters < counts.voters) {
+    // Like etcd, this counts even a new learner as an absent voter.
+    if (are_too_few(counts.connected_voters)) {
       return kv::Error{kv::ErrorCode::unavailable, std::string(member_errors::unhealthy)};
     }
     if (are_urls_taken()) {

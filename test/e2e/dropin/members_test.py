@@ -226,6 +226,18 @@ class Changing(MembersTestCase):
             self.assert_exits(third.start(), 1, "has already been bootstrapped")
             self.assert_rejected(first, "unhealthy cluster", "member", "add", "x", "--peer-urls=http://127.0.0.1:1")
 
+    def test_a_member_is_added_while_one_of_five_is_down(self):
+        with EtcdCluster(5) as cluster:
+            down, *running = cluster.members
+            for member in running:
+                member.start()
+            for member in running:
+                member.wait_ready()
+            down.start().wait_ready().kill()
+            for member in running:  # A new leader must have heard from all four.
+                member.wait_ready().output("put", "k", "v")
+            self.assertEqual(value_on(add(cluster.new_member(), running[0]).start().wait_ready()), "v")
+
     def test_the_old_members_exit_when_they_reach_a_forced_cluster(self):
         with EtcdCluster(5) as cluster:
             survivor, stopped, *majority = cluster.start().members
