@@ -196,6 +196,25 @@ auth::AuthResult add_role(auth::AuthState& state,
   return error;
 }
 
+// Anyone may call AuthStatus, so concurrent calls share one read of the auth state. That read is
+// repeated if it times out, because an election can take longer.
+void send_auth_status(const AuthCall<pb::AuthStatusResponse>& call) {
+  auth::Authorizer& authorizer = call.context->authorizer();
+  const Instant timeout = authorizer.now() + auth::Authorizer::refresh_timeout;
+  const auto on_read = [call, timeout, &authorizer](const auth::AuthResult& failure) {
+    if (const Instant now = authorizer.now(); failure) {
+      return now >= timeout && now < call.op.deadline ? send_auth_status(call)
+                                                      : call.op.fail(*failure);
+    }
+    const auth::ActiveAuthState& active = authorizer.current_state();
+    pb::AuthStatusResponse response;
+    response.set_enabled(active.state.auth_enabled);
+    response.set_authrevision(active.revision.value);
+    call.send_response(std::move(response));
+  };
+  authorizer.try_refresh_state(call.op.context->requester(), on_read);
+}
+
 }  // namespace
 
 void handle_auth_enable(ServiceContext& context,
@@ -225,12 +244,7 @@ void handle_auth_disable(ServiceContext& context,
 void handle_auth_status(ServiceContext& context,
                         const pb::AuthRequest& /*request*/,
                         const Responder<pb::AuthStatusResponse>& respond) {
-  AuthCall(context, respond)
-      .read_state([](const auth::ActiveAuthState& active, pb::AuthStatusResponse& response) {
-        response.set_enabled(active.state.auth_enabled);
-        response.set_authrevision(active.revision.value);
-        return auth::AuthResult();
-      });
+  send_auth_status(AuthCall(context, respond));
 }
 
 void handle_authenticate(ServiceContext& context,

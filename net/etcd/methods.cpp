@@ -190,7 +190,7 @@ constexpr std::array methods = {
     unary<handle_auth_disable>(
         auth::RequiredPermission::admin, "/etcdserverpb.Auth/AuthDisable", "/auth/disable"),
     unary<handle_auth_status>(
-        auth::RequiredPermission::admin, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
+        auth::RequiredPermission::none, "/etcdserverpb.Auth/AuthStatus", "/auth/status"),
     unary<handle_authenticate>(
         auth::RequiredPermission::none, "/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),
     unary<handle_user_add>(

@@ -141,6 +141,7 @@ class AccessRules(unittest.TestCase):
                 self.assertEqual(request(port, *route.split()).status, 401, route)
                 self.assertEqual(request(port, *route.split(), headers={"Authorization": token}).status, 403, route)
             self.assertEqual(request(port, "GET", "/metrics").status, 200)
+            self.assertTrue(call(member, "auth/status").json()["enabled"])
             member.output("--user", "root:r", "auth", "disable")
             self.assertIn("hidden", member.output("get", "other"))
 
