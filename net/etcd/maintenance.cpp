@@ -1,7 +1,6 @@
 #include "net/etcd/maintenance.hpp"
 
 #include "core/kv/alarms.hpp"
-#include "core/replica/errors.hpp"
 #include "net/etcd_version.hpp"
 
 #include <fmt/core.h>
@@ -19,40 +18,43 @@ namespace pb = etcdserverpb;
 
 namespace {
 
+// Passes this member's status to `next`. A recovering member's revision may be older than one that
+// clients have seen, so the call first waits for an empty local read, which such a member holds.
+template <class ProtoResponse, class Next>
+void when_recovered(ServiceContext& context, const Responder<ProtoResponse>& respond, Next next) {
+  context.submit(
+      kv::StatusRequest{},
+      [self = context.shared_from_this(), respond, next](const replica::ClientResponse& result) {
+        const auto* status = std::get_if<kv::StatusResponse>(&result.body);
+        if (status == nullptr) {
+          return respond(to_grpc_status(result.body));
+        }
+        if (!status->is_recovering) {
+          return next(result);
+        }
+        self->submit(kv::TxnRequest{.txn = {}, .consistency = kv::ReadConsistency::local},
+                     [self, respond, next](const replica::ClientResponse& read) {
+                       std::holds_alternative<kv::TxnResponse>(read.body)
+                           ? when_recovered(*self, respond, next)
+                           : respond(to_grpc_status(read.body));
+                     });
+      });
+}
+
 // Reads this member's status, lets `callback(response, status)` fill in the response, and sends it.
 template <class ProtoResponse, class Callback>
 void with_status(ServiceContext& context,
                  const Responder<ProtoResponse>& respond,
                  Callback callback) {
-  context.submit(kv::StatusRequest{},
-                 [self = context.shared_from_this(), respond, callback = std::move(callback)](
+  when_recovered(context,
+                 respond,
+                 [self = context.shared_from_this(), respond, callback](
                      const replica::ClientResponse& result) {
-                   const auto* status = std::get_if<kv::StatusResponse>(&result.body);
-                   if (status == nullptr) {
-                     return respond(to_grpc_status(result.body));
-                   }
                    ProtoResponse response;
                    self->write_header(*response.mutable_header(), result);
-                   callback(response, *status);
+                   callback(response, std::get<kv::StatusResponse>(result.body));
                    respond(std::move(response));
                  });
-}
-
-// Like with_status(), but fails while the member is recovering, and leaves the response to `next`.
-template <class ProtoResponse, class Next>
-void if_recovered(ServiceContext& context, const Responder<ProtoResponse>& respond, Next next) {
-  context.submit(
-      kv::StatusRequest{},
-      [respond, next = std::move(next)](const replica::ClientResponse& result) {
-        const auto* status = std::get_if<kv::StatusResponse>(&result.body);
-        if (status == nullptr) {
-          return respond(to_grpc_status(result.body));
-        }
-        if (status->is_recovering) {
-          return respond(to_grpc_status(replica::recovering_error(status->leader.has_value())));
-        }
-        next(result);
-      });
 }
 
 void add_alarm(pb::AlarmResponse& response, const kv::Alarm& alarm) {
@@ -137,20 +139,15 @@ void handle_status(ServiceContext& context,
         static_cast<std::int64_t>(std::max<std::uint64_t>(status.quota.used_bytes(), 1)));
     response.set_dbsizeinuse(response.dbsize());
     response.set_dbsizequota(static_cast<std::int64_t>(status.quota.limit_bytes));
-    // A recovering member knows no commit index. Operators compare the logs of such members in
-    // order to choose the one from which to force a new cluster.
-    response.set_raftindex((status.is_recovering ? status.last_index : status.commit_index).value);
+    response.set_raftindex(status.commit_index.value);
     response.set_raftappliedindex(status.applied_index.value);
-    response.set_raftterm((status.is_recovering ? status.last_term : status.term).value);
+    response.set_raftterm(status.term.value);
     response.set_islearner(status.is_member && !status.is_voter);
     response.mutable_downgradeinfo()->set_enabled(false);
     if (status.leader) {
       response.set_leader(status.leader_member_id);
     } else {
       response.add_errors("etcdserver: no leader");
-    }
-    if (status.is_recovering) {
-      response.add_errors("graftd: this member is recovering");
     }
     if (status.disk_space != DiskSpace::enough) {
       response.add_errors("graftd: the disk is full");
@@ -196,15 +193,9 @@ void handle_defragment(ServiceContext& /*context*/,
 void handle_hash(ServiceContext& context,
                  const pb::HashRequest& /*request*/,
                  const Responder<pb::HashResponse>& respond) {
-  if_recovered(context,
-               respond,
-               [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
-                 pb::HashResponse response;
-                 self->write_header(*response.mutable_header(), result);
-                 response.set_hash(static_cast<std::uint32_t>(
-                     std::get<kv::StatusResponse>(result.body).state_hash.value));
-                 respond(std::move(response));
-               });
+  with_status(context, respond, [](pb::HashResponse& response, const kv::StatusResponse& status) {
+    response.set_hash(static_cast<std::uint32_t>(status.state_hash.value));
+  });
 }
 
 void handle_hash_kv(ServiceContext& context,
@@ -234,7 +225,7 @@ void handle_hash_kv(ServiceContext& context,
                               .consistency = kv::ReadConsistency::local,
                               .mode = kv::RangeMode::hash,
                               .paging = kv::Paging::pinned};
-  if_recovered(
+  when_recovered(
       context, respond, [=, self = context.shared_from_this()](const replica::ClientResponse&) {
         self->submit(scan, on_read, scan_timeout);
       });

@@ -273,7 +273,8 @@ class Scenario:
                     assert not client.is_intruder, f"{what} was served"
                     if kind == "write":
                         return
-                    if kind != "status" or reply.revision:  # A recovering member may withhold its revision.
+                    # Only graftd's own API reports the status of a recovering member, and withholds its revision.
+                    if description != "GET /v1/status" or reply.revision:
                         return await self.check_reply(member, what, kind, reply, shown)
                 await asyncio.sleep(min(0.005 * (attempt + 1) ** 2, 0.1))
 

@@ -155,11 +155,16 @@ class AccessRules(unittest.TestCase):
             first.start()
             wait_until("a report on the start", lambda: "waiting for a leader" in first.log())
             self.assertIn("still starting", first.log())
-            self.assertEqual([call(first, "maintenance/status", token).status for token in (root, None)], [200, 400])
-            for read in (call(first, "kv/range", root, key="b3RoZXI=", serializable=True),
-                         call(first, "maintenance/hash", root), call(first, "maintenance/hashkv", root)):
-                self.assertEqual(read.status, 503)
-                self.assertIn("recovering", read.json()["message"])
+            self.assertEqual(call(first, "maintenance/status").status, 400)
+            self.assertEqual(request(first.client_port, "GET", "/v1/status", headers={"Authorization": root}).status,
+                             200)
+            with concurrent.futures.ThreadPoolExecutor(4) as pool:
+                reads = [pool.submit(call, first, "kv/range", root, key="b3RoZXI=", serializable=True),
+                         *(pool.submit(call, first, "maintenance/" + name, root)
+                           for name in ("status", "hash", "hashkv"))]
+            for read in reads:
+                self.assertEqual(read.result().status, 503)
+                self.assertIn("recovering", read.result().json()["message"])
 
     def test_leases_do_not_wait_for_a_login_or_role_that_a_slow_follower_has_not_stored(self):
         with EtcdCluster(3) as cluster:
