@@ -194,8 +194,11 @@ void Activity::add(const RequestRecord& record) {
       latencies.delays.stages += record.stages;
     }
   }
-  if (!options_.log_slow ||
-      (time < options_.slow_request && record.stages[Stage::apply] < options_.slow_apply)) {
+  const bool is_slow_apply = record.stages[Stage::apply] >= options_.slow_apply;
+  if (is_slow_apply) {
+    ++slow_applies_;
+  }
+  if (!options_.log_slow || (time < options_.slow_request && !is_slow_apply)) {
     return;
   }
   if (period.log_lines >= log_lines_per_period || client.log_lines >= log_lines_per_client) {

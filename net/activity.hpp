@@ -5,6 +5,7 @@
 #include "core/types.hpp"
 
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -207,6 +208,9 @@ class Activity {
   Summary summarize() const;
   Outliers outliers() const;
 
+  // Returns the number of requests so far that reached ActivityOptions::slow_apply.
+  std::uint64_t slow_applies() const { return slow_applies_; }
+
  private:
   // The reads or the writes of one period.
   struct Latencies {
@@ -232,6 +236,7 @@ class Activity {
   std::map<std::uint64_t, LoadTables> watches_;
   std::deque<SlowRequest> slow_requests_;
   std::uint64_t suppressed_ = 0;
+  std::atomic<std::uint64_t> slow_applies_ = 0;
   Outliers outliers_;  // As of the end of the previous period.
 };
 

@@ -82,6 +82,9 @@ http::Response StatsCollector::metrics() const {
       .state_file_bytes = database_bytes(directory + "/state.db"),
       .free_bytes = cli::free_disk_bytes(directory),
       .pending_writes = sources_.requests.pending_writes(),
+      .puts = sources_.replica.store().history().puts(),
+      .freed_versions = sources_.replica.store().history().freed_versions(),
+      .slow_applies = sources_.client_server.activity().slow_applies(),
       .etcd_log_writes = etcd_write_latencies_.snapshot(),
       .calls = sources_.client_server.call_stats()};
   metrics::TextWriter text;

@@ -34,6 +34,7 @@ constexpr Revision old_value_freed{1};
 bool History::add(KeyChange change, const Stamp& stamp) {
   ensure(change.revision > compacted_, "a new change is newer than the compacted revision");
   const bool is_first = starts_revision(change);
+  puts_ += change.deleted ? 0U : 1U;
   ensure(insert(std::move(change), stamp), "the history contains the key's previous change");
   return is_first;
 }
@@ -135,6 +136,7 @@ bool History::discard_compacted(Revision keep_from) {
         tombstones_.erase(tombstone);
       }
     }
+    freed_versions_ += (oldest.old_value ? 1U : 0U) + (oldest.deleted ? 1U : 0U);
     bytes_ -= approximate_bytes(oldest);
     free_oldest_change();
   }

@@ -95,6 +95,12 @@ class History {
   // Returns the number of changes, including compacted ones that are not freed yet.
   std::size_t size() const { return changes_.size(); }
 
+  // Return the number of puts that add() has recorded, and of the values and tombstones that
+  // discard_compacted() has freed. These statistics are not part of the replicated state.
+  std::uint64_t puts() const { return puts_; }
+
+  std::uint64_t freed_versions() const { return freed_versions_; }
+
   // Returns all changes in memory, sorted by revision, then by key, then by the order of the
   // operations within the revision. Every revision between the first and the last has at least one
   // change.
@@ -184,6 +190,8 @@ class History {
   Revision compacted_;
   Revision retained_;
   std::uint64_t bytes_ = 0;
+  std::uint64_t puts_ = 0;
+  std::uint64_t freed_versions_ = 0;
 };
 
 }  // namespace graftd::kv

@@ -65,8 +65,11 @@ class CountedHandler {
       const auto* piece = std::get_if<grpc::MessagePiece>(&output);
       if (const auto* status = std::get_if<grpc::Status>(&output)) {
         recorder->finish(status->code);
-      } else if (!is_streaming && (piece == nullptr || piece->is_last)) {
-        recorder->finish(grpc::StatusCode::ok);
+      } else if (piece == nullptr || piece->is_last) {
+        recorder->counters().sent_messages.add();
+        if (!is_streaming) {
+          recorder->finish(grpc::StatusCode::ok);
+        }
       }
       callback(std::move(output));
     });
@@ -176,6 +179,7 @@ void call_method(const Method& method,
       .charges = method.is_long_lived() ? nullptr : memory};
   const std::shared_ptr<Handler> handler = Handler::open(method, context, std::move(options));
   const CountedHandler counted(method, *context, handler);
+  context->counters_of(method)->received_messages.add(std::get<JsonRequests>(parsed).size());
   for (std::unique_ptr<ProtoMessage>& message : std::get<JsonRequests>(parsed)) {
     handler->on_parsed_message(std::move(message));
   }

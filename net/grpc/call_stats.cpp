@@ -12,6 +12,10 @@ void MethodStats::add(const MethodCounters& counters) {
     handled[code] += counters.handled[code].value();
   }
   durations += counters.durations.snapshot();
+  successes += counters.successes.snapshot();
+  failures += counters.failures.snapshot();
+  received_messages += counters.received_messages.value();
+  sent_messages += counters.sent_messages.value();
   received_bytes += counters.received_bytes.value();
   sent_bytes += counters.sent_bytes.value();
   for (std::size_t version = 0; version < started_by_version.size(); ++version) {
@@ -32,8 +36,10 @@ CallRecorder::CallRecorder(std::shared_ptr<MethodCounters> counters,
 void CallRecorder::finish(StatusCode code) {
   if (!std::exchange(is_finished_, true)) {
     counters_->handled[static_cast<std::size_t>(code)].add();
-    counters_->durations.observe(
-        std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - started_at_));
+    const auto elapsed =
+        std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - started_at_);
+    counters_->durations.observe(elapsed);
+    (code == StatusCode::ok ? counters_->successes : counters_->failures).observe(elapsed);
   }
 }
 

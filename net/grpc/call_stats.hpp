@@ -47,6 +47,9 @@ inline constexpr std::array<std::int64_t, 11> call_bounds_us = {5'000,
                                                                 5'000'000,
                                                                 10'000'000};
 
+// The buckets of etcd_server_request_duration_seconds: 1 ms to 8.192 s.
+inline constexpr auto outcome_bounds_us = net::doubling_bounds_us<14>(1000);
+
 // The versions of etcd's client library that are counted separately. Any other counts as the first.
 inline constexpr std::array<std::string_view, 6> client_api_versions = {
     "unknown", "3.3", "3.4", "3.5", "3.6", "3.7"};
@@ -56,6 +59,10 @@ struct MethodCounters {
   std::array<net::Counter, client_api_versions.size()> started;  // By client version.
   std::array<net::Counter, status_code_names.size()> handled;    // By status code.
   net::Histogram durations{call_bounds_us};
+  net::Histogram successes{outcome_bounds_us};
+  net::Histogram failures{outcome_bounds_us};
+  net::Counter received_messages;
+  net::Counter sent_messages;
   net::Counter received_bytes;  // Both byte counters measure uncompressed messages.
   net::Counter sent_bytes;
 };
@@ -66,6 +73,10 @@ struct MethodStats {
   std::array<std::uint64_t, client_api_versions.size()> started_by_version{};
   std::array<std::uint64_t, status_code_names.size()> handled{};
   net::Histogram::Snapshot durations{.bounds_us = call_bounds_us};
+  net::Histogram::Snapshot successes{.bounds_us = outcome_bounds_us};
+  net::Histogram::Snapshot failures{.bounds_us = outcome_bounds_us};
+  std::uint64_t received_messages = 0;
+  std::uint64_t sent_messages = 0;
   std::uint64_t received_bytes = 0;
   std::uint64_t sent_bytes = 0;
 

@@ -286,6 +286,7 @@ bool CallStream::deliver_compressed(std::string_view message) {
 
 void CallStream::pass_message(std::string_view message) {
   if (recorder_) {
+    recorder_->counters().received_messages.add();
     recorder_->counters().received_bytes.add(message.size());
   }
   meter_->on_received(message.size());
@@ -383,6 +384,7 @@ void CallStream::on_output(Output&& result) {
     output().begin_message(encode_prefix(piece != nullptr ? piece->message_bytes : size));
   }
   if (recorder_) {
+    recorder_->counters().sent_messages.add(piece == nullptr || piece->is_last ? 1 : 0);
     recorder_->counters().sent_bytes.add(size);
   }
   meter_->on_sent(size);

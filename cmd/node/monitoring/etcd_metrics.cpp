@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -52,6 +53,9 @@ void add_etcd_server(metrics::TextWriter& out, const MetricsInput& input) {
   out.gauge("etcd_server_proposals_applied_total",
             "Index of the last applied entry.",
             status.applied_index.value);
+  out.counter("etcd_server_slow_apply_total",
+              "Requests on this member that waited long for the state machine.",
+              input.slow_applies);
 }
 
 void add_etcd_storage(metrics::TextWriter& out, const MetricsInput& input) {
@@ -65,6 +69,10 @@ void add_etcd_storage(metrics::TextWriter& out, const MetricsInput& input) {
             "Equal to the total size, because the store needs no defragmentation.",
             size);
   out.gauge("etcd_debugging_mvcc_keys_total", "Number of keys in the store.", status.keys);
+  out.counter("etcd_mvcc_put_total", "Puts that this member has applied.", input.puts);
+  out.counter("etcd_debugging_mvcc_db_compaction_keys_total",
+              "Versions of keys that compaction has freed.",
+              input.freed_versions);
   const Revisions revisions =
       status.is_recovering ? Revisions{.current = Revision{}} : status.revisions;
   out.gauge("etcd_debugging_mvcc_current_revision",
@@ -131,13 +139,22 @@ void add_grpc_calls(metrics::TextWriter& out, const MetricsInput& input) {
   const std::vector<grpc::MethodStats>& calls = input.calls;
   std::uint64_t received_bytes = 0;
   std::uint64_t sent_bytes = 0;
-  out.counter("grpc_server_started_total", "Calls of the etcd API that have started.");
-  for (std::size_t index = 0; index < calls.size(); ++index) {
-    const auto [method, service, type] = labels_of_method(index);
-    out.sample({method, service, type}, calls[index].started);
-    received_bytes += calls[index].received_bytes;
-    sent_bytes += calls[index].sent_bytes;
+  for (const grpc::MethodStats& call : calls) {
+    received_bytes += call.received_bytes;
+    sent_bytes += call.sent_bytes;
   }
+  const auto sample_each_method = [&](auto field) {
+    for (std::size_t index = 0; index < calls.size(); ++index) {
+      const auto [method, service, type] = labels_of_method(index);
+      out.sample({method, service, type}, calls[index].*field);
+    }
+  };
+  out.counter("grpc_server_started_total", "Calls of the etcd API that have started.");
+  sample_each_method(&grpc::MethodStats::started);
+  out.counter("grpc_server_msg_received_total", "Messages of the etcd API received from clients.");
+  sample_each_method(&grpc::MethodStats::received_messages);
+  out.counter("grpc_server_msg_sent_total", "Messages of the etcd API sent to clients.");
+  sample_each_method(&grpc::MethodStats::sent_messages);
   out.counter("grpc_server_handled_total",
               "Calls of the etcd API that have ended, by status code.");
   for (std::size_t index = 0; index < calls.size(); ++index) {
@@ -156,10 +173,23 @@ void add_grpc_calls(metrics::TextWriter& out, const MetricsInput& input) {
               sent_bytes);
   if (input.options.grpc_histograms) {
     out.histogram("grpc_server_handling_seconds", "Duration of the calls of the etcd API.");
-    for (std::size_t index = 0; index < calls.size(); ++index) {
-      const auto [method, service, type] = labels_of_method(index);
-      out.sample({method, service, type}, calls[index].durations);
+    sample_each_method(&grpc::MethodStats::durations);
+  }
+}
+
+// etcd names a type after its Raft request, which mostly has the name of the method.
+void add_request_durations(metrics::TextWriter& out, const MetricsInput& input) {
+  out.histogram("etcd_server_request_duration_seconds", "Duration of the etcd API's short calls.");
+  for (std::size_t index = 0; index < input.calls.size(); ++index) {
+    const etcd::Method& method = etcd::all_methods()[index];
+    if (input.calls[index].started == 0 || method.is_streaming || method.is_blocking) {
+      continue;
     }
+    const std::string name(labels_of_method(index).method.second);
+    const bool is_auth = name.starts_with("User") || name.starts_with("Role");
+    const std::string type = name == "Compact" ? "Compaction" : is_auth ? "Auth" + name : name;
+    out.sample({{"success", "false"}, {"type", type}}, input.calls[index].failures);
+    out.sample({{"success", "true"}, {"type", type}}, input.calls[index].successes);
   }
 }
 
@@ -187,6 +217,7 @@ void add_etcd_metrics(metrics::TextWriter& out, const MetricsInput& input) {
   add_etcd_storage(out, input);
   add_etcd_peers(out, input);
   add_grpc_calls(out, input);
+  add_request_durations(out, input);
   add_client_requests(out, input);
 }
 

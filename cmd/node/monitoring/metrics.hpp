@@ -41,6 +41,9 @@ struct MetricsInput {
   std::uint64_t state_file_bytes = 0;  // The size of state.db.
   std::uint64_t free_bytes = 0;        // Free space on the file system of the data directory.
   std::uint64_t pending_writes = 0;
+  std::uint64_t puts = 0;  // See kv::History.
+  std::uint64_t freed_versions = 0;
+  std::uint64_t slow_applies = 0;
   net::Histogram::Snapshot etcd_log_writes{};  // log_write_latencies with etcd's buckets.
   std::vector<grpc::MethodStats> calls{};      // In the order of etcd::all_methods().
 };

@@ -36,9 +36,23 @@ class Monitoring(unittest.TestCase):
             self.assertGreaterEqual(total(member, "etcd_disk_wal_fsync_duration_seconds_bucket", le="8.192"), 2)
             self.assertEqual(total(member, "etcd_debugging_mvcc_keys_total"), 2)
             self.assertEqual(total(member, "etcd_debugging_mvcc_current_revision"), 3)
+            self.assertEqual(total(member, "grpc_server_msg_received_total"), 3)
+            self.assertEqual(total(member, "grpc_server_msg_sent_total"), 2)
+            durations = "etcd_server_request_duration_seconds_count"
+            self.assertEqual(total(member, durations, type="Put", success="true"), 2)
+            self.assertEqual(total(member, durations, type="Range", success="false"), 1)
             member.etcdctl("watch", "a", "--rev=1", "--", "false")  # etcdctl exits when the command fails.
             wait_until("the canceled watch", lambda: total(member, "grpc_server_handled_total", grpc_method="Watch",
                                                            grpc_type="bidi_stream", grpc_code="Canceled") == 1)
+
+    def test_puts_compacted_versions_and_slow_applies_are_counted(self):
+        with EtcdCluster(1, ["--warning-apply-duration=1us"]) as cluster:
+            member = cluster.start().members[0]
+            for command in ("put a 1", "put a 2", "del a", "put b 1", "compact 5"):
+                member.output(*command.split())
+            self.assertEqual(total(member, "etcd_mvcc_put_total"), 3)
+            wait_until("the compaction", lambda: total(member, "etcd_debugging_mvcc_db_compaction_keys_total") == 3)
+            self.assertGreater(total(member, "etcd_server_slow_apply_total"), 0)
 
     def test_alarms_fail_the_probes_unless_they_are_excluded(self):
         with EtcdCluster(1) as cluster:
