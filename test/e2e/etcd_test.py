@@ -176,7 +176,7 @@ class EtcdCompatibility(unittest.TestCase):
 
     def test_etcdctl_lists_members_and_moves_the_leader(self):
         self.assertEqual(len(self.etcdctl("member", "list").splitlines()), 3)
-        self.assertEqual(self.etcdctl("endpoint", "status").count("3.6.0"), 3)
+        self.assertEqual(self.etcdctl("endpoint", "status").count("3.7.1"), 3)
         endpoint = f"127.0.0.1:{self.cluster.nodes[0].http_port}"
         output = self.etcdctl("endpoint", "hashkv", "--cluster", endpoints=endpoint)
         self.assertEqual(len(output.splitlines()), 3)

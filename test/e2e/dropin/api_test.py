@@ -213,7 +213,7 @@ class Api(unittest.TestCase):
         port, = self.start(1)
         put(port, "k", "v" * 100_000)
         messages = list(self.stream(port, "maintenance/snapshot"))
-        self.assertEqual({message["version"] for message in messages}, {"3.6.0"})
+        self.assertEqual({message["version"] for message in messages}, {"3.7.0"})
         data = b"".join(base64.b64decode(message["blob"]) for message in messages)
         self.assertEqual((len(data) % 512, data[-32:]), (32, hashlib.sha256(data[:-32]).digest()))
         path = os.path.join(self.cluster.directory, "snapshot.db")

@@ -23,7 +23,7 @@ def wait_for_message(member, message):
 
 class CommandLine(unittest.TestCase):
     def test_exit_codes_and_version_are_those_of_etcd(self):
-        self.assertRegex(run_graftd("etcd", "--version").stdout, rb"\Aetcd Version: 3\.6\.\d+\n")
+        self.assertRegex(run_graftd("etcd", "--version").stdout, rb"\Aetcd Version: 3\.7\.\d+\n")
         for argument, code in (("--help", 0), ("--unknown", 2), ("operand", 1), ("--proxy=on", 1),
                                ("--listen-client-urls=http://127.0.0.1:1", 1), ("--config-file=/dev/zero", 1),
                                ("--discovery-srv=example.com", 1)):

@@ -263,6 +263,7 @@ class Etcdutl(SnapshotTestCase):
 
         self.write(put("a"), put("b", "x" * 50_000), put("c"))
         self.write(delete("c"))
+        borders = "+|┌├└│"  # etcd 3.7 draws its tables with the latter four.
         of_graftd = self.save()
         self.restore_on_etcd(of_graftd)
         for snapshot in (of_graftd, self.save()):
@@ -272,7 +273,7 @@ class Etcdutl(SnapshotTestCase):
             self.assertEqual({**real, "totalKey": 2, "version": ""}, {**own, "version": ""})
             for flags in ((), ("-w", "fields"), ("-w", "table")):
                 with self.subTest(flags):
-                    own_words, real_words = ([word.rstrip(",") for word in output.split() if word[0] not in "+|"]
+                    own_words, real_words = ([word.rstrip(",") for word in output.split() if word[0] not in borders]
                                              for output in status(snapshot, *flags))
                     real_words = ["2" if word == str(real["totalKey"]) else word for word in real_words]
                     real_words = [word for word in real_words if word not in ("VERSION", real.get("version"))]

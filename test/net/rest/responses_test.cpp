@@ -206,7 +206,7 @@ TEST_CASE("/v1/leader returns the leader, or 503 if none is known") {
 
 TEST_CASE("/version needs no replica") {
   CHECK(render_local(parse_call(make_request("GET", "/version")).route, node_info).body ==
-        R"({"version":"0.1.0","etcdserver":"3.6.0","etcdcluster":"3.6.0","storage":"3.6.0",)"
+        R"({"version":"0.1.0","etcdserver":"3.7.1","etcdcluster":"3.7.0","storage":"3.7.0",)"
         R"("raft_address":""})"
         "\n");
 }
