@@ -212,7 +212,7 @@ rest::Limits make_api_limits(const Options& options) {
   rest::Limits limits;
   limits.request_bytes_max = options.replica.request_bytes_max;
   limits.pairs_max = options.replica.txn_ops_max;
-  limits.names = options.replica.limit_names;
+  limits.settings = options.replica.limit_settings;
   return limits;
 }
 
@@ -238,7 +238,8 @@ http::ServerOptions make_http_options(const Options& options) {
     return etcd::is_gateway_path(path) ? etcd::gateway_body_bytes_max(request_bytes_max)
                                        : rest::body_limit_for(path);
   };
-  http.body_limit_flag = options.name_of(Setting::request_bytes_max);
+  http.body_size_advice =
+      options.replica.limit_settings.request_bytes_max.advice(request_bytes_max);
   http.is_priority = [](const std::string& path) {
     return rest::is_chaos_path(path) || rest::is_priority_path(path);
   };
@@ -256,6 +257,7 @@ HttpRouter::HttpRouter(const Options& options,
     : callbacks_(std::move(callbacks)),
       limits_(make_api_limits(options)),
       serves_json_apis_(options.serves_json_apis),
+      size_advice_(limits_.settings.request_bytes_max.advice(limits_.request_bytes_max)),
       chaos_setting_(options.name_of(Setting::chaos)),
       node_info_(make_node_info(options)),
       started_at_(callbacks_.now()),
@@ -536,9 +538,7 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
     }
   });
   server_pool_.on_http2(
-      [this, &name = options.name_of(Setting::request_bytes_max)](asio::io_context& worker_loop) {
-        return make_grpc_handler(worker_loop, name);
-      });
+      [this](asio::io_context& worker_loop) { return make_grpc_handler(worker_loop); });
   for (const net::ListenAddress& address : options.http_listen) {
     log_selected_port("client", address, server_pool_.listen(address));
   }
@@ -573,12 +573,11 @@ HttpRouter& ClientServer::router_of(const asio::io_context& worker_loop) {
 
 // Returns the handler for the HTTP/2 connections of `worker_loop`. Their gRPC calls run on that
 // thread and share its router's etcd context.
-http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop,
-                                                     std::string_view size_setting) {
-  return [&router = router_of(worker_loop), size_setting](http::ConnectionHandoff connection) {
+http::UpgradeHandler ClientServer::make_grpc_handler(asio::io_context& worker_loop) {
+  return [&router = router_of(worker_loop)](http::ConnectionHandoff connection) {
     grpc::Limits limits;
     limits.message_bytes_max = etcd::message_bytes_max(router.etcd()->options().request_bytes_max);
-    limits.message_size_flag = size_setting;
+    limits.message_size_advice = router.size_advice();
     limits.connection.logger = logging::detail_logger(logging::Level::warn, "gRPC server problem");
     return grpc::serve(std::move(connection), limits, etcd::make_call_factory(router.etcd()));
   };

@@ -149,6 +149,9 @@ class HttpRouter {
   // Returns the authorizer for the requests on this router's thread.
   auth::Authorizer& authorizer() { return authorizer_; }
 
+  // Returns the advice for a request that is too large.
+  const std::string& size_advice() const { return size_advice_; }
+
  private:
   using AuthContextPtr = std::shared_ptr<auth::AuthContext>;
 
@@ -179,6 +182,7 @@ class HttpRouter {
   HttpCallbacks callbacks_;
   rest::Limits limits_;
   bool serves_json_apis_;
+  std::string size_advice_;
   std::string_view chaos_setting_;  // The name of Setting::chaos.
   rest::NodeInfo node_info_;
   Instant started_at_;
@@ -240,7 +244,7 @@ class ClientServer {
                            boost::asio::io_context& worker_loop,
                            const Options& options);
   std::function<std::shared_ptr<http::UpgradedConnection>(http::ConnectionHandoff)>
-  make_grpc_handler(boost::asio::io_context& worker_loop, std::string_view size_setting);
+  make_grpc_handler(boost::asio::io_context& worker_loop);
   void listen_for_monitoring(boost::asio::io_context& loop, const Options& options);
   HttpRouter& router_of(const boost::asio::io_context& worker_loop);
   HttpCallbacks make_worker_callbacks(net::Mailbox* responses);

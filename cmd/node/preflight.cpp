@@ -74,7 +74,7 @@ constexpr std::array<Check, 10> preflight_checks = {{
 
 constexpr Duration vizor_timeout = std::chrono::seconds(2);
 
-Finding check_events_file(const std::string& path) {
+Finding check_events_file(const std::string& flag, const std::string& path) {
   namespace files = std::filesystem;
   std::error_code ignored;
   const bool exists = files::exists(path, ignored);
@@ -84,27 +84,28 @@ Finding check_events_file(const std::string& path) {
                                                : access(parent.c_str(), W_OK | X_OK) == 0);
   if (!can_write) {
     return {Severity::error,
-            fmt::format("cannot write events to {}: {}; choose another file with -events",
+            fmt::format("cannot write events to {}: {}; choose another file with {}",
                         path,
-                        std::generic_category().message(errno))};
+                        std::generic_category().message(errno),
+                        flag)};
   }
   return {Severity::ok, "events can be written to " + path};
 }
 
 // Failures are only warnings, because a node runs without vizor.
-Finding check_vizor(const std::string& url) {
+Finding check_vizor(const std::string& flag, const std::string& url) {
   const auto parsed = parse_endpoint(net::strip_userinfo(url));
   http::Client connection(
       std::get<HostPort>(parsed), vizor_timeout, {}, cli::credentials_for_vizor(url));
   const auto response = connection.call({.method = "GET", .target = "/ingest"}, vizor_timeout);
   if (!response) {
-    return {
-        Severity::warning,
-        fmt::format("-vizor: {}; this node will not appear in the web UI until vizor runs there",
-                    response.error().message)};
+    return {Severity::warning,
+            fmt::format("{}: {}; this node will not appear in the web UI until vizor runs there",
+                        flag,
+                        response.error().message)};
   }
   if (response->status == 401 || response->status == 403) {
-    return {Severity::warning, "-vizor: " + std::string(sinks::vizor_token_required_message)};
+    return {Severity::warning, flag + ": " + std::string(sinks::vizor_token_required_message)};
   }
   return {Severity::ok, net::strip_userinfo(url) + " is reachable"};
 }
@@ -254,7 +255,8 @@ bool has_running_etcd(const Options& options) {
   return lock && flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-Finding check_free_space(const std::string& directory, std::uint64_t reserve_bytes) {
+Finding check_free_space(const std::string& directory, const Options& options) {
+  const std::uint64_t reserve_bytes = options.replica.disk_reserve;
   const std::uint64_t free_bytes = cli::free_disk_bytes(directory);
   if (free_bytes == std::numeric_limits<std::uint64_t>::max()) {
     return {Severity::ok, "the file system does not report its free space"};
@@ -263,9 +265,10 @@ Finding check_free_space(const std::string& directory, std::uint64_t reserve_byt
   if (free_bytes < 2 * reserve_bytes) {
     return {free_bytes < reserve_bytes ? Severity::error : Severity::warning,
             fmt::format("the disk has only {} free, and this node rejects writes below {} MiB; "
-                        "free some space, or lower -disk-reserve",
+                        "free some space, or lower {}",
                         mebibytes,
-                        reserve_bytes >> 20)};
+                        reserve_bytes >> 20,
+                        options.name_of(Setting::disk_reserve))};
   }
   return {Severity::ok, mebibytes + " are free"};
 }
@@ -609,10 +612,10 @@ Findings check_memory(const Options& options) {
 Findings check_events(const Options& options) {
   Findings findings;
   if (!options.events_file.empty() && options.events_file != "-") {
-    findings.push_back(check_events_file(options.events_file));
+    findings.push_back(check_events_file(options.name_of(Setting::events), options.events_file));
   }
   if (!options.vizor_url.empty()) {
-    findings.push_back(check_vizor(options.vizor_url));
+    findings.push_back(check_vizor(options.name_of(Setting::vizor), options.vizor_url));
   }
   return findings;
 }
@@ -692,13 +695,12 @@ Findings check_directory(const Options& options) {
     return findings;
   }
   if (const std::string unrelated_files = unrelated_files_message(path); !unrelated_files.empty()) {
-    return {{Severity::warning, unrelated_files},
-            check_free_space(existing, options.replica.disk_reserve)};
+    return {{Severity::warning, unrelated_files}, check_free_space(existing, options)};
   }
   const char* state = !exists                                       ? " will be created"
                       : has_store_files(options.member_directory()) ? " contains a node's data"
                                                                     : " can be used";
-  return {{Severity::ok, path + state}, check_free_space(existing, options.replica.disk_reserve)};
+  return {{Severity::ok, path + state}, check_free_space(existing, options)};
 }
 
 std::optional<std::vector<Duration>> measure_fsync_latencies(const std::string& directory,
@@ -781,7 +783,7 @@ Findings check_ports(const Options& options) {
   };
   check_all(options.name_of(Setting::haddr), options.http_listen);
   check_all(options.name_of(Setting::raddr), options.raft_listen);
-  check_all("-listen-metrics", options.metrics_listen);
+  check_all(options.name_of(Setting::listen_metrics), options.metrics_listen);
   return findings;
 }
 

@@ -129,7 +129,7 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
       return limit_error("the number of pairs",
                          put->pairs.size(),
                          options_.txn_ops_max,
-                         "raise " + std::string(options_.limit_names.txn_ops_max));
+                         options_.limit_settings.txn_ops_max.advice(options_.txn_ops_max));
     }
     for (const kv::PutOp& op : put->pairs) {
       if (std::optional<kv::Error> error = check_size(op.key, op.value.size())) {
@@ -159,7 +159,7 @@ std::optional<kv::Error> AdmissionControl::check_size(std::string_view key,
   return limit_error("the size of the key and the value in bytes",
                      bytes,
                      options_.request_bytes_max,
-                     "raise " + std::string(options_.limit_names.request_bytes_max));
+                     options_.limit_settings.request_bytes_max.advice(options_.request_bytes_max));
 }
 
 std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {
@@ -168,13 +168,13 @@ std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {
     return limit_error("the number of comparisons and operations",
                        own,
                        options_.txn_ops_max,
-                       "raise " + std::string(options_.limit_names.txn_ops_max));
+                       options_.limit_settings.txn_ops_max.advice(options_.txn_ops_max));
   }
   if (const std::size_t all = kv::count_operations(txn); all - own > options_.nested_ops_max) {
     return limit_error("the number of comparisons and operations in nested transactions",
                        all - own,
                        options_.nested_ops_max,
-                       "raise " + std::string(options_.limit_names.nested_ops_max));
+                       options_.limit_settings.nested_ops_max.advice(options_.nested_ops_max));
   }
   for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
     if (std::optional<kv::Error> error = check_operations(*operations)) {

@@ -298,7 +298,7 @@ void MembershipController::reject_duplicate(StepContext& ctx,
       kv::Error{
           kv::ErrorCode::conflict,
           "member " + join.id.text + " at " + raft_.configuration().find(join.id)->raft_address +
-              " is already running; give the new server another -id, or stop that member first"});
+              " is already running; give the new server another name, or stop that member first"});
 }
 
 // A server that has just hung still looks alive, so the leader probes the voters of the new

@@ -5,6 +5,7 @@
 #include "core/types.hpp"
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace graftd::replica {
@@ -13,12 +14,23 @@ namespace graftd::replica {
 // therefore fits into a snapshot chunk and a backup chunk, even after the option is lowered.
 constexpr std::uint64_t request_bytes_ceiling = 16 << 20;
 
-// The names under which the operator raises the limits on requests, for error messages. The strings
-// must be static.
-struct LimitNames {
-  std::string_view request_bytes_max = "-request-bytes-max";
-  std::string_view txn_ops_max = "-txn-ops-max";
-  std::string_view nested_ops_max = "-nested-ops-max";
+// The setting through which the operator changes a limit on requests.
+struct LimitSetting {
+  std::string_view name;  // Must be static.
+  std::uint64_t ceiling;  // The highest value that the setting accepts.
+
+  // Returns the advice for a request that is too large while the setting has `value`.
+  std::string advice(std::uint64_t value) const {
+    return value < ceiling
+               ? "raise " + std::string(name) + " (at most " + std::to_string(ceiling) + ")"
+               : "send smaller requests, because no higher limit is supported";
+  }
+};
+
+struct LimitSettings {
+  LimitSetting request_bytes_max{"-request-bytes-max", request_bytes_ceiling};
+  LimitSetting txn_ops_max{"-txn-ops-max", 100'000};
+  LimitSetting nested_ops_max{"-nested-ops-max", 150'000};
 };
 
 // All settings of a replica: Raft's own, and the limits on requests, snapshots and the store.
@@ -72,7 +84,7 @@ struct Options : raft::Options {
   std::uint64_t txn_ops_max = 1000;  // Pairs of a put; comparisons and operations of a transaction.
   // The comparisons and operations of all transactions that are nested in one transaction.
   std::uint64_t nested_ops_max = 100'000;
-  LimitNames limit_names{};
+  LimitSettings limit_settings{};
 
   // The work that one step may spend on applying entries, in the units of kv::WorkBudget. The
   // default takes a millisecond or two. Members may use different values.

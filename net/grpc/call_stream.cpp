@@ -223,9 +223,9 @@ std::size_t CallStream::deliver_messages(std::string_view bytes) {
   while (needs_input() && handler_.call->accepts_messages()) {
     auto prefix = parse_prefix(rest, message_bytes_max());
     if (auto* error = std::get_if<Status>(&prefix)) {
-      if (error->code == StatusCode::resource_exhausted && !limits_.message_size_flag.empty() &&
+      if (error->code == StatusCode::resource_exhausted && !limits_.message_size_advice.empty() &&
           message_bytes_max() == limits_.message_bytes_max) {
-        error->message += "; raise " + std::string(limits_.message_size_flag);
+        error->message += "; " + std::string(limits_.message_size_advice);
       }
       finish(std::move(*error));
       break;

@@ -42,8 +42,8 @@ namespace graftd::grpc {
 struct Limits {
   // Maximum size of a request message. A larger one fails the call with `resource_exhausted`.
   std::size_t message_bytes_max = 2 << 20;
-  // The flag that raises that limit, for the error message. Empty if there is none.
-  std::string_view message_size_flag{};
+  // What to do about a larger message, for the error. May be empty; must outlive the connection.
+  std::string_view message_size_advice{};
   // The size limit for anonymous connections and for methods that need no credentials.
   std::size_t anonymous_message_bytes_max = 4 << 10;
   http2::Limits connection{};

@@ -322,9 +322,9 @@ HeaderScanner::Status HeaderScanner::scan(std::string_view bytes) {
 }
 
 std::string body_limit_advice(const Request& request, const ServerOptions& options) {
-  const bool is_fixed =
-      options.body_limit_flag.empty() || (options.is_priority && options.is_priority(request.path));
-  return is_fixed ? "" : "; raise " + options.body_limit_flag;
+  const bool is_fixed = options.body_size_advice.empty() ||
+                        (options.is_priority && options.is_priority(request.path));
+  return is_fixed ? "" : "; " + options.body_size_advice;
 }
 
 std::variant<RequestHeader, Response> parse_request_header(std::string_view bytes,

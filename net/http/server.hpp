@@ -111,8 +111,8 @@ struct ServerOptions {
   // Optional. Returns the body size limit for `path`, or nullopt to use body_bytes_max. A limit of
   // 0 means that the path accepts no body, and POST and PUT to it need no Content-Length.
   std::function<std::optional<std::size_t>(const std::string& path)> body_limit_for_path;
-  // The flag that raises the body size limits, except those of priority paths, for error messages.
-  std::string body_limit_flag{};
+  // What to do about a body that is too large, except on a priority path, for error messages.
+  std::string body_size_advice{};
 
   // Optional. Returns true for paths that are neither throttled nor rejected with 429, so that
   // health checks and administration keep working under overload. Their bodies must be small.

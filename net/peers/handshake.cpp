@@ -257,7 +257,7 @@ std::optional<HandshakeError> validate_hello(const Hello& hello,
   }
   if (hello.node == self_identity.node) {
     return HandshakeError{
-        fmt::format("two servers have the ID {}; give each its own -id", self_identity.node.text)};
+        fmt::format("two servers have the ID {}; give each its own name", self_identity.node.text)};
   }
   return std::nullopt;
 }

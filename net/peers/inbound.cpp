@@ -319,7 +319,7 @@ std::optional<HandshakeError> Acceptor::validate(const Hello& hello) const {
   if (old != nullptr && member != nullptr && is_replaced(hello.storage_id, *member) &&
       !is_replaced(old->hello().storage_id, *member)) {
     return HandshakeError{fmt::format(
-        "the name {} belongs to a running member; give each server its own -id", hello.node.text)};
+        "the name {} belongs to a running member; give each server its own name", hello.node.text)};
   }
   if (old == nullptr && is_full_for(hello.node)) {
     return HandshakeError{fmt::format("{} already has {} connections from non-members",

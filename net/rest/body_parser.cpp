@@ -66,7 +66,7 @@ class PairsHandler {
                         "too_large",
                         fmt::format("more than {} pairs in one request ({}); nothing was written",
                                     limits_.pairs_max,
-                                    limits_.names.txn_ops_max)),
+                                    limits_.settings.txn_ops_max.name)),
                     ec);
     }
     pairs.push_back({std::exchange(key_, {}), {}});
@@ -171,7 +171,7 @@ http::Response pair_too_large_error(const Limits& limits) {
                           fmt::format("a key and its value are together longer than {} bytes "
                                       "({}); nothing was written",
                                       limits.request_bytes_max,
-                                      limits.names.request_bytes_max));
+                                      limits.settings.request_bytes_max.name));
 }
 
 std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,

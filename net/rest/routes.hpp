@@ -57,7 +57,7 @@ struct Limits {
   // A request that exceeds one of these two limits gets 413 `too_large` and writes nothing.
   std::size_t request_bytes_max = 3 << 19;  // The size of a key together with its value.
   std::size_t pairs_max = 1000;             // Key-value pairs in one POST /key.
-  replica::LimitNames names{};
+  replica::LimitSettings settings{};
   // A request that exceeds one of the following maximums gets 400.
   std::size_t node_id_bytes_max = 64;
   std::size_t op_id_bytes_max = 128;                   // The X-Graftd-Trace header.

@@ -92,10 +92,11 @@ class TxnFieldReader {
   std::optional<std::string> extract_key(const std::string& name) {
     std::optional<std::string> key = extract_bytes(name);
     if (key && key->size() > limits_.request_bytes_max) {
-      throw TxnParseError(fmt::format("the key size in bytes is {}, the limit is {}; raise {}",
-                                      key->size(),
-                                      limits_.request_bytes_max,
-                                      limits_.names.request_bytes_max));
+      throw TxnParseError(
+          fmt::format("the key size in bytes is {}, the limit is {}; {}",
+                      key->size(),
+                      limits_.request_bytes_max,
+                      limits_.settings.request_bytes_max.advice(limits_.request_bytes_max)));
     }
     return key;
   }

@@ -188,7 +188,7 @@ class DuplicateIds(unittest.TestCase):
             second.log_path = lambda kind: f"{second.directory}.{kind}"
             second.start("-join", http_addresses(cluster.nodes))
             self.assertEqual(second.process.wait(15), 4)
-            self.assertIn("is already running; give the new server another -id", second.stderr())
+            self.assertIn("is already running; give the new server another name", second.stderr())
             self.assertFalse(os.path.exists(second.data_file("raft.db")),
                              "the directory must be usable with another -id")
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)

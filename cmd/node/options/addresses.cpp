@@ -201,7 +201,7 @@ std::vector<std::string> find_address_conflicts(const Configuration& members,
     if (id != self && address != nullptr && cli::resolves_to_local_address(*address)) {
       warnings.push_back(
           fmt::format("{} advertises the peer address {}, which is an address of this machine; "
-                      "start {} with -raddr set to its own unique address",
+                      "give {} its own unique peer address",
                       id.text,
                       member.raft_address,
                       id.text));

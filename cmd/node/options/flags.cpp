@@ -233,7 +233,7 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
        by_variable,
        Setting::http_threads},
       {"client-memory",
-       size(options.client_memory_bytes, 32 << 20, 1024 * gibibyte),
+       size(options.client_memory_bytes, client_memory_min, 1024 * gibibyte),
        "memory for all client connections, requests, watches and unsent responses; at the limit, "
        "the largest consumer is slowed or disconnected (default 512MiB, less on a small machine)",
        by_variable,
@@ -287,7 +287,8 @@ std::vector<Row> address_rows(Flags& flags, Options& /*options*/) {
        text(flags.addresses.listen_metrics, "ADDRESS,..."),
        "also serve /metrics, /health, /livez and /readyz on these addresses, over plain HTTP and "
        "without authentication",
-       "--listen-metrics-urls"},
+       "--listen-metrics-urls",
+       Setting::listen_metrics},
       {"join",
        text(flags.join, "HOST:PORT,..."),
        "join the cluster of the members at these client addresses (default: bootstrap a new "
@@ -606,12 +607,12 @@ std::vector<Row> limit_rows(Flags& /*flags*/, Options& options) {
        "--max-request-bytes",
        Setting::request_bytes_max},
       {"nested-ops-max",
-       limit(replica.nested_ops_max, 150'000),
+       limit(replica.nested_ops_max, replica.limit_settings.nested_ops_max.ceiling),
        "maximum comparisons plus operations in all transactions that are nested in one",
        by_variable,
        Setting::nested_ops_max},
       {"txn-ops-max",
-       limit(replica.txn_ops_max, 100'000),
+       limit(replica.txn_ops_max, replica.limit_settings.txn_ops_max.ceiling),
        "maximum key-value pairs per write, or comparisons plus operations per transaction",
        by_variable,
        Setting::txn_ops_max},
@@ -637,7 +638,9 @@ std::vector<Row> limit_rows(Flags& /*flags*/, Options& options) {
        Setting::trailing_logs},
       {"disk-reserve",
        disk_reserve(replica),
-       "reject writes when free disk space falls below this size"},
+       "reject writes when free disk space falls below this size",
+       by_variable,
+       Setting::disk_reserve},
       {"append-entries-max", limit(replica.append_entries_max, 100'000), unstable},
       {"append-bytes-max", byte_limit(replica.append_bytes_max, gibibyte), unstable},
       {"inflight-messages-max", limit(replica.inflight_messages_max, 100'000), unstable},
@@ -744,9 +747,10 @@ Flags read_settings(const Source& source, Options& options) {
   options.memory_limit = find_memory_limit(options.http_threads);
   scale_defaults_to_memory(options);
   std::ranges::for_each(table, store);
-  options.replica.limit_names = {.request_bytes_max = options.name_of(Setting::request_bytes_max),
-                                 .txn_ops_max = options.name_of(Setting::txn_ops_max),
-                                 .nested_ops_max = options.name_of(Setting::nested_ops_max)};
+  replica::LimitSettings& limits = options.replica.limit_settings;
+  limits.request_bytes_max.name = options.name_of(Setting::request_bytes_max);
+  limits.txn_ops_max.name = options.name_of(Setting::txn_ops_max);
+  limits.nested_ops_max.name = options.name_of(Setting::nested_ops_max);
   set_trace(flags, options);
   if (options.bump_revision != 0 && !options.force_new_cluster) {
     throw cli::UsageError(fmt::format("{} has no effect without {}; remove it",

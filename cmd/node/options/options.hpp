@@ -36,6 +36,7 @@ enum class Setting : std::uint8_t {
   client_memory,
   quota_bytes,
   raddr,
+  listen_metrics,
   join,
   peers,
   certs,
@@ -76,6 +77,7 @@ enum class Setting : std::uint8_t {
   request_bytes_max,
   nested_ops_max,
   txn_ops_max,
+  disk_reserve,
   snapshot_threshold,
   trailing_logs,
   count,  // The number of settings above.
@@ -218,6 +220,9 @@ struct Options {
 // Throws cli::UsageError if `id`, the value of -id, is longer than 64 bytes, begins with '-', or
 // has a character other than ASCII letters, digits, '.', '_' and '-'.
 void validate_node_id(const std::string& id);
+
+// The smallest value of Options::client_memory_bytes.
+constexpr std::uint64_t client_memory_min = 32 << 20;
 
 // The largest value of Options::etcd_txn_ops_max.
 constexpr std::uint64_t etcd_txn_ops_ceiling = 20'000;

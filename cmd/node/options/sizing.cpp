@@ -57,7 +57,7 @@ void scale_defaults_to_memory(Options& options) {
     bytes = std::min<std::uint64_t>(bytes, std::max(mib, mib_min) * one_mib);
   };
   replica::Options& replica = options.replica;
-  scale(options.client_memory_bytes, 8, 32);
+  scale(options.client_memory_bytes, 8, client_memory_min / one_mib);
   scale(replica.pending_bytes_max, 16, 8);
   scale(replica.unsaved_bytes_max, 16, 8);
   scale(replica.uncommitted_bytes_max, 64, 4);
@@ -92,13 +92,15 @@ std::string quota_warning(const Options& options) {
   }
   return fmt::format(
       "the quota is {}, but {} ({}) has room for only {} of data; the node may run out of memory: "
-      "give it more, or lower {} or {}",
+      "give it more, or lower {}{}",
       cli::format_bytes(options.quota_bytes),
       options.memory_limit.source,
       cli::format_bytes(options.memory_limit.bytes),
       cli::format_bytes(fitting),
       options.name_of(Setting::quota_bytes),
-      options.name_of(Setting::client_memory));
+      options.client_memory_bytes > client_memory_min
+          ? " or " + options.name_of(Setting::client_memory)
+          : "");
 }
 
 }  // namespace graftd::node

@@ -31,6 +31,6 @@ TEST_CASE("a loopback address advertised by a member on another machine causes a
   const auto warnings = find_address_conflicts(members, NodeId{"node1"}, {"203.0.113.1", 11000});
   REQUIRE(warnings.size() == 1);
   CHECK(warnings[0].starts_with("node0 advertises the peer address 127.0.0.1:12000, "));
-  CHECK(warnings[0].find("start node0 with -raddr") != std::string::npos);
+  CHECK(warnings[0].find("give node0 its own unique peer address") != std::string::npos);
   CHECK(find_address_conflicts(members, NodeId{"node1"}, {"127.0.0.1", 11000}).empty());
 }

@@ -151,7 +151,7 @@ TEST_CASE("M15: the reason for rejecting a hello names both sides") {
   CHECK(hello_result(other_cluster, {"node2"}) ==
         "node1 belongs to cluster B, but node0 to cluster A; check the addresses");
   CHECK(hello_result(node1, {"node2"}) == "node1 expected node2, but found node0 at its address");
-  CHECK(hello_result(node0, {"node0"}) == "two servers have the ID node0; give each its own -id");
+  CHECK(hello_result(node0, {"node0"}) == "two servers have the ID node0; give each its own name");
 }
 
 }  // namespace graftd::peers
