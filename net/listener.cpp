@@ -97,9 +97,10 @@ std::string format_listen_address(const ListenAddress& listen) {
 }
 
 std::variant<ListenAddress, AddressError> parse_listen_address(std::string_view text) {
-  const bool plaintext = text.starts_with("http://") || text.starts_with("unix://");
-  if (text.starts_with("unix://") || text.starts_with("unixs://")) {
-    const std::string_view path = text.substr(text.find("://") + 3);
+  const bool plaintext = text.starts_with("http://") || text.starts_with("unix:/");
+  if (text.starts_with("unix:/") || text.starts_with("unixs:/")) {
+    std::string_view path = text.substr(text.find(':') + 1);
+    path.remove_prefix(path.starts_with("//") ? 2 : 0);
     if (path.empty()) {
       return AddressError{fmt::format("\"{}\" has no path; write unix:///run/graftd.sock", text)};
     }

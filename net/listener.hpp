@@ -18,6 +18,7 @@ struct ListenAddress {
   std::string path{};       // If not empty, a Unix socket that replaces `address`.
   bool plaintext = false;   // Connections use no TLS, even if the server has certificates.
   bool http1_only = false;  // Connections cannot use HTTP/2, and therefore no gRPC.
+  bool grpc_only = false;   // Requests in HTTP/1.1 are rejected.
   bool operator==(const ListenAddress&) const = default;
 };
 
@@ -25,7 +26,7 @@ struct ListenAddress {
 std::string format_listen_address(const ListenAddress& listen);
 
 // Parses HOST:PORT, http://HOST:PORT, https://HOST:PORT, unix://PATH or unixs://PATH. The schemes
-// http and unix set `plaintext`. The port may be 0.
+// http and unix set `plaintext`. The port may be 0, and an absolute PATH needs no "//".
 std::variant<ListenAddress, AddressError> parse_listen_address(std::string_view text);
 
 // Returns the descriptor of a new listening socket, which the caller must close. Replaces the file

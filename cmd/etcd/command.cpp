@@ -53,7 +53,7 @@ Settings resolve_settings(Settings settings) {
 void log_unused_settings(const Settings& settings) {
   for (const auto& [name, value] : settings.given()) {
     if (const Flag& flag = *find_flag(name);
-        flag.handling == Handling::ignored || flag.handling == Handling::refused_without_data) {
+        flag.handling != Handling::honored && flag.handling != Handling::refused) {
       logging::log_warning("ignoring etcd flag",
                            {{"flag", "--" + name}, {"detail", std::string(flag.help)}});
     }

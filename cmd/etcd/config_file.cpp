@@ -61,7 +61,7 @@ void set_from_yaml(const Flag& flag,
                    const std::string& origin,
                    Settings& settings) {
   std::string text = value_text(value, origin);
-  if (text.empty()) {
+  if (text.empty() && (value.IsNull() || flag.type != FlagType::text)) {
     return;
   }
   if (bool is_true = false;
@@ -115,6 +115,11 @@ Settings parse_config(const std::string& yaml) {
     if (const Flag* flag = find_flag(key);
         flag != nullptr && key != "version" && !settings.has(*flag)) {
       set_from_yaml(*flag, value, key, settings);
+    } else if (key == "clienttlsinfo" || key == "peertlsinfo" || key == "hostwhitelist") {
+      // etcd accepts these names of its Go fields. They are its only way to set a CRL in a file.
+      throw cli::UsageError(key +
+                            " is not supported and cannot be ignored safely; use the names of "
+                            "flags as keys instead, such as client-crl-file");
     } else {
       settings.unknown.push_back(key);
     }

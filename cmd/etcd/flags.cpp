@@ -20,19 +20,24 @@ using enum FlagType;
 using enum Handling;
 
 constexpr std::string_view no_discovery =
-    "graftd has no discovery; list the members in --initial-cluster";
+    "graftd has no discovery; list the members in --initial-cluster instead";
 constexpr std::string_view own_storage = "graftd has its own storage engine";
-constexpr std::string_view own_checks = "graftd has its own corruption checks, which are always on";
+constexpr std::string_view own_checks =
+    "graftd verifies its files when it starts, but does not compare the members' data";
+constexpr std::string_view own_checkpoints = "graftd always checkpoints and persists leases";
+constexpr std::string_view no_source_address =
+    "graftd lacks SetMemberLocalAddr, so peers may reject its source address; set that address in "
+    "the routing table instead";
 constexpr std::string_view not_tunable = "this behavior is not configurable in graftd";
 constexpr std::string_view own_connections = "graftd has its own connection limits and timeouts";
 constexpr std::string_view internal_gateway = "graftd's JSON gateway needs no client certificate";
 constexpr std::string_view stderr_only = "graftd logs to standard error, at --log-level";
 constexpr std::string_view no_tracing = "graftd has neither pprof nor OpenTelemetry tracing";
-constexpr std::string_view only_v3 = "graftd implements only the v3 API of etcd 3.6";
-constexpr std::string_view unused_feature = "the flag tunes discovery or the proxy, which are off";
+constexpr std::string_view no_downgrade = "graftd has no Downgrade API";
+constexpr std::string_view unused_feature = "graftd has neither discovery nor a proxy mode";
 constexpr std::string_view ignored_by_etcd = "etcd ignores this flag too";
 
-// The rows are grouped by their handling, in the order of the help.
+// The rows are grouped by their handling, in the order of the help. Each feature gate has a row.
 constexpr Flag rows[] = {
     {"name", &FlagValues::name, "name of this member", "default"},
     {"data-dir", &FlagValues::data_dir, "data directory (default NAME.etcd)"},
@@ -48,7 +53,7 @@ constexpr Flag rows[] = {
      "http://localhost:2379"},
     {"listen-client-http-urls",
      &FlagValues::listen_client_http_urls,
-     "further client URLs, which serve no gRPC"},
+     "where to serve HTTP, which leaves only gRPC on --listen-client-urls"},
     {"listen-peer-urls",
      &FlagValues::listen_peer_urls,
      "where to accept peers",
@@ -155,7 +160,7 @@ constexpr Flag rows[] = {
     {"tls-max-version", &FlagValues::tls_max_version, "TLS1.2 or TLS1.3", "TLS1.3"},
     {"auth-token",
      &FlagValues::auth_token,
-     "simple or jwt; only the option ttl of jwt has an effect",
+     "simple, or jwt with a priv-key; graftd issues its own tokens with that ttl",
      "simple"},
     {"bcrypt-cost", &FlagValues::bcrypt_cost, "cost of the hashes of new passwords, 4 to 14", "10"},
     {"auth-token-ttl",
@@ -173,12 +178,13 @@ constexpr Flag rows[] = {
      &FlagValues::warning_unary_request_duration,
      "log requests that take this long",
      "300ms"},
+    {"feature-gates", &FlagValues::feature_gates, "NAME=true or NAME=false for the gates below"},
 
     {"proxy", text, refused, "graftd has no proxy mode; use a load balancer", "off"},
     {"host-whitelist",
      text,
      refused,
-     "graftd does not filter requests by their Host header; use TLS or a proxy",
+     "graftd does not filter requests by their Host header; use TLS or a proxy instead",
      "*"},
 
     {"discovery", text, refused_without_data, no_discovery},
@@ -186,6 +192,23 @@ constexpr Flag rows[] = {
     {"discovery-srv-name", text, refused_without_data, no_discovery},
     {"discovery-endpoints", text, refused_without_data, no_discovery},
     {"discovery-token", text, refused_without_data, no_discovery},
+
+    {"cors",
+     text,
+     refused_at_first_start,
+     "graftd rejects all requests from the pages of other sites; serve them through a proxy "
+     "instead",
+     "*"},
+    {"experimental-enable-v2v3",
+     text,
+     refused_at_first_start,
+     "graftd has no v2 API; use the v3 API instead"},
+    {"feature-gates=SetMemberLocalAddr",
+     boolean,
+     refused_at_first_start,
+     no_source_address,
+     "false"},
+    {"feature-gates=AllAlpha", boolean, refused_at_first_start, no_source_address, "false"},
 
     {"snapshot-count", integer, ignored, own_storage},
     {"max-snapshots", integer, ignored, own_storage},
@@ -197,28 +220,35 @@ constexpr Flag rows[] = {
     {"[experimental-]compaction-batch-limit", integer, ignored, own_storage},
     {"[experimental-]compaction-sleep-interval", duration, ignored, own_storage},
     {"[experimental-]bootstrap-defrag-threshold-megabytes", integer, ignored, own_storage},
-    {"[experimental-]memory-mlock", boolean, ignored, own_storage},
+    {"[experimental-]memory-mlock", boolean, ignored, "graftd locks no memory; disable swap"},
     {"experimental-txn-mode-write-with-shared-buffer", boolean, ignored, own_storage},
     {"experimental-stop-grpc-service-on-defrag", boolean, ignored, own_storage},
     {"experimental-initial-corrupt-check", boolean, ignored, own_checks},
     {"[experimental-]corrupt-check-time", duration, ignored, own_checks},
     {"experimental-compact-hash-check-enabled", boolean, ignored, own_checks},
     {"[experimental-]compact-hash-check-time", duration, ignored, own_checks},
-    {"feature-gates", text, ignored, not_tunable},
-    {"pre-vote", boolean, ignored, not_tunable},
+    {"feature-gates=InitialCorruptCheck", boolean, ignored, own_checks},
+    {"feature-gates=CompactHashCheck", boolean, ignored, own_checks},
+    {"feature-gates=StopGRPCServiceOnDefrag", boolean, ignored, own_storage},
+    {"feature-gates=TxnModeWriteWithSharedBuffer", boolean, ignored, own_storage},
+    {"feature-gates=LeaseCheckpoint", boolean, ignored, own_checkpoints},
+    {"feature-gates=LeaseCheckpointPersist", boolean, ignored, own_checkpoints},
+    {"feature-gates=FastLeaseKeepAlive", boolean, ignored, not_tunable},
+    {"feature-gates=PriorityRequest", boolean, ignored, not_tunable},
+    {"feature-gates=AllBeta", boolean, ignored, not_tunable},
+    {"pre-vote", boolean, ignored, "graftd always uses pre-vote"},
     {"initial-election-tick-advance", boolean, ignored, not_tunable},
-    {"experimental-enable-lease-checkpoint", boolean, ignored, not_tunable},
-    {"experimental-enable-lease-checkpoint-persist", boolean, ignored, not_tunable},
-    {"unsafe-no-fsync", boolean, ignored, not_tunable},
-    {"socket-reuse-port", boolean, ignored, not_tunable},
-    {"socket-reuse-address", boolean, ignored, not_tunable},
+    {"experimental-enable-lease-checkpoint", boolean, ignored, own_checkpoints},
+    {"experimental-enable-lease-checkpoint-persist", boolean, ignored, own_checkpoints},
+    {"unsafe-no-fsync", boolean, ignored, "graftd always calls fsync"},
+    {"socket-reuse-port", boolean, ignored, "graftd never shares a port with another process"},
+    {"socket-reuse-address", boolean, ignored, "graftd always sets SO_REUSEADDR"},
     {"max-concurrent-streams", integer, ignored, own_connections},
     {"grpc-keepalive-min-time", duration, ignored, own_connections},
     {"grpc-keepalive-interval", duration, ignored, own_connections},
     {"grpc-keepalive-timeout", duration, ignored, own_connections},
     {"raft-read-timeout", duration, ignored, own_connections},
     {"raft-write-timeout", duration, ignored, own_connections},
-    {"cors", text, ignored, "graftd rejects all requests from the pages of other sites"},
     {"client-cert-file", text, ignored, internal_gateway},
     {"client-key-file", text, ignored, internal_gateway},
     {"logger", text, ignored, stderr_only},
@@ -234,10 +264,9 @@ constexpr Flag rows[] = {
     {"[experimental-]distributed-tracing-service-name", text, ignored, no_tracing},
     {"[experimental-]distributed-tracing-instance-id", text, ignored, no_tracing},
     {"[experimental-]distributed-tracing-sampling-rate", integer, ignored, no_tracing},
-    {"experimental-enable-v2v3", text, ignored, only_v3},
-    {"v2-deprecation", text, ignored, only_v3},
-    {"[experimental-]downgrade-check-time", duration, ignored, only_v3},
-    {"next-cluster-version-compatible", boolean, ignored, only_v3},
+    {"v2-deprecation", text, ignored, "graftd has no v2 store"},
+    {"[experimental-]downgrade-check-time", duration, ignored, no_downgrade},
+    {"next-cluster-version-compatible", boolean, ignored, no_downgrade},
     {"discovery-fallback", text, ignored, unused_feature},
     {"discovery-proxy", text, ignored, unused_feature},
     {"discovery-dial-timeout", duration, ignored, unused_feature},
@@ -300,10 +329,11 @@ const Flag* find_flag(std::string_view name) {
 }
 
 std::string flags_help() {
-  constexpr std::array<std::string_view, 4> titles = {
+  constexpr std::array<std::string_view, 5> titles = {
       "Honored flags",
       "Refused flags",
       "Flags that are refused for an empty data directory",
+      "Flags that are refused until the data directory is graftd's",
       "Ignored flags"};
   std::string help;
   std::optional<Handling> section;
@@ -315,7 +345,7 @@ std::string flags_help() {
     help += fmt::format("  --{}", flag.pattern);
     if (!flag.default_value.empty()) {
       help += fmt::format(" ({} {})",
-                          flag.handling == Handling::refused ? "unless" : "default",
+                          flag.handling == Handling::honored ? "default" : "unless",
                           flag.default_value);
     }
     help += fmt::format("\n      {}\n", flag.help);

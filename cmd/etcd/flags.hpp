@@ -14,14 +14,15 @@
 // `graftd etcd`: runs an ordinary node from etcd's flags, ETCD_* variables or YAML file, so that a
 // deployment of etcd needs only another binary. This module contains no server.
 //
-//   flags.hpp        the table of all flags of etcd 3.4 to 3.6
+//   flags.hpp        the table of all flags of etcd 3.4 to 3.7
 //   settings.hpp     reads their values from the command line and the environment
 //   config_file.hpp  reads their values from a YAML file
 //   translate.hpp    validates the values and turns them into node::Options
 //   command.cpp      the entry point: help, version, log lines and exit codes
 //
 // Every flag is honored, refused with a reason, or ignored with one log line. A flag is refused if
-// ignoring it would admit clients that etcd rejects, or would misplace or split the data.
+// ignoring it would admit clients that etcd rejects, lock out clients or peers, or misplace or
+// split the data.
 //
 // The command line is not parsed with CLI11, because it must follow the rules of Go's flag package.
 // docs/guides/replacing-etcd.md is the guide for operators.
@@ -69,6 +70,7 @@ struct FlagValues : node::TlsFlags {
   std::string log_format;
   Duration warning_apply_duration{};
   Duration warning_unary_request_duration{};
+  std::string feature_gates;
 };
 
 // The syntax of a flag's value. An `obsolete` flag takes no value, or any value after '='.
@@ -85,7 +87,8 @@ using Field = std::variant<std::string FlagValues::*,
 enum class Handling : std::uint8_t {
   honored,
   refused,
-  refused_without_data,  // With data, etcd ignores the flag too.
+  refused_without_data,    // With data, etcd ignores the flag too.
+  refused_at_first_start,  // Later, a refusal would only stop a member that works.
   ignored,
 };
 

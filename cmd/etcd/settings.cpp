@@ -89,7 +89,10 @@ Settings::Settings() {
 }
 
 void Settings::set(const Flag& flag, const std::string& value, const std::string& origin) {
-  const bool unsets = flag.type == FlagType::urls ? cli::split_list(value).empty() : value.empty();
+  // An empty --auth-token does not mean the default in etcd, but disables logins.
+  const bool unsets = flag.type == FlagType::urls
+                          ? cli::split_list(value).empty()
+                          : value.empty() && flag.field != Field(&Settings::auth_token);
   // An empty boolean, integer or duration is malformed.
   const bool may_be_empty = flag.type == FlagType::text || flag.type == FlagType::urls;
   parse_into(*this, flag, unsets && may_be_empty ? std::string(flag.default_value) : value, origin);
@@ -97,6 +100,21 @@ void Settings::set(const Flag& flag, const std::string& value, const std::string
     given_.erase(flag.name());
   } else {
     given_[flag.name()] = value;
+  }
+  if (flag.field == Field(&Settings::feature_gates)) {
+    set_feature_gates(origin);
+  }
+}
+
+void Settings::set_feature_gates(const std::string& origin) {
+  for (std::string gate : cli::split_list(feature_gates)) {
+    std::erase(gate, ' ');
+    const std::string flag = "feature-gates=" + gate.substr(0, gate.find('='));
+    if (find_flag(flag) == nullptr) {
+      unknown.push_back("--" + flag);
+    } else {
+      given_[flag] = parse_boolean(origin, gate.substr(gate.find('=') + 1)) ? "true" : "false";
+    }
   }
 }
 
@@ -111,12 +129,13 @@ Duration parse_go_duration(const std::string& origin, const std::string& text) {
 
 net::ListenAddress parse_url(const std::string& origin, const std::string& url) {
   const auto parsed = net::parse_listen_address(url);
-  if (url.find("://") == std::string::npos || url.ends_with('/') ||
+  if (url.find(":/") == std::string::npos || url.ends_with('/') ||
       std::holds_alternative<AddressError>(parsed)) {
-    throw cli::UsageError(fmt::format(
-        "{}: \"{}\" is not a valid URL; write http://HOST:PORT, https://HOST:PORT or unix://PATH",
-        origin,
-        url));
+    throw cli::UsageError(
+        fmt::format("{}: \"{}\" is not a valid URL; write http://HOST:PORT, https://HOST:PORT or, "
+                    "for clients, unix://PATH",
+                    origin,
+                    url));
   }
   return std::get<net::ListenAddress>(parsed);
 }

@@ -31,9 +31,11 @@ class Settings : public FlagValues {
 
   bool wants_help = false;
   std::vector<std::string> operands;  // The arguments after the last flag, which etcd rejects.
-  std::vector<std::string> unknown;   // The variables or YAML keys that name no flag.
+  std::vector<std::string> unknown;   // The unknown variables, YAML keys and feature gates.
 
  private:
+  void set_feature_gates(const std::string& origin);
+
   std::map<std::string, std::string> given_;
 };
 

@@ -41,6 +41,15 @@ bool has_data(const Settings& settings) {
          store::etcd::has_wal(settings.wal_dir.empty() ? member + "/wal" : settings.wal_dir);
 }
 
+bool is_ignored(const Flag& flag, const std::string& value, const Settings& settings) {
+  if (flag.handling == Handling::refused_at_first_start) {
+    return value == flag.default_value ||
+           node::has_store_files(store::member_directory(data_directory_of(settings)));
+  }
+  return flag.handling == Handling::ignored ||
+         (flag.handling == Handling::refused_without_data && has_data(settings));
+}
+
 void set_identity(const Settings& settings, node::Options& options) {
   options.id = {settings.name};
   node::validate_etcd_name("--name", options.id.text);
@@ -74,6 +83,8 @@ void add_listeners(const Settings& settings, UrlsField field, Listeners& listene
   for (const std::string& url : settings.*field) {
     net::ListenAddress listen = parse_url(name, url);
     listen.http1_only = field == &Settings::listen_client_http_urls;
+    listen.grpc_only =
+        field == &Settings::listen_client_urls && !settings.listen_client_http_urls.empty();
     std::string& host = listen.address.host;
     if (host == "localhost") {
       host = "127.0.0.1";
@@ -87,9 +98,9 @@ void add_listeners(const Settings& settings, UrlsField field, Listeners& listene
         listeners, net::format_listen_address(listen), net::format_listen_address);
     if (same == listeners.end() || url.ends_with(":0")) {
       listeners.push_back(listen);
-    } else if (same->plaintext != listen.plaintext) {
-      throw cli::UsageError(
-          fmt::format("--{}: {} is also listed without TLS; use two different ports", name, url));
+    } else if (*same != listen) {
+      throw cli::UsageError(fmt::format(
+          "--{}: {} is also listed for another protocol; use two different ports", name, url));
     }
   }
 }
@@ -222,20 +233,30 @@ bool any_uses_tls(const Listeners& listeners) {
 }
 
 // The Bitnami chart asks for JWT by default. Clients treat tokens as opaque, so graftd's own serve.
-void set_login_ttl(const Settings& settings, node::Options& options) {
+void set_tokens(const Settings& settings, node::Options& options) {
   const std::vector<std::string> items = cli::split_list(settings.auth_token);
   if (items.empty() || (items.front() != "simple" && items.front() != "jwt")) {
-    throw cli::UsageError("--auth-token has an unknown type; begin its value with simple or jwt");
+    throw cli::UsageError(
+        "--auth-token must begin with simple or jwt; with either, users can log in with a "
+        "password");
   }
   if (items.front() == "jwt") {
-    options.login_ttl = 5min;
-    for (const std::string& item : items) {
-      if (item.starts_with("ttl=")) {
-        options.login_ttl = parse_go_duration("--auth-token", item.substr(item.find('=') + 1));
-      }
+    const auto option = [&](std::string_view prefix) {
+      const auto found =
+          std::ranges::find_if(items, [&](auto& item) { return item.starts_with(prefix); });
+      return found != items.end() ? found->substr(prefix.size()) : "";
+    };
+    if (option("priv-key=").empty() && !option("pub-key=").empty()) {
+      throw cli::UsageError(
+          "--auth-token has no priv-key, so another service signs the clients' JWTs, which graftd "
+          "does not accept; on etcd, give each client and an administrator a user with a password "
+          "or a certificate, and then set --auth-token=simple");
     }
+    options.etcd_accepts_jwts = true;
+    const std::string ttl = option("ttl=");
+    options.login_ttl = ttl.empty() ? 5min : parse_go_duration("--auth-token", ttl);
     options.warnings.emplace_back(
-        "--auth-token: graftd issues its own tokens instead of JWTs, and counts the ttl from a "
+        "--auth-token: graftd issues its own tokens and accepts no JWTs, and counts the ttl from a "
         "token's last use");
   } else if (const std::chrono::seconds ttl{settings.auth_token_ttl}; ttl > 0s) {
     options.login_ttl = std::min<std::chrono::seconds>(ttl, auth::login_ttl_max);
@@ -260,7 +281,7 @@ void set_bcrypt_cost(const Settings& settings, node::Options& options) {
 
 void set_access(const Settings& settings, node::Options& options) {
   require_one_peer_scheme(settings, options);
-  set_login_ttl(settings, options);
+  set_tokens(settings, options);
   set_bcrypt_cost(settings, options);
   node::parse_tls_flags(settings, options);
   const bool has_tls_clients =
@@ -419,8 +440,7 @@ node::Findings check_flags(const Settings& settings) {
   node::Findings findings;
   for (const auto& [name, value] : settings.given()) {
     const Flag& flag = *find_flag(name);
-    const bool is_about_first_start = flag.handling == Handling::refused_without_data;
-    if (flag.handling == Handling::ignored || (is_about_first_start && has_data(settings))) {
+    if (is_ignored(flag, value, settings)) {
       findings.push_back(
           {node::Severity::warning, fmt::format("--{} is ignored: {}", name, flag.help)});
     } else if (flag.handling != Handling::honored && value != flag.default_value) {

@@ -34,6 +34,7 @@ Session::Session(std::shared_ptr<Server::State> state, Socket socket, std::strin
       reader_(state_->options) {}
 
 void Session::start(const net::ListenAddress& listener) {
+  allows_http1_ = !listener.grpc_only;
   allows_http2_ = state_->http2_handler && !listener.http1_only;
   const auto on_evicted = [&loop = state_->loop, weak = weak_from_this()](net::Resource) {
     boost::asio::post(loop, [weak] {
@@ -151,6 +152,10 @@ void Session::on_header(RequestHeader&& header, std::size_t header_bytes) {
     header_.request.peer_identity = peer_identity_;
     // If the certificates have changed or the client's has expired, force a new handshake.
     close_after_response_ = close_after_response_ || socket_.tls()->is_outdated();
+  }
+  if (!allows_http1_) {
+    return reject(json_error(
+        404, "not_found", "this address serves only gRPC; use one in --listen-client-http-urls"));
   }
   if (is_over_limit_) {
     if (!is_priority()) {

@@ -130,6 +130,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   SteadyClock::time_point transfer_start_;                // Of the current body or blocked write.
   // The budget had no room for the connection, so it may make only a single priority request.
   bool is_over_limit_ = false;
+  bool allows_http1_ = true;
   bool allows_http2_ = false;
   bool reading_ = false;  // A read is pending; there is at most one.
   bool close_after_response_ = false;

@@ -13,6 +13,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
 #include <filesystem>
@@ -69,6 +70,19 @@ void check_v2_keys(const Options& options, const RaftState& raft, Contents& cont
   }
 }
 
+// Another service can sign JWTs with etcd's own key. Only the users without a password reveal that.
+void check_jwt_users(const Options& options, const auth::AuthState& state, Contents& contents) {
+  const auto user = std::ranges::find_if(
+      state.users, [](const auto& entry) { return entry.second.password_hash.empty(); });
+  if (options.etcd_accepts_jwts && state.auth_enabled && user != state.users.end()) {
+    (options.client_cert_auth ? contents.warnings : contents.refusals)
+        .push_back(fmt::format("user {} has no password, and may depend on JWTs, which graftd does "
+                               "not accept; on etcd, give each client and an administrator a user "
+                               "with a password or a certificate, and then set --auth-token=simple",
+                               escape_controls(user->first)));
+  }
+}
+
 void check_contents(const Options& options,
                     const store::etcd::Summary& data,
                     const RaftState& raft,
@@ -76,6 +90,7 @@ void check_contents(const Options& options,
   contents.refusals =
       find_size_problems(options, raft.is_restored ? data.live : data.live + data.history);
   check_v2_keys(options, raft, contents);
+  check_jwt_users(options, data.users.state, contents);
   if (!data.alarms.all().empty() && !raft.is_restored) {
     contents.refusals.push_back(
         fmt::format("the alarm {} is active; with etcd running, remove its cause, run `etcdctl "

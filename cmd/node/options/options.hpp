@@ -180,9 +180,10 @@ struct Options {
   Duration slow_apply = std::chrono::milliseconds(100);
   bool access_log = false;  // Log every request.
   std::string data_directory;
-  // The flags --wal-dir and --enable-v2 of the etcd whose data is converted.
+  // The flags --wal-dir, --enable-v2 and --auth-token of the etcd whose data is converted.
   std::string etcd_wal_directory;
   bool etcd_serves_v2 = false;
+  bool etcd_accepts_jwts = false;
 
   // The replica's timeouts, trace level and limits. RunningNode sets the random `seed`.
   replica::Options replica;

@@ -155,6 +155,11 @@ TEST_CASE("unsafe and invalid settings are refused") {
                                  "--peer-cert-allowed-cn=a",
                                  "--auth-token=saml",
                                  "--auth-token=jwt,ttl=soon",
+                                 "--auth-token=",
+                                 "--auth-token=jwt,pub-key=k",
+                                 "--auth-token=jwt,pub-key=k,priv-key=",
+                                 "--feature-gates=LeaseCheckpoint",
+                                 "--listen-client-http-urls=http://localhost:2379",
                                  "--client-cert-auth",
                                  "--peer-client-cert-auth",
                                  "--listen-client-urls=https://127.0.0.1:1",
@@ -187,6 +192,21 @@ TEST_CASE("an unsupported flag is an error unless it has its default, and an ign
   CHECK(severities_of({"--host-whitelist=a", "--proxy=on"}) == std::vector{error, error});
   CHECK(severities_of({"--host-whitelist=*", "--proxy=off"}).empty());
   CHECK(severities_of({"--max-wals=5"}) == std::vector{warning});
+}
+
+TEST_CASE("each feature gate is judged by itself") {
+  using enum node::Severity;
+  CHECK(severities_of({"--feature-gates=InitialCorruptCheck=true, SetMemberLocalAddr=1"}) ==
+        std::vector{warning, error});
+  CHECK(severities_of({"--feature-gates=SetMemberLocalAddr=F"}) == std::vector{warning});
+  CHECK(parse_command_line({"--feature-gates=New=true"}).unknown == Words{"--feature-gates=New"});
+}
+
+TEST_CASE("a restriction that only etcd's YAML file can express is not dropped") {
+  CHECK_THROWS_AS(parse_config("ClientTLSInfo: {CRLFile: a}"), cli::UsageError);
+  CHECK(parse_config("client-crl-file: a").client_crl_file == "a");
+  CHECK(parse_config("auth-token: ''").auth_token.empty());
+  CHECK(parse_config("auth-token:").auth_token == "simple");
 }
 
 TEST_CASE("a discovery flag is refused only for a directory without data") {

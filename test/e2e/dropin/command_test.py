@@ -39,7 +39,47 @@ class CommandLine(unittest.TestCase):
         real = subprocess.run([real_etcd(), "--help"], capture_output=True, text=True, check=True)
         expected = set(re.findall(r"^ +--([\w-]+)", real.stdout, re.M))
         self.assertIn("data-dir", expected)
+        expected.update("feature-gates=" + gate for gate in re.findall(r"(\w+)=true\|false", real.stdout))
         self.assertEqual(expected - known, set())
+
+    def test_the_documented_image_tag_is_the_version_in_the_form_that_kubeadm_parses(self):
+        version = run_graftd("etcd", "--version").stdout.decode().split()[2]
+        for page in ("kubernetes.md", "migrating-from-etcd.md"):
+            text = pathlib.Path(REPOSITORY, "docs/guides", page).read_text(encoding="utf-8")
+            self.assertEqual(set(re.findall(r"(?:/etcd:|imageTag: )([^-]+)-graftd[.\d]+", text)), {version})
+
+    def test_a_flag_that_clients_or_peers_depend_on_prevents_only_the_first_start(self):
+        flags = ("--cors=https://a.example", "--experimental-enable-v2v3=v2", "--feature-gates=SetMemberLocalAddr=true")
+        with EtcdCluster(1) as cluster:
+            member = cluster.members[0]
+            for flag in flags:
+                self.assertEqual(member.start(flag).wait_exit(), 1)
+            self.assertFalse(os.path.exists(member.directory))
+            member.start("--cors=*").wait_ready().terminate()
+            member.start(*flags).wait_ready()
+            self.assertEqual(messages(member).count("ignoring etcd flag"), 4)
+
+    def test_the_advice_to_raise_a_limit_ends_at_its_maximum(self):
+        def errors(size):
+            with socket.create_connection(("127.0.0.1", member.client_port), DEADLINE_S) as connection:
+                connection.sendall(b"POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 99000000\r\n\r\n")
+                return member.etcdctl("put", "k", stdin="v" * size).stderr, connection.makefile().read()
+        with EtcdCluster(1, ["--max-request-bytes=1000"]) as cluster:
+            member = cluster.start().members[0]
+            for error in errors(1 << 20):
+                self.assertIn("raise --max-request-bytes (at most 16777216)", error)
+            member.terminate()
+            member.start("--max-request-bytes=16777216").wait_ready()
+            accepted, rejected = errors(1 << 20)
+            self.assertEqual(accepted, "")
+            self.assertIn("send smaller requests", rejected)
+
+    def test_an_absolute_socket_path_needs_only_one_slash(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.members[0]
+            url = member.client_url = f"unix:{cluster.directory}/etcd.sock"
+            cluster.start()
+            self.assertIn(url, etcdctl(url.replace(":", "://"), "member", "list").stdout)
 
     def test_a_link_named_etcd_runs_from_a_yaml_file_and_notifies_systemd(self):
         with EtcdCluster(1) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
@@ -106,11 +146,12 @@ class CommandLine(unittest.TestCase):
 
 
 class Listeners(unittest.TestCase):
-    def test_an_http_only_url_serves_no_grpc(self):
+    def test_http_urls_separate_http_from_grpc(self):
         with EtcdCluster(1) as cluster:
             port = Ports.allocate()
             member = cluster.members[0].start(f"--listen-client-http-urls=http://127.0.0.1:{port}").wait_ready()
-            self.assertEqual(request(port, "GET", "/health").status, 200)
+            for path in ("/health", "/metrics", "/v1/status"):
+                self.assertEqual([request(one, "GET", path).status for one in (port, member.client_port)], [200, 404])
             self.assertNotEqual(etcdctl(f"127.0.0.1:{port}", "--command-timeout=1s", "put", "a", "1").returncode, 0)
             self.assertEqual(member.output("get", "a"), "")
 

@@ -72,6 +72,25 @@ class Check(unittest.TestCase):
         self.member.environment = {"GRAFTD_DISK_RESERVE": str(2 * shutil.disk_usage(self.member.directory).total)}
         self.assert_predicts_refusal("on the disk beside etcd's files")
 
+    def test_it_predicts_the_refusal_of_users_who_may_have_only_jwts(self):
+        self.member.call("auth/user/add", name="service", options={"no_password": True})
+        self.member.enable_auth()
+        self.member.flush()
+        self.cluster.flags.append("--auth-token=jwt,priv-key=shared,sign-method=HS256")
+        self.assert_predicts_refusal("user service has no password")
+        public = "--auth-token=jwt,pub-key=public,sign-method=RS256"
+        self.assertIn("set --auth-token=simple", errors(self.member.check(public)[1], "flags"))
+        self.assertIn("has no priv-key", self.member.refusal(public))
+        self.assertTrue(self.member.start_as(GRAFTD, "--auth-token=simple").keys())
+
+    def test_its_advice_names_no_flag_of_graftd_node(self):
+        self.member.environment = {"GRAFTD_DISK_RESERVE": str(2 * shutil.disk_usage(self.member.directory).total),
+                                   "GRAFTD_EVENTS": "/", "GRAFTD_VIZOR": "http://127.0.0.1:1"}
+        self.cluster.stop()
+        report = self.member.check("--data-dir=new", "--listen-metrics-urls=http://192.0.2.1:1")[1]
+        for name in (*self.member.environment, "--listen-metrics-urls"):
+            self.assertIn(name, report)
+
     def test_it_reports_damage_beside_a_live_etcd(self):
         self.member.flush()
         segment, = self.member.database.parent.parent.glob("wal/*.wal")
