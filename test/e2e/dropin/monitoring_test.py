@@ -46,13 +46,16 @@ class Monitoring(unittest.TestCase):
                                                            grpc_type="bidi_stream", grpc_code="Canceled") == 1)
 
     def test_puts_compacted_versions_and_slow_applies_are_counted(self):
-        with EtcdCluster(1, ["--warning-apply-duration=1us"]) as cluster:
+        with EtcdCluster(1, ["--warning-apply-duration=1us", "--max-txn-ops=20000"]) as cluster:
             member = cluster.start().members[0]
             for command in ("put a 1", "put a 2", "del a", "put b 1", "compact 5"):
                 member.output(*command.split())
             self.assertEqual(total(member, "etcd_mvcc_put_total"), 3)
             wait_until("the compaction", lambda: total(member, "etcd_debugging_mvcc_db_compaction_keys_total") == 3)
-            self.assertGreater(total(member, "etcd_server_slow_apply_total"), 0)
+            # Only work that needs several steps of the replica takes any time on its clock.
+            puts = [{"request_put": {"key": f"{number:08}"}} for number in range(20_000)]
+            request(member.client_port, "POST", "/v3/kv/txn", json.dumps({"success": puts}), DEADLINE_S)
+            wait_until("a slow apply", lambda: total(member, "etcd_server_slow_apply_total"))
 
     def test_alarms_fail_the_probes_unless_they_are_excluded(self):
         with EtcdCluster(1) as cluster:
