@@ -223,9 +223,9 @@ std::size_t CallStream::deliver_messages(std::string_view bytes) {
   while (needs_input() && handler_.call->accepts_messages()) {
     auto prefix = parse_prefix(rest, message_bytes_max());
     if (auto* error = std::get_if<Status>(&prefix)) {
-      if (error->code == StatusCode::resource_exhausted && !limits_.message_size_flag.empty() &&
+      if (error->code == StatusCode::resource_exhausted && !limits_.message_size_advice.empty() &&
           message_bytes_max() == limits_.message_bytes_max) {
-        error->message += "; raise " + std::string(limits_.message_size_flag);
+        error->message += "; " + std::string(limits_.message_size_advice);
       }
       finish(std::move(*error));
       break;
@@ -286,6 +286,7 @@ bool CallStream::deliver_compressed(std::string_view message) {
 
 void CallStream::pass_message(std::string_view message) {
   if (recorder_) {
+    recorder_->counters().received_messages.add();
     recorder_->counters().received_bytes.add(message.size());
   }
   meter_->on_received(message.size());
@@ -383,6 +384,7 @@ void CallStream::on_output(Output&& result) {
     output().begin_message(encode_prefix(piece != nullptr ? piece->message_bytes : size));
   }
   if (recorder_) {
+    recorder_->counters().sent_messages.add(piece == nullptr || piece->is_last ? 1 : 0);
     recorder_->counters().sent_bytes.add(size);
   }
   meter_->on_sent(size);

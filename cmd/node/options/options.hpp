@@ -36,6 +36,7 @@ enum class Setting : std::uint8_t {
   client_memory,
   quota_bytes,
   raddr,
+  listen_metrics,
   join,
   peers,
   certs,
@@ -76,6 +77,7 @@ enum class Setting : std::uint8_t {
   request_bytes_max,
   nested_ops_max,
   txn_ops_max,
+  disk_reserve,
   snapshot_threshold,
   trailing_logs,
   count,  // The number of settings above.
@@ -178,9 +180,10 @@ struct Options {
   Duration slow_apply = std::chrono::milliseconds(100);
   bool access_log = false;  // Log every request.
   std::string data_directory;
-  // The flags --wal-dir and --enable-v2 of the etcd whose data is converted.
+  // The flags --wal-dir, --enable-v2 and --auth-token of the etcd whose data is converted.
   std::string etcd_wal_directory;
   bool etcd_serves_v2 = false;
+  bool etcd_accepts_jwts = false;
 
   // The replica's timeouts, trace level and limits. RunningNode sets the random `seed`.
   replica::Options replica;
@@ -218,6 +221,9 @@ struct Options {
 // Throws cli::UsageError if `id`, the value of -id, is longer than 64 bytes, begins with '-', or
 // has a character other than ASCII letters, digits, '.', '_' and '-'.
 void validate_node_id(const std::string& id);
+
+// The smallest value of Options::client_memory_bytes.
+constexpr std::uint64_t client_memory_min = 32 << 20;
 
 // The largest value of Options::etcd_txn_ops_max.
 constexpr std::uint64_t etcd_txn_ops_ceiling = 20'000;
