@@ -94,8 +94,8 @@ struct HttpCallbacks {
   std::function<replica::LeaderContact()> leader_contact = [] {
     return replica::LeaderContact::present;
   };
-  // The node's numeric ID and role, for the etcd API.
-  std::shared_ptr<const etcd::LocalMemberState> member = std::make_shared<etcd::LocalMemberState>();
+  // The node's numeric ID, role and stage, for the etcd API.
+  std::shared_ptr<etcd::LocalMemberState> member = std::make_shared<etcd::LocalMemberState>();
   // Returns the approximate size of the response to a request, without executing it.
   std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes{};
   // A timer on the router's thread. ClientServer provides it.
@@ -230,6 +230,7 @@ class ClientServer {
   // Stops accepting connections and lets the requests in progress finish for at most `grace`. Then
   // closes the remaining connections and calls `done` on the loop.
   void stop(Duration grace, std::function<void()> done) {
+    callbacks_.member->is_stopping = true;
     server_pool_.stop(grace, std::move(done));
   }
 

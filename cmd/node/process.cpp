@@ -7,6 +7,7 @@
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/running_node.hpp"
 #include "net/clock.hpp"
+#include "net/service/errors.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -17,11 +18,9 @@
 #include <atomic>
 #include <chrono>
 #include <future>
-#include <list>
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 
 namespace graftd::node {
 
@@ -33,15 +32,9 @@ namespace asio = boost::asio;
 constexpr Duration progress_interval_min = std::chrono::seconds(3);
 constexpr Duration progress_interval_max = std::chrono::minutes(1);
 
-kv::Error starting_error() {
-  return {kv::ErrorCode::unavailable,
-          "this node is starting: it is loading its data or waiting for its cluster; see its log "
-          "for details"};
-}
-
 http::Response starting_response() {
   return http::json_error(
-      503, "unavailable", starting_error().message, {.leader = {}, .retryable = true});
+      503, "unavailable", service::starting_error().message, {.leader = {}, .retryable = true});
 }
 
 // What a starting node is doing, for its log.
@@ -72,15 +65,6 @@ StartStage recovery_stage(const kv::StatusResponse& status) {
                       std::max(status.last_index, status.recent_leader_commit).value)};
 }
 
-// A request that has arrived before the store is open.
-struct EarlyRequest {
-  kv::Request request;
-  Instant deadline;
-  auth::RequestOrigin origin;
-  InFlightRequests::ResponseCallback done;
-  asio::steady_timer timer;
-};
-
 }  // namespace
 
 // Owns what exists before the store is open, mainly the event loop and the client port, and
@@ -95,7 +79,6 @@ class Process::Impl {
  private:
   void start_node(OpenedStore opened, StoredFormation& formation);
   void log_progress_after(Duration delay, const store::DataDirectory& directory);
-  void wait_for_node(EarlyRequest request);
   HttpCallbacks http_callbacks();
   void audit(const auth::AuditRecord& record);
 
@@ -106,7 +89,6 @@ class Process::Impl {
   const Instant started_at_ = net::instant_now();
   asio::steady_timer progress_timer_{loop_};
   InFlightRequests requests_;
-  std::list<EarlyRequest> early_requests_;  // Limited by the client budget.
   ClientServer client_server_;
   std::optional<RunningNode> node_;
 };
@@ -114,6 +96,7 @@ class Process::Impl {
 // The loop runs on this thread from the start, while another thread opens the store. A request that
 // waited in its socket instead would be executed long after its client had given up.
 std::optional<int> Process::Impl::run(StoredFormation& formation) {
+  liveness_.member->stage = etcd::StartStage::loading;
   client_server_.start();
   log_progress_after(progress_interval_min, formation.directory());
   std::packaged_task<OpenedStore()> open([&] { return open_store(options_, formation); });
@@ -133,9 +116,6 @@ void Process::Impl::start_node(OpenedStore opened, StoredFormation& formation) {
   node_.emplace(
       options_, std::move(opened), formation, loop_, client_server_, requests_, liveness_);
   opening_ = false;
-  for (EarlyRequest& early : early_requests_) {
-    early.timer.cancel();
-  }
 }
 
 void Process::Impl::log_progress_after(Duration delay, const store::DataDirectory& directory) {
@@ -154,24 +134,6 @@ void Process::Impl::log_progress_after(Duration delay, const store::DataDirector
   });
 }
 
-// Submits `request` if the node starts in time, and rejects it otherwise.
-void Process::Impl::wait_for_node(EarlyRequest request) {
-  const auto early = early_requests_.insert(early_requests_.end(), std::move(request));
-  early->timer.expires_after(
-      std::min<Duration>(early->deadline - net::instant_now(), auth::Authorizer::startup_timeout));
-  early->timer.async_wait([this, early](boost::system::error_code /*canceled*/) {
-    if (node_ && net::instant_now() < early->deadline) {
-      node_->start_request(std::move(early->request),
-                           early->deadline,
-                           std::move(early->origin),
-                           std::move(early->done));
-    } else {
-      early->done({{}, starting_error(), {}, {}, {}});
-    }
-    early_requests_.erase(early);
-  });
-}
-
 HttpCallbacks Process::Impl::http_callbacks() {
   HttpCallbacks callbacks{
       .now = net::instant_now,
@@ -185,16 +147,7 @@ HttpCallbacks Process::Impl::http_callbacks() {
               return node_->start_request(
                   std::move(request), deadline, std::move(origin), std::move(done));
             }
-            const bool is_probe =
-                std::holds_alternative<kv::StatusRequest>(request) && origin.account == nullptr;
-            if (!options_.policy.holds_early_requests || is_probe) {
-              return done({{}, starting_error(), {}, {}, {}});
-            }
-            wait_for_node({std::move(request),
-                           deadline,
-                           std::move(origin),
-                           std::move(done),
-                           asio::steady_timer(loop_)});
+            done({{}, service::starting_error(), {}, {}, {}});
           },
       .chaos = {},
       .metrics =

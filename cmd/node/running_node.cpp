@@ -458,6 +458,14 @@ void RunningNode::refresh_members() {
   if (member_.refresh()) {
     member_.publish(*liveness_.member);
   }
+  // A member that waits for an added voter has not recovered, but must let clients remove that
+  // voter.
+  if (std::atomic<etcd::StartStage>& stage = liveness_.member->stage;
+      stage != etcd::StartStage::ready) {
+    const bool is_ready = liveness_.leader_contact == replica::LeaderContact::present &&
+                          (replica_.has_recovered() || status().caught_up);
+    stage = is_ready ? etcd::StartStage::ready : etcd::StartStage::loaded;
+  }
 }
 
 // Publishes the leader contact to the HTTP threads. When the contact is lost, ends the streams that

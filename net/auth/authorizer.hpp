@@ -87,7 +87,7 @@ class Authorizer {
  public:
   // How long try_refresh_state() waits for the leader to confirm the auth state.
   static constexpr Duration refresh_timeout = std::chrono::seconds(1);
-  // How long a request without a timeout of its own waits for the node to load or to recover.
+  // How long a request without a timeout of its own waits for the node to recover.
   static constexpr Duration startup_timeout = std::chrono::seconds(5);
   // Maximum number of try_refresh_state() calls that wait for the next read.
   static constexpr std::size_t waiting_refreshes_max = 4096;
@@ -124,7 +124,7 @@ class Authorizer {
   }
 
   // Passes `done` a response that has only this member's term and revisions, or an error. It needs
-  // no leader, but waits until the node has loaded its data.
+  // no leader, but fails until the node has loaded its data.
   void read_header(Instant deadline, ResponseCallback done);
 
   // Schedules `done` to run on this thread with `error` as the response. As with a response from

@@ -3,6 +3,7 @@
 #include "net/etcd/handler.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
+#include "net/etcd/start_gate.hpp"
 #include "net/grpc/call_stats.hpp"
 #include "net/service/credentials.hpp"
 
@@ -155,6 +156,11 @@ void respond_with_output(const Method& method,
   });
 }
 
+bool requires_leader(const http::Request& request) {
+  const std::string* has_leader = request.header("grpc-metadata-hasleader");
+  return has_leader != nullptr && *has_leader == "true";
+}
+
 // Parses the body into request messages, passes them to a new handler, and responds with the
 // handler's output.
 void call_method(const Method& method,
@@ -167,10 +173,9 @@ void call_method(const Method& method,
   if (const auto* error = std::get_if<grpc::Status>(&parsed)) {
     return respond(json_error_response(*error));
   }
-  const std::string* has_leader = request.header("grpc-metadata-hasleader");
   CallOptions options{
       .credentials = gateway_credentials(*context, request),
-      .requires_leader = has_leader != nullptr && *has_leader == "true",
+      .requires_leader = requires_leader(request),
       .auth_context = std::static_pointer_cast<auth::AuthContext>(request.auth_context),
       .wire_format = WireFormat::json,
       .charges = method.is_long_lived() ? nullptr : memory};
@@ -197,6 +202,21 @@ http::Response denial_response(const Method& method, const grpc::Status& status)
                            stream_error_line(status));
 }
 
+void authenticate_call(const std::shared_ptr<ServiceContext>& context,
+                       const Method* method,
+                       const std::shared_ptr<auth::AuthContext>& auth_context,
+                       const http::Admission& admission) {
+  auth_context->authenticate(
+      [context, method, auth_context, admission](const auth::AuthResult& error) {
+        if (!error) {
+          return admission.accept(auth_context);
+        }
+        const grpc::Status denial = denial_status(*auth_context, *error);
+        grpc::CallRecorder(context->counters_of(*method)).finish(denial.code);
+        admission.reject(denial_response(*method, denial));
+      });
+}
+
 }  // namespace
 
 bool is_gateway_path(std::string_view path) {
@@ -216,15 +236,19 @@ void authenticate_gateway_request(const std::shared_ptr<ServiceContext>& context
       gateway_credentials(*context, request),
       required_permission(*method, context->authorizer().service().rules()),
       std::string(method->name));
-  auth_context->authenticate(
-      [context, method, auth_context, admission](const auth::AuthResult& error) {
-        if (!error) {
-          return admission.accept(auth_context);
-        }
-        const grpc::Status denial = denial_status(*auth_context, *error);
-        grpc::CallRecorder(context->counters_of(*method)).finish(denial.code);
-        admission.reject(denial_response(*method, denial));
-      });
+  if (context->start_gate().admits(*method, requires_leader(request))) {
+    return authenticate_call(context, method, auth_context, admission);
+  }
+  context->start_gate().hold(
+      {.method = method,
+       .requires_leader = requires_leader(request),
+       .account = request.account,
+       .owner = request.account,
+       .done = [weak = std::weak_ptr(context), method, auth_context, admission](
+                   const std::optional<grpc::Status>& error) {
+         error ? admission.reject(denial_response(*method, *error))
+               : authenticate_call(weak.lock(), method, auth_context, admission);
+       }});
 }
 
 void handle_gateway_request(const std::shared_ptr<ServiceContext>& context,

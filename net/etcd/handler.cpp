@@ -4,6 +4,7 @@
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/etcd/request_limits.hpp"
+#include "net/etcd/start_gate.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -19,6 +20,11 @@ constexpr std::size_t buffered_request_overhead = 128;
 
 // Stands for no timeout, and does not overflow the clock.
 constexpr Duration timeout_max = std::chrono::years(10);
+
+// How long a stream without a timeout waits for the member to start. Its client then opens it
+// again, perhaps on another member. gRPC clients wait equally long for a connection to a starting
+// etcd.
+constexpr Duration stream_start_timeout = std::chrono::seconds(20);
 
 grpc::Status no_leader_error() { return etcd_error(grpc::StatusCode::unavailable, "no leader"); }
 
@@ -53,8 +59,26 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
   handler->context_->auth_context()->meter().record().is_stream = method.is_long_lived();
   handler->charges_ = std::move(options.charges);
   handler->wire_format_ = options.wire_format;
-  handler->start(options.requires_leader);
+  handler->await_start(options);
   return handler;
+}
+
+void Handler::await_start(const CallOptions& options) {
+  const bool requires_leader = options.requires_leader;
+  if (context_->start_gate().admits(*method_, requires_leader)) {
+    return start(requires_leader);
+  }
+  const bool is_limited = method_->is_streaming && !options.timeout;
+  context_->start_gate().hold(
+      {.method = method_,
+       .requires_leader = requires_leader,
+       .deadline =
+           is_limited ? context_->authorizer().now() + stream_start_timeout : Instant::max(),
+       .account = context_->account(),
+       .owner = weak_from_this(),
+       .done = if_alive([this, requires_leader](const std::optional<grpc::Status>& error) {
+         error ? abort(*error) : start(requires_leader);
+       })});
 }
 
 void Handler::start(bool requires_leader) {

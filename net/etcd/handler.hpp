@@ -24,6 +24,7 @@
 //   grpc_calls.hpp, gateway.hpp   the transports: gRPC, and JSON over HTTP/1.1 (json.hpp)
 //   methods.hpp                   the table of methods, with their paths and permissions
 //   request_limits.hpp            the limits on the size and structure of requests
+//   start_gate.hpp                where calls wait while the member starts
 //   service_context.hpp           access to the replica, response headers, error mapping
 //   ranges.hpp, transactions.hpp  the KV service (with txn_convert.hpp and submit_txn.hpp)
 //   result_handler.hpp            responses with keys (with range_output.hpp, response_encoder.hpp)
@@ -190,6 +191,8 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Called when is_half_closed() becomes true while the call is running.
   virtual void on_requests_done() {}
 
+  // Calls start() once the StartGate admits the call.
+  void await_start(const CallOptions& options);
   // Checks the leader requirement and begins authentication.
   void start(bool requires_leader);
   // Authenticates the client if a linearizable read succeeds within an election timeout, and aborts

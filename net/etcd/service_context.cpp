@@ -2,6 +2,7 @@
 
 #include "core/entry.hpp"
 #include "net/etcd/methods.hpp"
+#include "net/etcd/start_gate.hpp"
 #include "net/service/watch_set.hpp"
 
 #include <algorithm>
@@ -18,6 +19,7 @@ ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
           authorizer,
           service::WatchFeedOptions{.leader_contact = options_.leader_contact,
                                     .call_at = options_.call_at})),
+      start_gate_(std::make_shared<StartGate>(*this)),
       counters_(std::make_shared<std::vector<grpc::MethodCounters>>(all_methods().size())) {
   // libprotobuf would write a line to stderr for each message with invalid UTF-8.
   static std::once_flag silenced;

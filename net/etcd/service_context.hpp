@@ -19,6 +19,10 @@
 namespace graftd::etcd {
 
 struct Method;
+class StartGate;
+
+// How far a member has started. It is ready from the moment when it first catches up with a leader.
+enum class StartStage : std::uint8_t { loading, loaded, ready };
 
 // The state of the local member that the event loop publishes to the threads of the etcd API.
 struct LocalMemberState {
@@ -26,6 +30,8 @@ struct LocalMemberState {
   // True if the member is a learner that serves only Status, Snapshot and serializable Range.
   std::atomic<bool> is_learner = false;
   std::atomic<bool> sees_duplicate = false;  // Two processes run as one of the other members.
+  std::atomic<StartStage> stage = StartStage::ready;
+  std::atomic<bool> is_stopping = false;
 };
 
 // The settings of the etcd API on one node.
@@ -46,7 +52,7 @@ struct Options {
   Duration watch_progress_interval = std::chrono::seconds(10);
   std::string scheme = "http://";       // The prefix of the client URLs in member lists.
   std::string peer_scheme = "http://";  // The same for peer URLs.
-  // The timer for progress notifications and throttled watches. By default it never fires.
+  // The timer for watches and for the StartGate. By default it never fires.
   service::CallAtFunction call_at = [](Instant /*time*/, const std::function<void()>& /*task*/) {};
 
   // Returns true if this member is currently in contact with a leader.
@@ -94,6 +100,9 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // Returns the feed that serves all watches on this context's thread.
   const std::shared_ptr<service::WatchFeed>& watch_feed() const { return watch_feed_; }
 
+  // Returns the gate at which the calls on this context's thread wait for the member to start.
+  StartGate& start_gate() const { return *start_gate_; }
+
   // Returns an empty set of watches with this client's permissions, which is charged to `account`.
   // See service::WatchSet for `step`.
   std::shared_ptr<service::WatchSet> make_watch_set(net::ClientAccount& account,
@@ -133,6 +142,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   Options options_;
   // These are shared with the copies that for_client() makes.
   std::shared_ptr<service::WatchFeed> watch_feed_;
+  std::shared_ptr<StartGate> start_gate_;
   std::shared_ptr<LeaderBoundStreams> leader_bound_ = std::make_shared<LeaderBoundStreams>();
   std::shared_ptr<std::vector<grpc::MethodCounters>> counters_;  // In the order of all_methods().
 };

@@ -161,6 +161,9 @@ void CallStream::check_deadlines() {
   if (now > deadline_) {
     return finish({StatusCode::deadline_exceeded, "context deadline exceeded"});
   }
+  if (usage().authenticating > 0) {
+    opened_at_ = now;
+  }
   if (client.is_anonymous() && now - opened_at_ > limits_.connection.anonymous_timeout) {
     return finish({StatusCode::unavailable,
                    "graftd: a call without a certificate or token took too long; try again"});
@@ -195,6 +198,9 @@ void CallStream::on_data(std::string_view bytes) {
 }
 
 void CallStream::resume() {
+  if (connection().now() > deadline_) {
+    return check_deadlines();
+  }
   may_inflate_ = true;
   advance();
   may_inflate_ = false;

@@ -80,7 +80,8 @@ class CallStream final : public http2::Stream {
   std::size_t reserved_bytes_ = 0;  // The size of the large message that input() has room for.
   std::size_t call_bytes_ = 0;      // From CallGate::try_start(); 0 until a unary call starts.
 
-  const http2::TimePoint opened_at_;
+  http2::TimePoint
+      opened_at_;  // Advances during the authentication, which the client cannot hasten.
   http2::TimePoint deadline_ = http2::TimePoint::max();  // From grpc-timeout.
   http2::TimePoint input_progress_at_;
 };

@@ -119,13 +119,15 @@ void Connection::close_with_reason(std::string_view reason) {
 
 // ---- input ----
 
-// An anonymous connection waits for each authentication. A client that opens many streams with a
-// token is thus identified before the limits for anonymous clients would refuse those streams.
+// An anonymous connection with many streams waits for each authentication, so a client with a token
+// is identified before the limits for anonymous clients would refuse its streams. Other connections
+// are read for their pings and cancellations, because authentication waits for the server to start.
 bool Connection::can_process_input() const {
   return !is_closed_ && !client_.account()->is_evicted() &&
          nghttp2_session_get_outbound_queue_size(session()) < queued_frames_max &&
-         (!client_.is_anonymous() ||
-          (streams_.usage().authenticating == 0 && flood_guard_.allows_anonymous_input()));
+         (!client_.is_anonymous() || ((streams_.usage().authenticating == 0 ||
+                                       streams_.size() < limits_.anonymous_streams_max / 4) &&
+                                      flood_guard_.allows_anonymous_input()));
 }
 
 // A throttled connection is read slowly instead of not at all, because it can release its memory

@@ -93,7 +93,7 @@ class Stream {
 
   bool has_sent_header() const { return has_sent_header_; }
 
-  // An anonymous connection is not read while one of its streams is authenticating.
+  // An anonymous connection with many streams is not read while one of them is authenticating.
   void set_authenticating(bool is_authenticating);
   // Ends the authentication and schedules resume(), so the handler may be on the stack.
   void resume_later();

@@ -19,8 +19,6 @@ struct Policy {
   bool follows_peer_address = true;
   // If the data directory has another name than Options::id, the node uses it instead of failing.
   bool prefers_stored_id = false;
-  // Requests wait for the store to open, for scripts that write at once and do not retry.
-  bool holds_early_requests = false;
   // The node also logs the messages of etcd that scripts wait for, whatever the log level.
   bool etcd_log_lines = false;
   // Operators set etcd's flags and GRAFTD_* variables, not the flags of `graftd node`. Only
@@ -36,7 +34,6 @@ constexpr Policy etcd_policy{
     .joins_freely = false,
     .follows_peer_address = false,
     .prefers_stored_id = true,
-    .holds_early_requests = true,
     .etcd_log_lines = true,
     .uses_etcd_flags = true,
 };
