@@ -15,6 +15,7 @@
 #include "net/rest/users.hpp"
 #include "net/rest/watch.hpp"
 #include "net/service/credentials.hpp"
+#include "net/service/errors.hpp"
 #include "net/service/lease_pages.hpp"
 #include "net/url_userinfo.hpp"
 
@@ -489,6 +490,7 @@ void HttpRouter::start_watch(const AuthContextPtr& auth_context,
         http::Response response = rest::render_response(route, result, node_info_);
         if (std::holds_alternative<kv::WatchResponse>(result.body)) {
           response.next_chunk = std::bind_front(&rest::WatchStream::next_chunk, stream);
+          response.on_shutdown = [stream] { stream->fail(service::shutdown_error()); };
         }
         respond(std::move(response));
       });

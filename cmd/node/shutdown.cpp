@@ -10,7 +10,10 @@ namespace graftd::node {
 
 namespace {
 
-// The limit for each of: requests in progress, a log write in progress, and the last events.
+// The limit for the calls in progress. With the other waits, it stays within the 10 s of `docker
+// stop`.
+constexpr Duration grace_period = std::chrono::seconds(5);
+// The limit for each of: calls after a failure, a log write in progress, and the last events.
 constexpr Duration drain_timeout = std::chrono::seconds(1);
 
 }  // namespace
@@ -54,7 +57,7 @@ void Shutdown::stop_for_restart() {
 }
 
 void Shutdown::drain() {
-  components_.client_server.stop(drain_timeout, [this] {
+  components_.client_server.stop(exit_code_ == 0 ? grace_period : drain_timeout, [this] {
     components_.replica_loop.step(
         replica::ExternalEvent{event::NodeStop{.reason = exit_code_ == 0 ? "asked" : "failed"}});
     // The events of a batch are emitted only after its log write, which may hang.

@@ -16,7 +16,7 @@
 namespace graftd::node {
 
 // Stops a running node in order: lets the requests in progress finish, emits the last events,
-// closes the peer connections and stops the event loop. Each wait is limited to one second.
+// closes the peer connections and stops the event loop. Each wait has a time limit.
 //
 // The first stop decides the exit code; later calls do nothing. Use it only on the loop's thread.
 class Shutdown {

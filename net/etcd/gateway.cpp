@@ -73,6 +73,8 @@ class CountedHandler {
     });
   }
 
+  void on_shutdown() const { handler_->on_shutdown(); }
+
  private:
   std::shared_ptr<Handler> handler_;
   std::shared_ptr<grpc::CallRecorder> recorder_;
@@ -81,9 +83,9 @@ class CountedHandler {
 
 // Returns a chunked response that starts with `first` and continues with the output of `handler`.
 // The response owns the handler, so closing the connection cancels the call.
-http::Response stream_response(CountedHandler handler, std::string first, bool is_finite) {
+http::Response stream_response(CountedHandler handler, std::string first) {
   http::Response response = verbatim_response(200, std::move(first));
-  response.is_finite = is_finite;
+  response.on_shutdown = [handler] { handler.on_shutdown(); };
   response.next_chunk = [handler = std::move(handler)](const http::ChunkWriter& write_chunk) {
     handler.pull([write_chunk](grpc::Output output) {
       if (auto* parts = std::get_if<net::OutputParts>(&output)) {
@@ -103,7 +105,6 @@ http::Response stream_response(CountedHandler handler, std::string first, bool i
 // Returns a chunked response for a message in pieces, of which `first` is the first.
 http::Response piecewise_response(CountedHandler handler, std::string first) {
   http::Response response = verbatim_response(200, std::move(first));
-  response.is_finite = true;
   response.next_chunk = [handler = std::move(handler)](const http::ChunkWriter& write_chunk) {
     handler.pull([write_chunk](grpc::Output output) {
       // After an error, dropping `write_chunk` closes the connection, so the client cannot mistake
@@ -121,6 +122,7 @@ http::Response piecewise_response(CountedHandler handler, std::string first) {
 // so closing the connection cancels the call.
 http::Response deferred_response(CountedHandler handler) {
   http::Response response = verbatim_response(200, "");
+  response.on_shutdown = [handler] { handler.on_shutdown(); };
   response.deferred = [handler = std::move(handler)](const http::Responder& respond) {
     handler.pull([respond](grpc::Output output) { respond(unary_response(std::move(output))); });
   };
@@ -131,14 +133,12 @@ http::Response deferred_response(CountedHandler handler) {
 void respond_with_output(const Method& method,
                          const CountedHandler& handler,
                          const http::Responder& respond) {
-  const bool is_finite = method.path == "/maintenance/snapshot";
   if (method.is_blocking) {
-    return respond(method.is_streaming ? stream_response(handler, "", is_finite)
-                                       : deferred_response(handler));
+    return respond(method.is_streaming ? stream_response(handler, "") : deferred_response(handler));
   }
   // The first output determines the HTTP status. It arrives within a timeout; until then the
   // callback, which the handler stores, keeps the handler alive.
-  handler.pull([handler, respond, is_finite, streams = method.is_streaming](grpc::Output output) {
+  handler.pull([handler, respond, streams = method.is_streaming](grpc::Output output) {
     if (auto* piece = std::get_if<grpc::MessagePiece>(&output)) {
       return respond(piecewise_response(handler, std::move(piece->bytes)));
     }
@@ -150,9 +150,7 @@ void respond_with_output(const Method& method,
     }
     const auto* parts = std::get_if<net::OutputParts>(&output);
     respond(stream_response(
-        handler,
-        result_line(parts != nullptr ? parts->join() : std::get<std::string>(output)),
-        is_finite));
+        handler, result_line(parts != nullptr ? parts->join() : std::get<std::string>(output))));
   });
 }
 

@@ -5,6 +5,7 @@
 #include "net/etcd/methods.hpp"
 #include "net/etcd/request_limits.hpp"
 #include "net/etcd/start_gate.hpp"
+#include "net/service/errors.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -219,6 +220,14 @@ void Handler::on_half_close() {
   is_half_closed_ = true;
   if (is_running_ && buffered_.empty()) {
     on_requests_done();
+  }
+}
+
+bool Handler::is_endless() const { return method_->is_blocking; }
+
+void Handler::on_shutdown() {
+  if (is_endless()) {
+    finish(to_grpc_status(service::shutdown_error()));
   }
 }
 

@@ -113,6 +113,8 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
 
   // Records that the client will send no more requests.
   void on_half_close() final;
+  // Ends the call with UNAVAILABLE if it is endless.
+  void on_shutdown() final;
   // Requests the next output: an encoded response, or the status that ends the call. `callback`
   // runs at most once, immediately or when output becomes available. Only one pull may be pending.
   void pull(grpc::OutputCallback callback) final;
@@ -190,6 +192,9 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
 
   // Called when is_half_closed() becomes true while the call is running.
   virtual void on_requests_done() {}
+
+  // Returns true if the call could stay open indefinitely although its client reads all responses.
+  virtual bool is_endless() const;
 
   // Calls start() once the StartGate admits the call.
   void await_start(const CallOptions& options);

@@ -23,6 +23,8 @@ class HealthWatchHandler final : public StreamHandler<HealthCheckRequest, Health
     }
   }
 
+  bool is_endless() const override { return true; }
+
   bool has_responded_ = false;
 };
 

@@ -70,6 +70,8 @@ class KeepAliveHandler final
 
   void on_writable() override { advance(); }
 
+  bool is_endless() const override { return !is_half_closed(); }
+
   // The transport may release this handler when it gets output, so that always comes last.
   void advance() {
     if (!is_writable() || is_renewing_) {

@@ -82,6 +82,10 @@ class Call {
   // Called when the client of a streaming call has sent its last message.
   virtual void on_half_close() {}
 
+  // Called when the server begins a graceful shutdown. A call that could last indefinitely must end
+  // with an error; any other may continue until the server closes the connection.
+  virtual void on_shutdown() {}
+
   // Requests the next output. The handler calls `callback` at most once, immediately or later, and
   // may do so before its first message. The connection pulls again only after it has sent the
   // previous message or piece, so at most one per call waits in the connection for a slow client.

@@ -140,8 +140,8 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
 }
 
 void CallStream::drain() {
-  if (handler_.is_streaming) {
-    finish({StatusCode::unavailable, "this server is shutting down"});
+  if (!status_) {
+    handler_.call->on_shutdown();
   }
 }
 

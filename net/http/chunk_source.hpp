@@ -14,14 +14,10 @@ class ChunkSource {
   ChunkSource() = default;
 
   // Takes Response::next_chunk, which may be empty, out of `response`.
-  explicit ChunkSource(Response& response)
-      : next_chunk_(std::move(response.next_chunk)), is_finite_(response.is_finite) {}
+  explicit ChunkSource(Response& response) : next_chunk_(std::move(response.next_chunk)) {}
 
   // Returns true if the response is streamed and its last chunk has not arrived.
   bool has_more() const { return next_chunk_ && !has_ended_; }
-
-  // See Response::is_finite.
-  bool is_finite() const { return is_finite_; }
 
   // Asks the handler for a chunk. Returns false and does nothing if the handler is on the stack.
   template <class MakeWriter>
@@ -39,7 +35,6 @@ class ChunkSource {
 
  private:
   std::function<void(ChunkWriter)> next_chunk_;
-  bool is_finite_ = false;
   bool has_ended_ = false;
   bool is_pulling_ = false;
 };

@@ -194,8 +194,4 @@ Response request_timed_out() {
   return json_error(408, "request_timeout", "timed out reading the request");
 }
 
-Response shutdown_response() {
-  return json_error(503, "unavailable", "this server is shutting down; try another endpoint");
-}
-
 }  // namespace graftd::http

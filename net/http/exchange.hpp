@@ -105,7 +105,5 @@ Response refuse(const Server::State& server,
                 net::Resource scarce);
 // Returns the 408 response for an incomplete request.
 Response request_timed_out();
-// Returns the 503 response that ends a long poll during a shutdown.
-Response shutdown_response();
 
 }  // namespace graftd::http

@@ -124,6 +124,10 @@ void Http2Request::respond(std::uint64_t request_id,
       return send(refuse(*server_, *account_, net::Resource::streams));
     }
     stream_memory_ = std::move(request_memory);
+    on_shutdown_ = std::move(response.on_shutdown);
+    if (server_->stopping) {
+      drain();
+    }
   }
   if (!response.deferred) {
     return send(std::move(response));
@@ -152,7 +156,6 @@ void Http2Request::send(Response response) {
     return on_sent();
   }
   next_chunk_ = std::move(response.next_chunk);
-  is_finite_ = response.is_finite;
   send_chunk({.bytes = std::move(response.body), .last = !next_chunk_});
 }
 
@@ -185,9 +188,6 @@ void Http2Request::on_sent() {
 }
 
 void Http2Request::request_next_chunk() {
-  if (server_->stopping && !is_finite_) {
-    return send_chunk({.bytes = {}, .last = true});
-  }
   if (!account_->is_throttled()) {
     enter(Phase::awaiting_chunk);
     next_chunk_(make_chunk_writer(weak_from_this(), ++request_id_));
@@ -234,10 +234,8 @@ void Http2Request::check_deadline(SteadyClock::time_point now) {
 }
 
 void Http2Request::drain() {
-  if (phase_ == Phase::awaiting_chunk && !is_finite_) {
-    send_chunk({.bytes = {}, .last = true});
-  } else if (phase_ == Phase::handling && deferred_) {
-    send(shutdown_response());
+  if (on_shutdown_) {
+    on_shutdown_();
   }
 }
 

@@ -118,7 +118,7 @@ class Http2Request final : public ExchangeOwner, public std::enable_shared_from_
   unsigned status_ = 0;
   bool has_recorded_latency_ = false;
   bool is_last_chunk_ = true;
-  bool is_finite_ = false;  // See Response::is_finite.
+  std::function<void()> on_shutdown_;
   std::function<void(ChunkWriter)> next_chunk_;
   std::function<void(const Responder&)> deferred_;
   net::Charge stream_;  // Set for a streamed or deferred response, like stream_memory_.

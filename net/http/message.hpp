@@ -81,13 +81,14 @@ struct Response {
   // data accumulates for a slow client. The connection is closed after the last chunk.
   std::function<void(ChunkWriter)> next_chunk{};
   // If set, this object is only a placeholder for a response that may take arbitrarily long, and
-  // its other fields are ignored. The server calls this function with a callback for the real
-  // response. If the client disconnects or half-closes first, the server destroys the function,
-  // which lets the handler cancel its work. The connection is closed after the response.
+  // its status, headers and body are ignored. The server calls this function with a callback for
+  // the real response. If the client disconnects or half-closes first, the server destroys the
+  // function, which lets the handler cancel its work. The connection is closed after the response.
   std::function<void(const std::function<void(Response)>&)> deferred{};
-  // True if a streamed body is useless without its end, as a backup is. A server that stops ends
-  // other streams normally, but continues this one and aborts it after the grace period.
-  bool is_finite = false;
+  // Optional, for a streamed or deferred response that could last indefinitely. A server that stops
+  // calls it, and the handler then ends the response with an error in its own format. A response
+  // that is incomplete after the grace period is aborted.
+  std::function<void()> on_shutdown{};
 
   // Returns the value of the first header called `name`, ignoring case, or null if there is none.
   const std::string* header(std::string_view name) const;

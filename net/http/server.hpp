@@ -246,9 +246,9 @@ class Server {
   // Returns the port of the server's first address. Requires: the server is listening.
   std::uint16_t port() const;
 
-  // Shuts down gracefully: stops accepting, closes idle connections, ends streams and WebSockets,
-  // and gives requests in flight up to `grace` to finish before closing their connections. Calls
-  // `done` once, on the loop, after the last connection has closed.
+  // Shuts down gracefully: stops accepting, closes idle connections and WebSockets, calls
+  // Response::on_shutdown, and gives requests in flight up to `grace` to finish before closing
+  // their connections. Calls `done` once, on the loop, after the last connection has closed.
   void stop(Duration grace, std::function<void()> done);
   // Stops accepting and closes all connections immediately, without answering pending requests.
   void close();

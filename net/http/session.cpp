@@ -463,6 +463,10 @@ void Session::respond(std::uint64_t request_id, Response response, net::Charge r
       return reject(busy_response(net::Resource::streams));
     }
     stream_memory_ = std::move(request_memory);
+    on_shutdown_ = std::move(response.on_shutdown);
+    if (state_->stopping) {
+      close_when_idle();
+    }
   } else {
     request_memory.reset();
   }
@@ -568,9 +572,6 @@ void Session::request_next_chunk() {
   account_->set_idle(false);
   deadline_ = SteadyClock::time_point::max();
   ++request_id_;
-  if (state_->stopping && !chunks_.is_finite()) {
-    return write_chunk(request_id_, {.bytes = {}, .last = true});
-  }
   watch_for_disconnect();
   if (account_->is_throttled()) {
     return retry_later(&Session::request_next_chunk);
@@ -631,11 +632,8 @@ void Session::check_deadline(SteadyClock::time_point now) {
 }
 
 void Session::close_when_idle() {
-  if (phase_ == Phase::awaiting_chunk && !chunks_.is_finite()) {
-    return write_chunk(request_id_, {.bytes = {}, .last = true});
-  }
-  if (phase_ == Phase::handling && deferred_) {
-    return reject(shutdown_response());
+  if (on_shutdown_) {
+    return on_shutdown_();
   }
   if (phase_ == Phase::idle || (phase_ == Phase::header && reader_.buffered().empty())) {
     close();

@@ -37,9 +37,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   // Enforces the connection's current timeout; does nothing if that has not expired at `now`.
   // Responds with 408 if a request has partly arrived, and otherwise closes the connection.
   void check_deadline(SteadyClock::time_point now);
-  // Begins a graceful shutdown: closes an idle connection, ends a stream that is waiting for its
-  // next chunk, and answers a long poll (Response::deferred) with 503. Any other request in flight
-  // may finish, as may a stream with Response::is_finite.
+  // Begins a graceful shutdown: closes an idle connection, or calls Response::on_shutdown.
   void close_when_idle();
   // Closes the socket immediately and removes the session from the server. Idempotent.
   void close() override;
@@ -144,6 +142,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   std::size_t route_ = 0;  // Response::route of the current response.
   unsigned status_ = 0;
   std::function<void(const Responder&)> deferred_;
+  std::function<void()> on_shutdown_;
   bool discards_input_ = false;   // Input is read only to detect a disconnect.
   bool is_streaming_ = false;     // The first part of a streamed response has been written.
   std::size_t linger_bytes_ = 0;  // Bytes of input discarded so far.

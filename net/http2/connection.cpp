@@ -84,6 +84,7 @@ void Connection::drain() {
     return;
   }
   go_away();
+  must_linger_ = must_linger_ || !streams_.empty();
   streams_.drain_all();
   schedule_flush();
 }
@@ -341,7 +342,13 @@ void Connection::flush() {
   write_frames();
   if (!channel_.is_writing() && nghttp2_session_want_read(session()) == 0 &&
       nghttp2_session_want_write(session()) == 0) {
-    return close();
+    if (!must_linger_) {
+      return close();
+    }
+    // A closed socket would answer the next window update with a TCP reset, which destroys the end
+    // of a response. The server's grace period limits the wait.
+    boost::system::error_code ignored;
+    channel_.socket().next_layer().shutdown(http::Socket::TcpSocket::shutdown_send, ignored);
   }
   update_account();
   resume_input();

@@ -148,6 +148,7 @@ class Connection final : public http::UpgradedConnection,
   bool is_flush_scheduled_ = false;
   bool has_carried_requests_ = false;
   bool is_going_away_ = false;
+  bool must_linger_ = false;  // It had streams when the server began to stop.
   bool is_closed_ = false;
 };
 

@@ -22,7 +22,6 @@ void handle_backup(const RouteContext& route,
     response.route = route.id;
     response.headers.emplace_back("Content-Type", "application/octet-stream");
     response.headers.emplace_back("X-Graftd-Revision", std::to_string(backup->revision().value));
-    response.is_finite = true;
     response.next_chunk = [backup](const http::ChunkWriter& write_chunk) {
       backup->next_chunk([write_chunk](std::optional<http::Chunk> chunk) {
         // On failure, dropping `write_chunk` closes the connection, so the client cannot mistake a

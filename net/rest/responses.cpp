@@ -287,7 +287,6 @@ http::Response render_key_object(const std::string& key, const SharedBytes& valu
   if (is_streamed) {
     response.body.clear();
     response.next_chunk = stream_key_object(body.substr(0, opening_size), value);
-    response.is_finite = true;
   } else {
     response.body = std::move(body) + "\"}";
   }

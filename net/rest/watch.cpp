@@ -113,8 +113,7 @@ std::optional<kv::Error> WatchStream::start(const kv::WatchRequest& request,
       });
   auth_context->on_access_revoked([weak = weak_from_this()](const kv::Error& error) {
     if (const auto self = weak.lock()) {
-      self->error_ = error;
-      self->watch_->run();
+      self->fail(error);
     }
   });
   return watch_->add(0,
@@ -128,6 +127,11 @@ std::optional<kv::Error> WatchStream::start(const kv::WatchRequest& request,
 
 void WatchStream::next_chunk(http::ChunkWriter write_chunk) {
   write_chunk_ = std::move(write_chunk);
+  watch_->run();
+}
+
+void WatchStream::fail(const kv::Error& error) {
+  error_ = error;
   watch_->run();
 }
 

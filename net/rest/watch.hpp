@@ -52,6 +52,8 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
 
   // Passes the next part of the body to `write_chunk`, now or later. Requires: start() succeeded.
   void next_chunk(http::ChunkWriter write_chunk);
+  // Ends the body with `error`. Requires: start() succeeded.
+  void fail(const kv::Error& error);
 
  private:
   bool step();

@@ -31,6 +31,7 @@ struct ChunkSource {
         writer = std::move(next);
         ++chunks_requested;
       };
+      response.on_shutdown = [this] { writer({.bytes = "bye", .last = true}); };
       respond(std::move(response));
     };
   }
@@ -152,7 +153,7 @@ TEST_CASE("during a stream, further requests are ignored and a disconnect is det
   CHECK(server.eventually([&] { return server.server().connections() == 0; }));
 }
 
-TEST_CASE("stopping the server terminates a streaming body with the final chunk") {
+TEST_CASE("stopping the server lets the handler end its streaming body") {
   ChunkSource source;
   ServerThread server({}, source.handler());
   RawClient client(server.port());
@@ -161,7 +162,7 @@ TEST_CASE("stopping the server terminates a streaming body with the final chunk"
   CHECK(client.receive(8) == "3\r\none\r\n");
   REQUIRE(server.eventually([&] { return source.chunks_requested == 1; }));
   server.run_on_loop([&] { server.server().stop(std::chrono::seconds(5), [] {}); });
-  CHECK(client.receive(100) == "0\r\n\r\n");
+  CHECK(client.receive(100) == "3\r\nbye\r\n0\r\n\r\n");
 }
 
 TEST_CASE("an HTTP/1.0 streaming body is not chunked and ends when the connection closes") {
