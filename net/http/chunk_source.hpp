@@ -7,8 +7,7 @@
 
 namespace graftd::http {
 
-// The handler's side of a streamed HTTP/1.x response. The connection closes after such a response,
-// so it has at most one.
+// The handler's side of a streamed HTTP/1.x response.
 class ChunkSource {
  public:
   ChunkSource() = default;

@@ -78,12 +78,12 @@ struct Response {
   std::size_t route = 0;
   // If set, the response is streamed and `body` is only its first part. The server calls this
   // function for the next chunk whenever the previous one has been written to the socket, so no
-  // data accumulates for a slow client. The connection is closed after the last chunk.
+  // data accumulates for a slow client.
   std::function<void(ChunkWriter)> next_chunk{};
   // If set, this object is only a placeholder for a response that may take arbitrarily long, and
   // its status, headers and body are ignored. The server calls this function with a callback for
   // the real response. If the client disconnects or half-closes first, the server destroys the
-  // function, which lets the handler cancel its work. The connection is closed after the response.
+  // function, which lets the handler cancel its work.
   std::function<void(const std::function<void(Response)>&)> deferred{};
   // Optional, for a streamed or deferred response that could last indefinitely. A server that stops
   // calls it, and the handler then ends the response with an error in its own format. A response

@@ -22,6 +22,9 @@ boost::asio::mutable_buffer RequestReader::space() {
 // Skips the one empty line that some clients send after a body (RFC 9112 §2.2); a second one is an
 // error.
 bool RequestReader::find_request() {
+  const std::size_t skipped = std::min(skip_bytes_, buffer_.size());
+  buffer_.consume(skipped);
+  skip_bytes_ -= skipped;
   const std::string_view bytes = buffered();
   if (bytes.empty() || blank_line_skipped_ || bytes.front() != '\r') {
     return !bytes.empty();
@@ -67,10 +70,11 @@ RequestReader::HeaderResult RequestReader::read_header(bool allows_http2) {
 }
 
 bool RequestReader::skip_body(const RequestHeader& header) {
-  if (header.chunked || header.body_bytes > buffer_.size()) {
+  const std::size_t awaited_max = header.expects_continue ? 0 : read_bytes_min;
+  if (header.chunked || header.body_bytes > buffer_.size() + awaited_max) {
     return false;
   }
-  buffer_.consume(static_cast<std::size_t>(header.body_bytes));
+  skip_bytes_ = static_cast<std::size_t>(header.body_bytes);
   return true;
 }
 

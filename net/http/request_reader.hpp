@@ -64,7 +64,7 @@ class RequestReader {
   // Returns true if the latest complete header, even an invalid one, had the method HEAD.
   bool is_head_request() const { return is_head_request_; }
 
-  // Drops the body of `header` and returns true, if all of it is buffered.
+  // Drops the body of `header` and returns true, if it is buffered, or small and on its way.
   bool skip_body(const RequestHeader& header);
   // Moves the buffered input to the body of `header.request`, which is charged to `exchange`.
   BodyStatus start_body(RequestHeader& header, Exchange& exchange);
@@ -82,6 +82,7 @@ class RequestReader {
   HeaderScanner header_scanner_;
   ChunkedDecoder chunked_decoder_;
   std::size_t body_received_ = 0;
+  std::size_t skip_bytes_ = 0;  // What find_request() has yet to drop of a skipped body.
   bool blank_line_skipped_ = false;
   bool is_head_request_ = false;
 };

@@ -244,8 +244,8 @@ void Session::retry_later(void (Session::*resume)()) {
 
 Response Session::busy_response(net::Resource scarce) { return refuse(*state_, *account_, scarce); }
 
-// Rejects a request whose body has not been read. Keeps the connection open if the whole body is in
-// the buffer, so that the client can retry without reconnecting.
+// Rejects a request whose body has not been read. Keeps the connection open if the body can be
+// skipped, so that the client can retry without reconnecting.
 void Session::reject_request(Response response) {
   if (!reader_.skip_body(header_)) {
     return reject(std::move(response));
@@ -411,19 +411,21 @@ void Session::on_read(boost::system::error_code ec, std::size_t size) {
     extend_body_deadline();
     return on_body(reader_.continue_body(size, header_, *exchange_));
   }
-  if (discards_input_ || phase_ == Phase::lingering) {
+  if (phase_ == Phase::lingering) {
     return discard_input(size);
   }
   if (phase_ == Phase::idle || phase_ == Phase::header) {
     reader_.commit(size);
     serve();
+  } else if (stream_) {
+    reader_.commit(size);
   }
 }
 
 void Session::discard_input(std::size_t size) {
   const std::size_t steps_before = linger_bytes_ / linger_step_bytes;
   linger_bytes_ += size;
-  if (phase_ == Phase::lingering && linger_bytes_ / linger_step_bytes > steps_before) {
+  if (linger_bytes_ / linger_step_bytes > steps_before) {
     deadline_ = std::min(SteadyClock::now() + linger_time, request_deadline_);
   }
   drop_request();  // reject() could not free it if this read was pending.
@@ -432,8 +434,6 @@ void Session::discard_input(std::size_t size) {
       is_anonymous() ? options.anonymous_discard_bytes_max : options.discard_bytes_max;
   if (linger_bytes_ < limit) {
     read();
-  } else if (phase_ != Phase::lingering) {
-    close();
   }
   // A lingering connection stays open until its deadline, so the client can still read the
   // response.
@@ -474,22 +474,20 @@ void Session::respond(std::uint64_t request_id, Response response, net::Charge r
 }
 
 void Session::defer_response(Response response) {
-  close_after_response_ = true;
   deferred_ = std::move(response.deferred);
   watch_for_disconnect();
   deferred_(to_responder(std::make_shared<Exchange>(weak_from_this(), ++request_id_)));
 }
 
 void Session::watch_for_disconnect() {
-  if (!std::exchange(discards_input_, true)) {
-    linger_bytes_ = 0;
-    reader_.clear();
+  if (reader_.buffered().empty()) {
+    read();
   }
-  read();
 }
 
 void Session::send(Response response) {
-  close_after_response_ = close_after_response_ || state_->stopping || response.next_chunk;
+  close_after_response_ =
+      close_after_response_ || state_->stopping || (response.next_chunk && header_.http10);
   const bool bodiless =
       reader_.is_head_request() || response.status == 204 || response.status == 304;
   write_response_header(writer_.header(),
@@ -554,6 +552,26 @@ void Session::on_written() {
   if (chunks_.has_more()) {
     return request_next_chunk();
   }
+  if (!stream_) {
+    return finish_response(now);
+  }
+  // The handler may be on the stack.
+  boost::asio::post(state_->loop, [self = shared_from_this()] { self->release_stream(); });
+}
+
+void Session::release_stream() {
+  chunks_ = {};
+  deferred_ = nullptr;
+  on_shutdown_ = nullptr;
+  is_streaming_ = false;
+  stream_.reset();
+  stream_memory_.reset();
+  if (phase_ != Phase::closed) {
+    finish_response(SteadyClock::now());
+  }
+}
+
+void Session::finish_response(SteadyClock::time_point now) {
   meter_.reset();
   if (close_after_response_ || state_->stopping) {
     return linger();
@@ -561,7 +579,9 @@ void Session::on_written() {
   set_phase(Phase::idle);
   account_->set_idle(true);
   deadline_ = now + state_->options.idle_timeout;
-  socket_.shrink_buffers();
+  if (!reading_) {
+    socket_.shrink_buffers();
+  }
   // A pipelined request waits for the next loop iteration, so that other connections get a turn.
   state_->handling_sessions > 0 || !reader_.buffered().empty() ? schedule_read() : read();
 }
@@ -616,6 +636,9 @@ void Session::check_deadline(SteadyClock::time_point now) {
   if ((phase_ == Phase::body || phase_ == Phase::writing) &&
       now - transfer_start_ > slow_transfer_time) {
     account_->set_idle(true);
+  }
+  if (stream_ && !reading_ && phase_ != Phase::writing && account_->is_abandoned()) {
+    return close();
   }
   if (now < deadline_) {
     return;

@@ -91,13 +91,16 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   // Sends an error response and then closes the connection.
   void reject(Response response);
   void defer_response(Response response);
-  // Keeps reading and discarding input, in order to notice when the client disconnects.
+  // Reads in order to notice a disconnect. Once the next request has begun, check_deadline() does
+  // that.
   void watch_for_disconnect();
   void send(Response response);
   void write();
   void write_async();
   void on_write(boost::system::error_code ec, std::size_t size);
   void on_written();
+  void release_stream();
+  void finish_response(SteadyClock::time_point now);
   void request_next_chunk();
   void linger();
 
@@ -143,7 +146,6 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   unsigned status_ = 0;
   std::function<void(const Responder&)> deferred_;
   std::function<void()> on_shutdown_;
-  bool discards_input_ = false;   // Input is read only to detect a disconnect.
   bool is_streaming_ = false;     // The first part of a streamed response has been written.
   std::size_t linger_bytes_ = 0;  // Bytes of input discarded so far.
 

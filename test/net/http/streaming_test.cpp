@@ -72,8 +72,9 @@ TEST_CASE("a streaming body requests each chunk after the previous one is sent, 
   REQUIRE(server.eventually([&] { return source.chunks_requested == 2; }));
   server.run_on_loop(
       [&] { std::exchange(source.writer, nullptr)({.bytes = "end", .last = true}); });
-  CHECK(client.receive(100) == "3\r\nend\r\n0\r\n\r\n");
-  CHECK(client.at_eof());
+  CHECK(client.receive(13) == "3\r\nend\r\n0\r\n\r\n");
+  client.send(request);
+  CHECK(read_headers(client).starts_with("HTTP/1.1 200"));
 }
 
 TEST_CASE("a deferred response is delivered later, or destroyed if the client disconnects") {
@@ -92,9 +93,8 @@ TEST_CASE("a deferred response is delivered later, or destroyed if the client di
   waiting_client.send(request);
   REQUIRE(server.eventually([&] { return responder != nullptr; }));
   server.run_on_loop([&] { std::exchange(responder, nullptr)({.body = "at last"}); });
-  const std::string received = waiting_client.receive(1000);
-  CHECK(contains(received, "Connection: close"));
-  CHECK(received.ends_with("\r\n\r\nat last"));
+  CHECK(!contains(read_headers(waiting_client), "Connection: close"));
+  CHECK(waiting_client.receive(7) == "at last");
   RawClient leaving_client(server.port());
   leaving_client.send(request);
   REQUIRE(server.eventually([&] { return responder != nullptr; }));
@@ -118,7 +118,8 @@ TEST_CASE(
   });
   RawClient client(server.port());
   client.send(request);
-  CHECK(client.receive(1000).ends_with("3\r\nend\r\n0\r\n\r\n"));
+  read_headers(client);
+  CHECK(client.receive(13) == "3\r\nend\r\n0\r\n\r\n");
   server.run_on_loop([&] { CHECK(was_alive); });
 }
 
@@ -135,7 +136,7 @@ TEST_CASE("dropping the ChunkWriter closes the connection without the final chun
   CHECK(client.at_eof());
 }
 
-TEST_CASE("during a stream, further requests are ignored and a disconnect is detected" *
+TEST_CASE("during a stream, further requests wait and a disconnect is detected" *
           doctest::test_suite("timing")) {
   ChunkSource source;
   ServerThread server({}, source.handler());
