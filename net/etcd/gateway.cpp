@@ -206,7 +206,7 @@ void authenticate_call(const std::shared_ptr<ServiceContext>& context,
                        const http::Admission& admission) {
   auth_context->authenticate(
       [context, method, auth_context, admission](const auth::AuthResult& error) {
-        if (!error) {
+        if (!error || method->survives(*error)) {
           return admission.accept(auth_context);
         }
         const grpc::Status denial = denial_status(*auth_context, *error);

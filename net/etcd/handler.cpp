@@ -141,7 +141,11 @@ grpc::Status denial_status(const auth::AuthContext& client, const kv::Error& err
 }
 
 void Handler::deny(const kv::Error& error) {
-  abort(denial_status(*context_->auth_context(), error));
+  if (!method_->survives(error)) {
+    abort(denial_status(*context_->auth_context(), error));
+  } else if (!is_running_) {
+    on_authenticated();
+  }
 }
 
 // ---- requests ----

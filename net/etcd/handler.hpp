@@ -38,7 +38,8 @@
 // handle_*() functions, which methods.cpp wraps in a UnaryHandler; each calls its Responder exactly
 // once, immediately or later. The base class Handler does what is common to all methods:
 //
-// * It authenticates the client. The transport parses no request until that has succeeded.
+// * It authenticates the client. The transport parses no request until that has succeeded, except
+// for Watch (see Method::survives()).
 // * It enforces etcd's "hasleader" metadata.
 // * It aborts a long-lived call when the client's access is revoked or the leader is lost.
 // * It encodes each response and holds it until the transport pulls it.
@@ -80,6 +81,11 @@ struct CallOptions {
   // callbacks from if_alive() are destroyed, so a canceled call counts until the replica answers.
   std::shared_ptr<const void> charges{};
 };
+
+// Returns true if `error` says that the client lacks valid credentials or a permission.
+inline bool is_denial(const kv::Error& error) {
+  return error.code == kv::ErrorCode::unauthenticated || error.code == kv::ErrorCode::forbidden;
+}
 
 // Returns the etcd status for the authentication or authorization `error` of `client`.
 grpc::Status denial_status(const auth::AuthContext& client, const kv::Error& error);
@@ -211,7 +217,8 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Delivers the buffered requests, and then asks the transport for more.
   void accept_requests();
   void send_output(grpc::Output response);
-  // Aborts the call with the etcd status for an authentication or authorization error.
+  // Aborts the call with the etcd status for an authentication or authorization error, unless the
+  // method survives it.
   void deny(const kv::Error& error);
   // Ends the call with `status` immediately, discarding any waiting response or status.
   void abort(grpc::Status status);

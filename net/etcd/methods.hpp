@@ -29,6 +29,10 @@ struct Method {
 
   // Returns true if a call can stay open indefinitely.
   bool is_long_lived() const { return is_streaming || is_blocking; }
+
+  // Returns true if a call stays open after the authentication `error`. As in etcd, a Watch stream
+  // cancels each of its watches instead, after which clients log in again.
+  bool survives(const kv::Error& error) const { return path == "/watch" && is_denial(error); }
 };
 
 // Returns the permission that a caller of `method` needs under `rules`.

@@ -122,6 +122,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     }
   }
 
+  void on_requests_done() override { on_writable(); }
+
   // Starts waiting requests, and sends at most one response. Returns true if more may follow.
   bool step() {
     start_requests();
@@ -144,6 +146,13 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     if (std::optional<service::WatchOutput> output = watches_->next()) {
       on_watch_output(*std::move(output));
       return true;
+    }
+    if (is_half_closed() && watches_->empty() && requests_.empty()) {
+      // A client without access must not keep a stream on which nothing more can happen.
+      if (const auth::AuthResult denial = client().authorize_route()) {
+        finish(denial_status(client(), *denial));
+        return false;
+      }
     }
     return finish_progress();
   }
@@ -179,23 +188,27 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       }
     }
     is_reading_revisions_ = true;
-    context().watch_feed()->read_revisions(
-        oldest_start,
-        if_alive([this, count = requests_.size()](const replica::ClientResponse& state) {
-          execute_requests(count, state);
-        }));
+    auto execute = if_alive([this, count = requests_.size()](const replica::ClientResponse& state) {
+      execute_requests(count, state);
+    });
+    // A client without access neither learns the revision nor causes work in the replica.
+    const auth::AuthResult denial = client().authorize_route();
+    denial ? context().authorizer().post_error(*denial, std::move(execute))
+           : context().watch_feed()->read_revisions(oldest_start, std::move(execute));
   }
 
   void execute_requests(std::size_t count, const replica::ClientResponse& state) {
-    if (!std::holds_alternative<kv::WatchResponse>(state.body)) {
+    const auto* error = std::get_if<kv::Error>(&state.body);
+    const bool is_denied = error != nullptr && is_denial(*error);
+    if (!is_denied && !std::holds_alternative<kv::WatchResponse>(state.body)) {
       final_status_ = to_grpc_status(state.body);
     }
     for (; count > 0 && !progress_revision_ && !final_status_; --count) {
       QueuedRequest request = std::move(requests_.front());
       requests_.pop_front();
       if (request.kind == pb::WatchRequest::kCreateRequest) {
-        create(std::move(request), state);
-      } else if (request.kind == pb::WatchRequest::kProgressRequest) {
+        is_denied ? end_watch(no_watch, *error, state) : create(std::move(request), state);
+      } else if (request.kind == pb::WatchRequest::kProgressRequest && !is_denied) {
         start_progress(state.revisions.current);
       } else if (request.kind == pb::WatchRequest::kCancelRequest &&
                  watches_->remove(request.watch_id)) {
@@ -345,10 +358,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       response.set_compact_revision(static_cast<std::int64_t>(state.revisions.compacted.value));
     } else if (error.code == kv::ErrorCode::busy || error.code == kv::ErrorCode::bad_request) {
       queue_cancel(id, state, "graftd: " + error.message);
-    } else if (error.code == kv::ErrorCode::forbidden) {
+    } else if (is_denial(error)) {
       // etcd sends the text of a Go error here, and its client compares that text.
-      queue_cancel(
-          id, state, "rpc error: code = PermissionDenied desc = " + to_grpc_status(error).message);
+      const grpc::Status status = denial_status(client(), error);
+      const std::string_view code = grpc::status_code_names[static_cast<std::size_t>(status.code)];
+      queue_cancel(id, state, fmt::format("rpc error: code = {} desc = {}", code, status.message));
     } else {
       final_status_ = to_grpc_status(error);
     }
@@ -381,6 +395,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     response.set_watch_id(id);
     return response;
   }
+
+  auth::AuthContext& client() const { return *context().auth_context(); }
 
   const replica::ClientResponse& latest_state() const { return context().watch_feed()->header(); }
 
