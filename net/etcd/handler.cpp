@@ -91,7 +91,8 @@ void Handler::start(bool requires_leader) {
   if (contact != replica::LeaderContact::present && !awaits_election) {
     return abort(no_leader_error());
   }
-  if (requires_leader && method_->is_long_lived()) {
+  // As in etcd, a Lock keeps waiting. It could not delete its key without a leader.
+  if (requires_leader && method_->is_streaming && is_endless()) {
     on_leader_lost_ =
         std::make_shared<std::function<void()>>(if_alive([this] { abort(no_leader_error()); }));
     context_->bind_to_leader(on_leader_lost_);

@@ -41,7 +41,7 @@
 // * It authenticates the client. The transport parses no request until that has succeeded, except
 // for Watch (see Method::survives()).
 // * It enforces etcd's "hasleader" metadata.
-// * It aborts a long-lived call when the client's access is revoked or the leader is lost.
+// * It aborts a long-lived call when the client's access is revoked.
 // * It encodes each response and holds it until the transport pulls it.
 //
 // Lifetime: the transport owns the handler through a shared_ptr, and cancels the call by releasing
