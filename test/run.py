@@ -210,6 +210,8 @@ SUITES = [
     Suite("model-check", "compatibility", "longer model checks of the etcd API under faults, on graftd and etcd",
           command("model-check", "test/e2e/run.py", "model_check",
                   environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",), targets=E2E_PROGRAMS),
+    Suite("call-lifecycle", "compatibility", "how calls begin and end at starts, stops and denials, on graftd and etcd",
+          command("call-lifecycle", "test/compat/call_lifecycle.py", timeout_s=900), ("e2e",)),
     Suite("restarts", "simulation", "1,000 restarts with random data, and clients that call as soon as a port opens",
           command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000"}), ("e2e",)),
     Suite("remedies", "simulation", "follows every message that advises to force, move, delete, restore or replace",

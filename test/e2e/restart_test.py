@@ -293,10 +293,9 @@ class Scenario:
 
     async def back_up_without_quorum(self, member):
         what = f"a backup of {member.server} without a quorum"
-        async with self.within(what):
-            with contextlib.suppress(Refused):
-                reply = await grpc_backup(member.port, self.authorized, None)
-                await self.check_reply(member, what, "backup", reply, member.shown)
+        with contextlib.suppress(Refused, TimeoutError):  # The call waits for the member to become ready.
+            reply = await asyncio.wait_for(grpc_backup(member.port, self.authorized, None), 6)
+            await self.check_reply(member, what, "backup", reply, member.shown)
         self.counts["backup without a quorum"] += 1
 
     # ---- stops and starts ----

@@ -45,9 +45,9 @@ class Api(unittest.TestCase):
     def test_a_request_waits_for_a_starting_member_but_not_beyond_its_timeout(self):
         first, second = self.enterContext(EtcdCluster(2)).members
         first.start().wait_ready("/livez")
-        sent_at = time.monotonic()
-        self.assertIn("this node is starting", put(first.client_port, "expired")["message"])
-        self.assertGreater(time.monotonic() - sent_at, 4)
+        with self.assertRaises(TimeoutError):
+            request(first.client_port, "POST", "/v3/kv/put", json.dumps({"key": b64("expired")}), timeout=0.5)
+        self.assertIn("this node is starting", call(first.client_port, "maintenance/status")["message"])
         connection = http.client.HTTPConnection("127.0.0.1", first.client_port, timeout=DEADLINE_S)
         self.addCleanup(connection.close)
         connection.request("POST", "/v3/kv/put", json.dumps({"key": b64("early")}))

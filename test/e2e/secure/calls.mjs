@@ -13,7 +13,8 @@ const tls = { ca: file("ca.crt"), cert: file("tls.crt"), key: file("tls.key") };
 
 /**
  * Resolves to [gRPC status code, message], or to null if the stream fails without a status. The
- * first response message counts as [0, ""], so that streaming calls finish too.
+ * first response message counts as [0, ""], so that streaming calls finish too, unless it
+ * cancels a watch.
  */
 function call(session, method, message) {
   return new Promise((resolve) => {
@@ -23,7 +24,8 @@ function call(session, method, message) {
     length.writeUInt32BE(message.length, 1);
     session.request({ ":method": "POST", ":path": method, "content-type": "application/grpc",
       ...(token && { token }) })
-      .on("response", onHeaders).on("trailers", onHeaders).on("data", () => resolve([0, ""]))
+      .on("response", onHeaders).on("trailers", onHeaders)
+      .on("data", (data) => data.includes("rpc error: ") || resolve([0, ""]))
       .on("error", () => resolve(null)).on("close", () => resolve(null))
       .end(Buffer.concat([length, message]));
   });

@@ -140,6 +140,8 @@ class PermissionMatrix(unittest.TestCase):
             self.connection.request(method, path, body, credentials | (headers or {}))
             response = self.connection.getresponse()
             line = response.readline() if read_line else None
+            if read_line and b'"cancel_reason"' in line:  # The status follows.
+                line = response.readline()
             if response.length is None:  # The response is a stream. The next request connects again.
                 self.connection.close()
             else:

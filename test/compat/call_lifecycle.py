@@ -1,0 +1,45 @@
+#!/usr/bin/env python3
+"""Compares how calls begin and end on graftd and on the etcd that the variable ETCD names.
+
+The events are in test/e2e/dropin/lifecycle.py, and the results in lifecycle_table.py. `-k EVENT` selects events.
+"""
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
+from dropin import lifecycle, lifecycle_table as table  # noqa: E402
+from dropin.etcd_cluster import real_etcd  # noqa: E402
+from harness import REPOSITORY, graftd  # noqa: E402
+
+
+def etcd_rows():
+    version = re.search(r"(\d+)\.(\d+)", subprocess.check_output([real_etcd(), "--version"], text=True)).groups()
+    return table.ETCD + (table.OLDER_ETCD if tuple(map(int, version)) < (3, 7) else [])
+
+
+class CallLifecycle(unittest.TestCase):
+    maxDiff = None
+
+    def compare(self, event):
+        for program, rows in (([graftd(), "etcd"], table.GRAFTD), ([real_etcd()], etcd_rows())):
+            with self.subTest(program[0]):
+                self.assertEqual(table.mismatches(rows, event, lifecycle.observe(program, event)), [])
+
+    def test_each_difference_is_documented(self):
+        guide = pathlib.Path(REPOSITORY, "docs/guides/etcd-compatibility.md").read_text(encoding="utf-8")
+        self.assertEqual([words for words in table.DIFFERENCES if words not in guide], [])
+
+
+for name in table.EVENTS:
+    setattr(CallLifecycle, f"test_{name}", lambda self, event=name: self.compare(event))
+
+if __name__ == "__main__":
+    result = unittest.main(exit=False, verbosity=2).result
+    failed, skipped = len(result.failures + result.errors), len(result.skipped)
+    print(f"{max(result.testsRun - failed - skipped, 0)} passed, {failed} failed, {skipped} skipped")
+    sys.exit(1 if failed else 0)
