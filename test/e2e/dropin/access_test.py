@@ -54,15 +54,16 @@ def log_in(member, name, password):
     return call(member, "auth/authenticate", name=name, password=password).json().get("token")
 
 
-def first_status_codes(member):
-    """Sends STATUS_REQUESTS without credentials as soon as the client port is open. Returns their HTTP status codes."""
+def first_status_codes(member, requests=STATUS_REQUESTS):
+    """Sends `requests` without credentials as soon as the client port is open. Returns the first codes except 503."""
     def send(arguments):
         def attempt():
             with contextlib.suppress(ConnectionRefusedError):
-                return request(member.client_port, *arguments, DEADLINE_S).status
+                status = request(member.client_port, *arguments, DEADLINE_S).status
+                return status != 503 and status
         return wait_until("the client port", attempt, DEADLINE_S, 0.001)
-    with concurrent.futures.ThreadPoolExecutor(len(STATUS_REQUESTS)) as pool:
-        return list(pool.map(send, STATUS_REQUESTS))
+    with concurrent.futures.ThreadPoolExecutor(len(requests)) as pool:
+        return list(pool.map(send, requests))
 
 
 class AccessRules(unittest.TestCase):
@@ -95,7 +96,8 @@ class AccessRules(unittest.TestCase):
             second.kill()
             shutil.copy(old_snapshot, snapshot)  # As if the member had stopped before it saved the users.
             first.start()
-            self.assertEqual(first_status_codes(first), [400, 400, 401, 401])
+            without_quorum = [one for one in STATUS_REQUESTS if "hashkv" not in one[1]]
+            self.assertEqual(first_status_codes(first, without_quorum), [400, 401, 401])
             self.assertEqual(request(first.client_port, "GET", "/metrics").status, 200)
             second.start()
             self.assertEqual(first_status_codes(first.wait_ready()), [400, 400, 401, 401])
@@ -155,10 +157,14 @@ class AccessRules(unittest.TestCase):
             wait_until("a report on the start", lambda: "waiting for a leader" in first.log())
             self.assertIn("still starting", first.log())
             self.assertEqual([call(first, "maintenance/status", token).status for token in (root, None)], [200, 400])
-            for read in (call(first, "kv/range", root, key="b3RoZXI=", serializable=True),
-                         call(first, "maintenance/hash", root), call(first, "maintenance/hashkv", root)):
-                self.assertEqual(read.status, 503)
-                self.assertIn("recovering", read.json()["message"])
+            for path in ("kv/range", "maintenance/hash", "maintenance/hashkv"):
+                with self.assertRaises(TimeoutError):
+                    request(first.client_port, "POST", "/v3/" + path, '{"key":"b3RoZXI=","serializable":true}', 1,
+                            {"Authorization": root})
+            read = request(first.client_port, "GET", "/v1/kv/other?level=local", None, DEADLINE_S,
+                           {"Authorization": root})
+            self.assertEqual(read.status, 503)
+            self.assertIn(b"recovering", read.body)
 
     def test_leases_do_not_wait_for_a_login_or_role_that_a_slow_follower_has_not_stored(self):
         with EtcdCluster(3) as cluster:

@@ -6,7 +6,6 @@ import http.client
 import json
 import os
 import signal
-import time
 import unittest
 
 from dropin.etcd_cluster import EtcdCluster

@@ -60,8 +60,8 @@ class Scenario(contextlib.ExitStack):
 
     def post(self, path, token=None, port=None, **fields):
         body = json.dumps(fields, default=lambda value: base64.b64encode(value).decode())
-        return request(port or self.port, "POST", "/v3/" + path, body, headers={"Authorization": token} if token else {},
-                       timeout=TIMEOUT_S)
+        return request(port or self.port, "POST", "/v3/" + path, body, TIMEOUT_S,
+                       {"Authorization": token} if token else {})
 
     def log_in(self, user):
         return self.post("auth/authenticate", name=user, password=PASSWORD).json()["token"] if self.has_users else None

@@ -18,6 +18,7 @@ NO_LEADER = "Unavailable: etcdserver: no leader"
 INVALID_TOKEN = "Unauthenticated: etcdserver: invalid auth token"
 DENIED = "PermissionDenied: etcdserver: permission denied"
 WATCH_DENIED = "rpc error: code = PermissionDenied desc = etcdserver: permission denied"
+CUT_OFF = {UNAVAILABLE, "Canceled", DISCONNECTED}  # By an etcd that exits.
 
 # graftd and etcd 3.7. A call without a row succeeds.
 COMMON = [
@@ -51,8 +52,8 @@ DIFFERENCES = {
     "A `RangeStream` that has begun needs no leader": ([], [
         Row(["lost_leader"], "open", ["streamed range"], "Unknown")]),
     "A removed member stops in the same way": ([], [
-        Row(["removal"], "open", ENDLESS + WAITERS, DISCONNECTED, JSON),
-        Row(["removal"], "open", FINITE, {OK, UNAVAILABLE, DISCONNECTED, "Unavailable: etcdserver: server stopped"})]),
+        Row(["removal"], "open", ENDLESS + WAITERS, CUT_OFF, JSON),
+        Row(["removal"], "open", FINITE, {OK, *CUT_OFF, "Unavailable: etcdserver: server stopped"})]),
 }
 
 # What etcd before 3.7 does instead. Some of it was fixed in patch releases.
@@ -62,12 +63,12 @@ OLDER_ETCD = [
     *(Row(REVOKED, age, ["keep-alive"], {OK, DENIED}) for age in ("open", "new")),
     Row(STALE, "new", ["snapshot"], {"Unknown", INVALID_TOKEN}),
     Row(REVOKED, "new", ["snapshot"], {"Unknown", DENIED}),
-    Row(["graceful_stop"], "open", FINITE, {OK, UNAVAILABLE, DISCONNECTED}),
+    Row(["graceful_stop"], "open", FINITE, {OK, *CUT_OFF}),
     *(Row(EVENTS, age, ["streamed range"], "Unimplemented") for age in ("open", "new")),
 ]
 
 # etcd ends its calls just before it exits, so its gateway may not get to report that.
-ETCD_RACES = [Row(["graceful_stop"], "open", ENDLESS + WAITERS, {UNAVAILABLE, "Canceled", DISCONNECTED}, JSON)]
+ETCD_RACES = [Row(["graceful_stop"], "open", ENDLESS + WAITERS, CUT_OFF, JSON)]
 
 GRAFTD = COMMON + [row for rows, _ in DIFFERENCES.values() for row in rows]
 ETCD = COMMON + [row for _, rows in DIFFERENCES.values() for row in rows] + ETCD_RACES

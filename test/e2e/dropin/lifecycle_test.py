@@ -28,7 +28,8 @@ class CallLifecycle(unittest.TestCase):
     def test_a_member_that_cannot_become_ready_reports_its_status_and_releases_calls(self):
         scenario = self.enterContext(lifecycle.Scenario([graftd(), "etcd"]))
         scenario.set_up(2)
-        member = scenario.member
+        scenario.add_users()
+        member, token = scenario.member, scenario.log_in("app")
         scenario.other.kill()
         member.kill()
         member.start().wait_ready("/metrics")
@@ -37,10 +38,12 @@ class CallLifecycle(unittest.TestCase):
             calls = GrpcCall("watch", b"key"), GrpcCall("put", b"key"), JsonCall("put", b"key")
             for call in calls:
                 self.addCleanup(call.close)
-                await call.begin(member.client_port, requires_leader=True)
-            self.assertIn("etcdserver: no leader", scenario.post("maintenance/status").json()["errors"])
+                await call.begin(member.client_port, token, requires_leader=True)
+            self.assertIn("etcdserver: no leader", scenario.post("maintenance/status", token).json()["errors"])
             self.assertEqual(len(scenario.post("cluster/member/list").json()["members"]), 2)
             self.assertEqual(await calls[0].outcome(), UNAVAILABLE)  # Its client can try another member.
+            await calls[1].connection.pause(0)
+            self.assertIsNone(calls[1].stream.outcome)
             self.assertFalse(calls[2].connection.poll())
             member.process.terminate()
             self.assertEqual([await call.outcome() for call in calls[1:]], [UNAVAILABLE] * 2)

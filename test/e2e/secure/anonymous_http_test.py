@@ -51,7 +51,7 @@ class AnonymousHttp(unittest.TestCase):
                                                          ("POST", "/v1/txn", 8 << 20, 401),
                                                          ("POST", "/chaos", 1000, 401),
                                                          # A stream reports its error in the body.
-                                                         ("POST", "/v3/watch", 2 << 20, 200),
+                                                         ("POST", "/v3/watch", 2 << 20, 413),
                                                          ("POST", "/v3/kv/txn", 2 << 20, 400),
                                                          ("POST", "/v1/login", 5000, 413),
                                                          ("POST", "/v3/auth/authenticate", 5000, 413),
