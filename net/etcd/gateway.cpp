@@ -3,6 +3,7 @@
 #include "net/etcd/handler.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
+#include "net/etcd/start_gate.hpp"
 #include "net/grpc/call_stats.hpp"
 #include "net/service/credentials.hpp"
 
@@ -75,6 +76,8 @@ class CountedHandler {
     });
   }
 
+  void on_shutdown() const { handler_->on_shutdown(); }
+
  private:
   std::shared_ptr<Handler> handler_;
   std::shared_ptr<grpc::CallRecorder> recorder_;
@@ -83,9 +86,9 @@ class CountedHandler {
 
 // Returns a chunked response that starts with `first` and continues with the output of `handler`.
 // The response owns the handler, so closing the connection cancels the call.
-http::Response stream_response(CountedHandler handler, std::string first, bool is_finite) {
+http::Response stream_response(CountedHandler handler, std::string first) {
   http::Response response = verbatim_response(200, std::move(first));
-  response.is_finite = is_finite;
+  response.on_shutdown = [handler] { handler.on_shutdown(); };
   response.next_chunk = [handler = std::move(handler)](const http::ChunkWriter& write_chunk) {
     handler.pull([write_chunk](grpc::Output output) {
       if (auto* parts = std::get_if<net::OutputParts>(&output)) {
@@ -105,7 +108,6 @@ http::Response stream_response(CountedHandler handler, std::string first, bool i
 // Returns a chunked response for a message in pieces, of which `first` is the first.
 http::Response piecewise_response(CountedHandler handler, std::string first) {
   http::Response response = verbatim_response(200, std::move(first));
-  response.is_finite = true;
   response.next_chunk = [handler = std::move(handler)](const http::ChunkWriter& write_chunk) {
     handler.pull([write_chunk](grpc::Output output) {
       // After an error, dropping `write_chunk` closes the connection, so the client cannot mistake
@@ -123,6 +125,7 @@ http::Response piecewise_response(CountedHandler handler, std::string first) {
 // so closing the connection cancels the call.
 http::Response deferred_response(CountedHandler handler) {
   http::Response response = verbatim_response(200, "");
+  response.on_shutdown = [handler] { handler.on_shutdown(); };
   response.deferred = [handler = std::move(handler)](const http::Responder& respond) {
     handler.pull([respond](grpc::Output output) { respond(unary_response(std::move(output))); });
   };
@@ -133,14 +136,12 @@ http::Response deferred_response(CountedHandler handler) {
 void respond_with_output(const Method& method,
                          const CountedHandler& handler,
                          const http::Responder& respond) {
-  const bool is_finite = method.path == "/maintenance/snapshot";
   if (method.is_blocking) {
-    return respond(method.is_streaming ? stream_response(handler, "", is_finite)
-                                       : deferred_response(handler));
+    return respond(method.is_streaming ? stream_response(handler, "") : deferred_response(handler));
   }
   // The first output determines the HTTP status. It arrives within a timeout; until then the
   // callback, which the handler stores, keeps the handler alive.
-  handler.pull([handler, respond, is_finite, streams = method.is_streaming](grpc::Output output) {
+  handler.pull([handler, respond, streams = method.is_streaming](grpc::Output output) {
     if (auto* piece = std::get_if<grpc::MessagePiece>(&output)) {
       return respond(piecewise_response(handler, std::move(piece->bytes)));
     }
@@ -152,10 +153,13 @@ void respond_with_output(const Method& method,
     }
     const auto* parts = std::get_if<net::OutputParts>(&output);
     respond(stream_response(
-        handler,
-        result_line(parts != nullptr ? parts->join() : std::get<std::string>(output)),
-        is_finite));
+        handler, result_line(parts != nullptr ? parts->join() : std::get<std::string>(output))));
   });
+}
+
+bool requires_leader(const http::Request& request) {
+  const std::string* has_leader = request.header("grpc-metadata-hasleader");
+  return has_leader != nullptr && *has_leader == "true";
 }
 
 // Parses the body into request messages, passes them to a new handler, and responds with the
@@ -170,10 +174,9 @@ void call_method(const Method& method,
   if (const auto* error = std::get_if<grpc::Status>(&parsed)) {
     return respond(json_error_response(*error));
   }
-  const std::string* has_leader = request.header("grpc-metadata-hasleader");
   CallOptions options{
       .credentials = gateway_credentials(*context, request),
-      .requires_leader = has_leader != nullptr && *has_leader == "true",
+      .requires_leader = requires_leader(request),
       .auth_context = std::static_pointer_cast<auth::AuthContext>(request.auth_context),
       .wire_format = WireFormat::json,
       .charges = method.is_long_lived() ? nullptr : memory};
@@ -201,6 +204,21 @@ http::Response denial_response(const Method& method, const grpc::Status& status)
                            stream_error_line(status));
 }
 
+void authenticate_call(const std::shared_ptr<ServiceContext>& context,
+                       const Method* method,
+                       const std::shared_ptr<auth::AuthContext>& auth_context,
+                       const http::Admission& admission) {
+  auth_context->authenticate(
+      [context, method, auth_context, admission](const auth::AuthResult& error) {
+        if (!error || method->survives(*error)) {
+          return admission.accept(auth_context);
+        }
+        const grpc::Status denial = denial_status(*auth_context, *error);
+        grpc::CallRecorder(context->counters_of(*method)).finish(denial.code);
+        admission.reject(denial_response(*method, denial));
+      });
+}
+
 }  // namespace
 
 bool is_gateway_path(std::string_view path) {
@@ -220,15 +238,19 @@ void authenticate_gateway_request(const std::shared_ptr<ServiceContext>& context
       gateway_credentials(*context, request),
       required_permission(*method, context->authorizer().service().rules()),
       std::string(method->name));
-  auth_context->authenticate(
-      [context, method, auth_context, admission](const auth::AuthResult& error) {
-        if (!error) {
-          return admission.accept(auth_context);
-        }
-        const grpc::Status denial = denial_status(*auth_context, *error);
-        grpc::CallRecorder(context->counters_of(*method)).finish(denial.code);
-        admission.reject(denial_response(*method, denial));
-      });
+  if (context->start_gate().admits(*method, requires_leader(request))) {
+    return authenticate_call(context, method, auth_context, admission);
+  }
+  context->start_gate().hold(
+      {.method = method,
+       .requires_leader = requires_leader(request),
+       .account = request.account,
+       .owner = request.account,
+       .done = [weak = std::weak_ptr(context), method, auth_context, admission](
+                   const std::optional<grpc::Status>& error) {
+         error ? admission.reject(denial_response(*method, *error))
+               : authenticate_call(weak.lock(), method, auth_context, admission);
+       }});
 }
 
 void handle_gateway_request(const std::shared_ptr<ServiceContext>& context,

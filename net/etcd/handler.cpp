@@ -4,6 +4,8 @@
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/etcd/request_limits.hpp"
+#include "net/etcd/start_gate.hpp"
+#include "net/service/errors.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -19,6 +21,11 @@ constexpr std::size_t buffered_request_overhead = 128;
 
 // Stands for no timeout, and does not overflow the clock.
 constexpr Duration timeout_max = std::chrono::years(10);
+
+// How long a stream without a timeout waits for the member to start. Its client then opens it
+// again, perhaps on another member. gRPC clients wait equally long for a connection to a starting
+// etcd.
+constexpr Duration stream_start_timeout = std::chrono::seconds(20);
 
 grpc::Status no_leader_error() { return etcd_error(grpc::StatusCode::unavailable, "no leader"); }
 
@@ -53,8 +60,26 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
   handler->context_->auth_context()->meter().record().is_stream = method.is_long_lived();
   handler->charges_ = std::move(options.charges);
   handler->wire_format_ = options.wire_format;
-  handler->start(options.requires_leader);
+  handler->await_start(options);
   return handler;
+}
+
+void Handler::await_start(const CallOptions& options) {
+  const bool requires_leader = options.requires_leader;
+  if (context_->start_gate().admits(*method_, requires_leader)) {
+    return start(requires_leader);
+  }
+  const bool is_limited = method_->is_streaming && !options.timeout;
+  context_->start_gate().hold(
+      {.method = method_,
+       .requires_leader = requires_leader,
+       .deadline =
+           is_limited ? context_->authorizer().now() + stream_start_timeout : Instant::max(),
+       .account = context_->account(),
+       .owner = weak_from_this(),
+       .done = if_alive([this, requires_leader](const std::optional<grpc::Status>& error) {
+         error ? abort(*error) : start(requires_leader);
+       })});
 }
 
 void Handler::start(bool requires_leader) {
@@ -66,7 +91,8 @@ void Handler::start(bool requires_leader) {
   if (contact != replica::LeaderContact::present && !awaits_election) {
     return abort(no_leader_error());
   }
-  if (requires_leader && method_->is_long_lived()) {
+  // As in etcd, a Lock keeps waiting. It could not delete its key without a leader.
+  if (requires_leader && method_->is_streaming && is_endless()) {
     on_leader_lost_ =
         std::make_shared<std::function<void()>>(if_alive([this] { abort(no_leader_error()); }));
     context_->bind_to_leader(on_leader_lost_);
@@ -116,7 +142,11 @@ grpc::Status denial_status(const auth::AuthContext& client, const kv::Error& err
 }
 
 void Handler::deny(const kv::Error& error) {
-  abort(denial_status(*context_->auth_context(), error));
+  if (!method_->survives(error)) {
+    abort(denial_status(*context_->auth_context(), error));
+  } else if (!is_running_) {
+    on_authenticated();
+  }
 }
 
 // ---- requests ----
@@ -195,6 +225,14 @@ void Handler::on_half_close() {
   is_half_closed_ = true;
   if (is_running_ && buffered_.empty()) {
     on_requests_done();
+  }
+}
+
+bool Handler::is_endless() const { return method_->is_blocking; }
+
+void Handler::on_shutdown() {
+  if (is_endless()) {
+    finish(to_grpc_status(service::shutdown_error()));
   }
 }
 

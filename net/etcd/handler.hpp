@@ -24,6 +24,7 @@
 //   grpc_calls.hpp, gateway.hpp   the transports: gRPC, and JSON over HTTP/1.1 (json.hpp)
 //   methods.hpp                   the table of methods, with their paths and permissions
 //   request_limits.hpp            the limits on the size and structure of requests
+//   start_gate.hpp                where calls wait while the member starts
 //   service_context.hpp           access to the replica, response headers, error mapping
 //   ranges.hpp, transactions.hpp  the KV service (with txn_convert.hpp and submit_txn.hpp)
 //   result_handler.hpp            responses with keys (with range_output.hpp, response_encoder.hpp)
@@ -37,9 +38,10 @@
 // handle_*() functions, which methods.cpp wraps in a UnaryHandler; each calls its Responder exactly
 // once, immediately or later. The base class Handler does what is common to all methods:
 //
-// * It authenticates the client. The transport parses no request until that has succeeded.
+// * It authenticates the client. The transport parses no request until that has succeeded, except
+// for Watch (see Method::survives()).
 // * It enforces etcd's "hasleader" metadata.
-// * It aborts a long-lived call when the client's access is revoked or the leader is lost.
+// * It aborts a long-lived call when the client's access is revoked.
 // * It encodes each response and holds it until the transport pulls it.
 //
 // Lifetime: the transport owns the handler through a shared_ptr, and cancels the call by releasing
@@ -80,6 +82,11 @@ struct CallOptions {
   std::shared_ptr<const void> charges{};
 };
 
+// Returns true if `error` says that the client lacks valid credentials or a permission.
+inline bool is_denial(const kv::Error& error) {
+  return error.code == kv::ErrorCode::unauthenticated || error.code == kv::ErrorCode::forbidden;
+}
+
 // Returns the etcd status for the authentication or authorization `error` of `client`.
 grpc::Status denial_status(const auth::AuthContext& client, const kv::Error& error);
 
@@ -112,6 +119,8 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
 
   // Records that the client will send no more requests.
   void on_half_close() final;
+  // Ends the call with UNAVAILABLE if it is endless.
+  void on_shutdown() final;
   // Requests the next output: an encoded response, or the status that ends the call. `callback`
   // runs at most once, immediately or when output becomes available. Only one pull may be pending.
   void pull(grpc::OutputCallback callback) final;
@@ -190,6 +199,11 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Called when is_half_closed() becomes true while the call is running.
   virtual void on_requests_done() {}
 
+  // Returns true if the call could stay open indefinitely although its client reads all responses.
+  virtual bool is_endless() const;
+
+  // Calls start() once the StartGate admits the call.
+  void await_start(const CallOptions& options);
   // Checks the leader requirement and begins authentication.
   void start(bool requires_leader);
   // Authenticates the client if a linearizable read succeeds within an election timeout, and aborts
@@ -203,7 +217,8 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   // Delivers the buffered requests, and then asks the transport for more.
   void accept_requests();
   void send_output(grpc::Output response);
-  // Aborts the call with the etcd status for an authentication or authorization error.
+  // Aborts the call with the etcd status for an authentication or authorization error, unless the
+  // method survives it.
   void deny(const kv::Error& error);
   // Ends the call with `status` immediately, discarding any waiting response or status.
   void abort(grpc::Status status);

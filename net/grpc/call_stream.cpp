@@ -140,8 +140,8 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
 }
 
 void CallStream::drain() {
-  if (handler_.is_streaming) {
-    finish({StatusCode::unavailable, "this server is shutting down"});
+  if (!status_) {
+    handler_.call->on_shutdown();
   }
 }
 
@@ -160,6 +160,9 @@ void CallStream::check_deadlines() {
   const http2::Client& client = connection().client();
   if (now > deadline_) {
     return finish({StatusCode::deadline_exceeded, "context deadline exceeded"});
+  }
+  if (usage().authenticating > 0) {
+    opened_at_ = now;
   }
   if (client.is_anonymous() && now - opened_at_ > limits_.connection.anonymous_timeout) {
     return finish({StatusCode::unavailable,
@@ -195,6 +198,9 @@ void CallStream::on_data(std::string_view bytes) {
 }
 
 void CallStream::resume() {
+  if (connection().now() > deadline_) {
+    return check_deadlines();
+  }
   may_inflate_ = true;
   advance();
   may_inflate_ = false;

@@ -37,9 +37,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   // Enforces the connection's current timeout; does nothing if that has not expired at `now`.
   // Responds with 408 if a request has partly arrived, and otherwise closes the connection.
   void check_deadline(SteadyClock::time_point now);
-  // Begins a graceful shutdown: closes an idle connection, ends a stream that is waiting for its
-  // next chunk, and answers a long poll (Response::deferred) with 503. Any other request in flight
-  // may finish, as may a stream with Response::is_finite.
+  // Begins a graceful shutdown: closes an idle connection, or calls Response::on_shutdown.
   void close_when_idle();
   // Closes the socket immediately and removes the session from the server. Idempotent.
   void close() override;
@@ -94,13 +92,16 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   // Sends an error response and then closes the connection.
   void reject(Response response);
   void defer_response(Response response);
-  // Keeps reading and discarding input, in order to notice when the client disconnects.
+  // Reads in order to notice a disconnect. Once the next request has begun, check_deadline() does
+  // that.
   void watch_for_disconnect();
   void send(Response response);
   void write();
   void write_async();
   void on_write(boost::system::error_code ec, std::size_t size);
   void on_written();
+  void release_stream();
+  void finish_response(SteadyClock::time_point now);
   void request_next_chunk();
   void linger();
 
@@ -146,7 +147,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   std::size_t route_ = 0;  // Response::route of the current response.
   unsigned status_ = 0;
   std::function<void(const Responder&)> deferred_;
-  bool discards_input_ = false;   // Input is read only to detect a disconnect.
+  std::function<void()> on_shutdown_;
   bool is_streaming_ = false;     // The first part of a streamed response has been written.
   std::size_t linger_bytes_ = 0;  // Bytes of input discarded so far.
 

@@ -84,6 +84,7 @@ void Connection::drain() {
     return;
   }
   go_away();
+  must_linger_ = must_linger_ || !streams_.empty();
   streams_.drain_all();
   schedule_flush();
 }
@@ -119,13 +120,15 @@ void Connection::close_with_reason(std::string_view reason) {
 
 // ---- input ----
 
-// An anonymous connection waits for each authentication. A client that opens many streams with a
-// token is thus identified before the limits for anonymous clients would refuse those streams.
+// An anonymous connection with many streams waits for each authentication, so a client with a token
+// is identified before the limits for anonymous clients would refuse its streams. Other connections
+// are read for their pings and cancellations, because authentication waits for the server to start.
 bool Connection::can_process_input() const {
   return !is_closed_ && !client_.account()->is_evicted() &&
          nghttp2_session_get_outbound_queue_size(session()) < queued_frames_max &&
-         (!client_.is_anonymous() ||
-          (streams_.usage().authenticating == 0 && flood_guard_.allows_anonymous_input()));
+         (!client_.is_anonymous() || ((streams_.usage().authenticating == 0 ||
+                                       streams_.size() < limits_.anonymous_streams_max / 4) &&
+                                      flood_guard_.allows_anonymous_input()));
 }
 
 // A throttled connection is read slowly instead of not at all, because it can release its memory
@@ -351,7 +354,13 @@ void Connection::flush() {
   write_frames();
   if (!channel_.is_writing() && nghttp2_session_want_read(session()) == 0 &&
       nghttp2_session_want_write(session()) == 0) {
-    return close();
+    if (!must_linger_) {
+      return close();
+    }
+    // A closed socket would answer the next window update with a TCP reset, which destroys the end
+    // of a response. The server's grace period limits the wait.
+    boost::system::error_code ignored;
+    channel_.socket().next_layer().shutdown(http::Socket::TcpSocket::shutdown_send, ignored);
   }
   update_account();
   resume_input();

@@ -31,6 +31,7 @@ struct ChunkSource {
         writer = std::move(next);
         ++chunks_requested;
       };
+      response.on_shutdown = [this] { writer({.bytes = "bye", .last = true}); };
       respond(std::move(response));
     };
   }
@@ -71,8 +72,9 @@ TEST_CASE("a streaming body requests each chunk after the previous one is sent, 
   REQUIRE(server.eventually([&] { return source.chunks_requested == 2; }));
   server.run_on_loop(
       [&] { std::exchange(source.writer, nullptr)({.bytes = "end", .last = true}); });
-  CHECK(client.receive(100) == "3\r\nend\r\n0\r\n\r\n");
-  CHECK(client.at_eof());
+  CHECK(client.receive(13) == "3\r\nend\r\n0\r\n\r\n");
+  client.send(request);
+  CHECK(read_headers(client).starts_with("HTTP/1.1 200"));
 }
 
 TEST_CASE("a deferred response is delivered later, or destroyed if the client disconnects") {
@@ -91,9 +93,8 @@ TEST_CASE("a deferred response is delivered later, or destroyed if the client di
   waiting_client.send(request);
   REQUIRE(server.eventually([&] { return responder != nullptr; }));
   server.run_on_loop([&] { std::exchange(responder, nullptr)({.body = "at last"}); });
-  const std::string received = waiting_client.receive(1000);
-  CHECK(contains(received, "Connection: close"));
-  CHECK(received.ends_with("\r\n\r\nat last"));
+  CHECK(!contains(read_headers(waiting_client), "Connection: close"));
+  CHECK(waiting_client.receive(7) == "at last");
   RawClient leaving_client(server.port());
   leaving_client.send(request);
   REQUIRE(server.eventually([&] { return responder != nullptr; }));
@@ -117,7 +118,8 @@ TEST_CASE(
   });
   RawClient client(server.port());
   client.send(request);
-  CHECK(client.receive(1000).ends_with("3\r\nend\r\n0\r\n\r\n"));
+  read_headers(client);
+  CHECK(client.receive(13) == "3\r\nend\r\n0\r\n\r\n");
   server.run_on_loop([&] { CHECK(was_alive); });
 }
 
@@ -134,7 +136,7 @@ TEST_CASE("dropping the ChunkWriter closes the connection without the final chun
   CHECK(client.at_eof());
 }
 
-TEST_CASE("during a stream, further requests are ignored and a disconnect is detected" *
+TEST_CASE("during a stream, further requests wait and a disconnect is detected" *
           doctest::test_suite("timing")) {
   ChunkSource source;
   ServerThread server({}, source.handler());
@@ -152,7 +154,7 @@ TEST_CASE("during a stream, further requests are ignored and a disconnect is det
   CHECK(server.eventually([&] { return server.server().connections() == 0; }));
 }
 
-TEST_CASE("stopping the server terminates a streaming body with the final chunk") {
+TEST_CASE("stopping the server lets the handler end its streaming body") {
   ChunkSource source;
   ServerThread server({}, source.handler());
   RawClient client(server.port());
@@ -161,7 +163,7 @@ TEST_CASE("stopping the server terminates a streaming body with the final chunk"
   CHECK(client.receive(8) == "3\r\none\r\n");
   REQUIRE(server.eventually([&] { return source.chunks_requested == 1; }));
   server.run_on_loop([&] { server.server().stop(std::chrono::seconds(5), [] {}); });
-  CHECK(client.receive(100) == "0\r\n\r\n");
+  CHECK(client.receive(100) == "3\r\nbye\r\n0\r\n\r\n");
 }
 
 TEST_CASE("an HTTP/1.0 streaming body is not chunked and ends when the connection closes") {
