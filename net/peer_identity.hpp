@@ -11,6 +11,8 @@ struct PeerIdentity {
   bool is_member = false;  // The certificate was issued to a member of the cluster.
   // The certificate was issued to a non-member server, such as the vizor dashboard.
   bool is_server = false;
+  // The handshake selected graftd's own ALPN protocol, which no HTTP proxy offers or relays.
+  bool is_graftd_client = false;
 };
 
 }  // namespace graftd::net

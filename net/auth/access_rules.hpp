@@ -22,8 +22,8 @@ struct AccessRules {
   // administrator. If false, it needs the user "root" with the role "root", and neither can be
   // removed afterward.
   bool has_builtin_roles = true;
-  // The name in a client certificate identifies the user even without -client-cert-auth, and on the
-  // JSON gateway.
+  // The name in a client certificate identifies the user even without -client-cert-auth, and in a
+  // request that an HTTP proxy may have relayed.
   bool certificates_always_name_users = true;
   std::size_t password_bytes_min = 8;  // The length of the shortest password that may be set.
   // UserAdd and RoleAdd accept any name of up to 1,024 bytes, not only those of the HTTP API.

@@ -335,6 +335,11 @@ AuthResult AuthContext::authorize_route() {
   if (has_token() && (user_.empty() || !is_token_still_accepted())) {
     return invalid_token_error();
   }
+  if (user_.empty() && credentials_.certificate) {
+    return kv::Error{kv::ErrorCode::unauthenticated,
+                     "authentication required; under etcd's access rules, the certificate does not "
+                     "name the user of this request; send a token from POST /v1/login"};
+  }
   return user_.empty() ? unauthenticated_error() : authorize_user(authorizer_.current_state());
 }
 

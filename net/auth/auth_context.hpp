@@ -63,6 +63,7 @@ struct Credentials {
   // The resources of the client's connection, or null if the node makes the request itself.
   std::shared_ptr<net::ClientAccount> account{};
   std::shared_ptr<net::RequestMeter> meter{};  // Of the request; may be null.
+  bool may_be_relayed = true;                  // The certificate may be that of an HTTP proxy.
 };
 
 // Authenticates and authorizes one HTTP request or etcd RPC, including every replica request made
@@ -163,7 +164,9 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Returns true if the client presented a verified TLS certificate whose name counts.
   bool has_certificate() const {
     return credentials_.certificate != nullptr &&
-           authorizer_.service().accepts_name_in(*credentials_.certificate);
+           authorizer_.service().accepts_name_in(*credentials_.certificate) &&
+           (!credentials_.may_be_relayed ||
+            authorizer_.service().rules().certificates_always_name_users);
   }
 
   // Returns true if the client presented a verified certificate that was issued to a user, not to a

@@ -13,14 +13,6 @@ namespace graftd::etcd {
 
 namespace {
 
-auth::Credentials gateway_credentials(ServiceContext& context, const http::Request& request) {
-  auth::Credentials credentials = service::credentials_of(request);
-  if (!context.authorizer().service().rules().certificates_always_name_users) {
-    credentials.certificate = nullptr;
-  }
-  return credentials;
-}
-
 // etcd 3.4 removed /v3alpha, but python3-etcd3gw still uses it.
 constexpr std::array<std::string_view, 3> gateway_prefixes = {"/v3/", "/v3beta/", "/v3alpha/"};
 
@@ -169,7 +161,7 @@ void call_method(const Method& method,
   }
   const std::string* has_leader = request.header("grpc-metadata-hasleader");
   CallOptions options{
-      .credentials = gateway_credentials(*context, request),
+      .credentials = service::credentials_of(request),
       .requires_leader = has_leader != nullptr && *has_leader == "true",
       .auth_context = std::static_pointer_cast<auth::AuthContext>(request.auth_context),
       .wire_format = WireFormat::json,
@@ -213,7 +205,7 @@ void authenticate_gateway_request(const std::shared_ptr<ServiceContext>& context
   }
   const auto auth_context = std::make_shared<auth::AuthContext>(
       context->authorizer(),
-      gateway_credentials(*context, request),
+      service::credentials_of(request),
       required_permission(*method, context->authorizer().service().rules()),
       std::string(method->name));
   auth_context->authenticate(

@@ -118,6 +118,7 @@ struct CallMetadata {
   // The first 8 bytes of etcd's "client-api-version" metadata, such as "3.6". Empty if absent.
   std::string client_api_version{};
   std::shared_ptr<net::RequestMeter> meter{};  // Never null.
+  bool is_from_gateway = false;  // A grpc-gateway proxy has made the call for an HTTP client.
 };
 
 struct MethodCounters;

@@ -62,6 +62,8 @@ void HeaderParser::add(std::string_view name, std::string_view value) {
     encoding_ = value == "gzip" ? Encoding::gzip : Encoding::unsupported;
   } else if (name == "origin") {
     has_origin_ = true;
+  } else if (name == "grpcgateway-accept") {
+    metadata_.is_from_gateway = true;
   } else if (name == "hasleader") {
     metadata_.requires_leader = value == "true";
   } else if (name == "client-api-version") {

@@ -8,7 +8,8 @@ auth::Credentials credentials_of(const http::Request& request) {
           request.peer_identity,
           authorization == nullptr ? "" : *authorization,
           request.account,
-          request.meter};
+          request.meter,
+          !request.peer_identity || !request.peer_identity->is_graftd_client};
 }
 
 }  // namespace graftd::service

@@ -62,7 +62,8 @@ int select_alpn_protocol(SSL* ssl,
                          unsigned size,
                          void* /*user_data*/) {
   const bool offers_http2 = *static_cast<const bool*>(SSL_get_ex_data(ssl, 0));
-  for (const std::string_view protocol : {"h2", "http/1.1"}) {
+  using namespace std::string_view_literals;
+  for (const std::string_view protocol : {openssl::graftd_protocol, "h2"sv, "http/1.1"sv}) {
     if (protocol == "h2" && !offers_http2) {
       continue;
     }

@@ -14,6 +14,10 @@
 // OpenSSL helpers for the sources of net/tls. Other modules must not include this header.
 namespace graftd::tls::openssl {
 
+// The ALPN protocols that graftd's HTTP clients offer, in wire format. Both mean HTTP/1.1.
+constexpr std::string_view client_protocols = "\6graftd\10http/1.1";
+constexpr std::string_view graftd_protocol = client_protocols.substr(1, 6);
+
 // The deleter of Owned: frees an OpenSSL object with the function for its type.
 struct Free {
   void operator()(BIO* object) const { BIO_free(object); }

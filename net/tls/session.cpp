@@ -197,7 +197,16 @@ struct Session::Impl {
       return !requires_member || SSL_set_min_proto_version(ssl, TLS1_3_VERSION) == 1;
     }
     SSL_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
-    return true;
+    const auto* offer = reinterpret_cast<const unsigned char*>(openssl::client_protocols.data());
+    return !is_client(role) ||
+           SSL_set_alpn_protos(ssl, offer, unsigned{openssl::client_protocols.size()}) == 0;
+  }
+
+  std::string_view selected_protocol() const {
+    const unsigned char* name = nullptr;
+    unsigned size = 0;
+    SSL_get0_alpn_selected(ssl, &name, &size);
+    return {reinterpret_cast<const char*>(name), size};
   }
 
   HandshakeResult complete_handshake() {
@@ -216,7 +225,8 @@ struct Session::Impl {
         result.peer_identity = std::make_shared<const net::PeerIdentity>(
             net::PeerIdentity{.name = info.subject.name,
                               .is_member = kind == Subject::Kind::member,
-                              .is_server = kind == Subject::Kind::server});
+                              .is_server = kind == Subject::Kind::server,
+                              .is_graftd_client = selected_protocol() == openssl::graftd_protocol});
       }
     }
     return result;

@@ -9,7 +9,7 @@ import subprocess
 import unittest
 
 from dropin.etcd_cluster import EtcdCluster, require_program
-from harness import DEADLINE_S, Ports, graftd, request, run_graftd, wait_until
+from harness import DEADLINE_S, Ports, Vizor, graftd, request, run_client, run_graftd, wait_until
 from peer_frames import frame
 
 NO_KEY_IDS = ("subjectKeyIdentifier=none", "authorityKeyIdentifier=none")
@@ -76,9 +76,11 @@ class TlsFiles(unittest.TestCase):
         return context
 
     def status(self, name, method="GET", path="/v1/status", body=None, port=None):
-        """Returns the HTTP status for the holder of a certificate, or None if TLS fails."""
+        """Returns the HTTP status for graftd's client with a certificate, or None if TLS fails."""
+        context = self.context(name)
+        context.set_alpn_protocols(["graftd"])
         try:
-            return request(port or self.member.client_port, method, path, body, tls=self.context(name)).status
+            return request(port or self.member.client_port, method, path, body, tls=context).status
         except OSError:
             return None
 
@@ -211,8 +213,41 @@ class TlsFiles(unittest.TestCase):
         self.member.kill()
         self.start_alone("--client-cert-auth", "--auto-tls")  # The certificate file takes precedence.
         self.member.output("get", "a")
-        self.assertEqual([self.status("root"), self.status("impostor"), self.status("impostor", "POST", "/join"),
-                          self.status("root", "POST", "/v3/kv/range", '{"key":"YQ=="}')], [200, 403, 403, 400])
+        self.assertEqual([self.status("root"), self.status("impostor"), self.status("impostor", "POST", "/join")],
+                         [200, 403, 403])
+
+    def test_a_proxy_with_the_certificate_of_root_gets_no_more_than_one_without_a_user(self):
+        self.issue("nameless", "ca", subject="/O=proxies")
+        self.start_alone("--client-cert-auth")
+        self.member.output("put", "1", "secret")
+        self.member.output("user", "add", "root:password")
+        self.member.output("auth", "enable")
+        port, proxy, flags = self.member.client_port, self.context("root"), self.cluster.etcdctl_flags
+        token = {"Authorization": request(port, "POST", "/v1/login", '{"user":"root","password":"password"}',
+                                          tls=proxy).json()["token"]}
+        self.assertEqual(request(port, "GET", "/v1/kv/1", headers=token, tls=proxy).body, b"secret")
+        self.assertIn(b"send a token from POST /v1/login", request(port, "GET", "/v1/kv/1", tls=proxy).body)
+
+        paths = request(port, "GET", "/openapi.json", headers=token, tls=proxy).json()["paths"]
+        routes = [(method.upper(), re.sub("{.*?}", "1", path)) for path in paths for method in paths[path]]
+        self.assertIn(("GET", "/key/1"), routes)
+        for route in (*routes, ("GET", "/chaos/links"), ("POST", "/v3/auth/user/list")):
+            self.assertEqual(*(request(port, *route, tls=tls).status for tls in (proxy, self.context("nameless"))),
+                             route)
+
+        def curl(path, *arguments):
+            return subprocess.run([require_program("curl"), "-si", *flags, *arguments, self.member.client_url + path],
+                                  input=b"\0\0\0\0\3\n\x011", capture_output=True, timeout=30, check=False).stdout
+        self.assertIn(b"HTTP/2 401", curl("/v1/kv/1", "--http2"))
+        self.assertIn(b"HTTP/1.1 401", curl("/v1/kv/1", "--http1.1", "-HConnection: upgrade", "-HUpgrade: h2c"))
+        grpc = "/etcdserverpb.KV/Range", "-HContent-Type: application/grpc", "--data-binary", "@-"
+        self.assertIn(b"secret", curl(*grpc, "--http2"))
+        self.assertNotIn(b"secret", curl(*grpc, "--http1.1"))
+        self.assertNotIn(b"secret", curl(*grpc, "--http2", "-HGrpcgateway-Accept: */*"))
+
+        self.assertEqual(run_client("--endpoints", self.member.client_url, *flags, "get", "1").stdout, b"secret\n")
+        with Vizor(self.cluster.directory, "serve", "--endpoints", self.member.client_url, *flags) as vizor:
+            wait_until("the member", lambda: vizor.get_json("/api/members")["members"])
 
     def test_server_only_tls_with_a_minimum_version_and_immediate_reload(self):
         self.member.settings["trusted-ca-file"] = None
