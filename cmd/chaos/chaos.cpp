@@ -63,9 +63,14 @@ ExitCode run_subcommand(const Options& options, Host& host, const Output& output
 }
 
 int run_with_host(const Options& options, const cli::Invocation& invocation, Host& host) {
+  const std::string token =
+      cli::resolve_token(options.credentials, invocation.environment("GRAFTD_TOKEN"));
+  // Inside vizor, the command has no token of its own, and its target comes from an event.
+  const auto node = token.empty() ? std::nullopt : parse_node_target(options.target);
   cli::set_process_credentials(
       {.certificates = cli::load_client_certificates(options.credentials, "graftd chaos"),
-       .token = cli::resolve_token(options.credentials, invocation.environment("GRAFTD_TOKEN"))});
+       .token = token},
+      node ? std::vector{node->address} : std::vector<HostPort>());
   const Output output{
       .out = invocation.streams.out, .err = invocation.streams.err, .json = options.json};
   try {

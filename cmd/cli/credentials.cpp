@@ -21,6 +21,7 @@ constexpr std::string_view etcdctl_prefix = "ETCDCTL_";
 struct SharedCredentials {
   std::mutex mutex;
   http::Credentials current;
+  std::vector<HostPort> named;
 };
 
 // The object is never destroyed, because other threads may still send requests during exit.
@@ -160,9 +161,10 @@ void require_tls_for(std::string_view flag, std::string_view text, const Credent
   }
 }
 
-void set_process_credentials(http::Credentials credentials) {
+void set_process_credentials(http::Credentials credentials, const std::vector<HostPort>& named) {
   SharedCredentials& shared = shared_credentials();
   const std::scoped_lock lock(shared.mutex);
+  shared.named.insert(shared.named.end(), named.begin(), named.end());
   if (credentials.certificates) {
     shared.current.certificates = std::move(credentials.certificates);
   }
@@ -178,7 +180,10 @@ http::Credentials process_credentials() {
 }
 
 http::Client make_node_client(const HostPort& node, Duration connect_timeout) {
-  http::Credentials credentials = process_credentials();
+  SharedCredentials& shared = shared_credentials();
+  const std::scoped_lock lock(shared.mutex);
+  http::Credentials credentials = shared.current;
+  credentials.is_endpoint_named = std::ranges::count(shared.named, node) > 0;
   credentials.allows_plaintext =
       credentials.certificates && credentials.certificates->allows_plaintext();
   return {node, connect_timeout, {}, std::move(credentials)};
@@ -187,7 +192,8 @@ http::Client make_node_client(const HostPort& node, Duration connect_timeout) {
 http::Credentials credentials_for_vizor(std::string_view url) {
   return {
       .certificates = url.starts_with("https://") ? process_credentials().certificates : nullptr,
-      .token = net::token_from_url(url)};
+      .token = net::token_from_url(url),
+      .is_endpoint_named = true};
 }
 
 }  // namespace graftd::cli

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 // The TLS certificates and the token that this process presents to the servers that it calls. A
 // process has one identity, so the credentials are global and are set at startup.
@@ -79,8 +80,9 @@ void require_tls_for(std::string_view flag, std::string_view text, const Credent
 
 // Sets the certificates and the token that this process uses for outgoing requests. A null or empty
 // field keeps its current value, so that commands that vizor runs in-process use vizor's
-// credentials. Thread-safe.
-void set_process_credentials(http::Credentials credentials);
+// credentials. Adds `named` to the endpoints that may receive them without TLS. Thread-safe.
+void set_process_credentials(http::Credentials credentials,
+                             const std::vector<HostPort>& named = {});
 // Returns the certificates and the token set by set_process_credentials(); both are empty by
 // default. Thread-safe.
 http::Credentials process_credentials();

@@ -111,19 +111,19 @@ cli::CallResult fetch_history_page(Context& context, const kv::RangeRequest& req
 
 // ---- top ----
 
-// Returns the client addresses of all members, or the endpoints if none of them lists the members.
-std::vector<HostPort> member_addresses(Context& context) {
+// Returns the IDs of the members by their advertised client addresses.
+std::multimap<HostPort, std::string> list_members(Context& context) {
   const cli::CallResult result =
       context.cluster.call("GET", "/v1/members", "level=local", "", cli::RequestKind::read);
-  std::vector<HostPort> addresses = context.cluster.endpoints();
+  std::multimap<HostPort, std::string> members;
   for (const json::object& member :
        objects_in(parse_object(std::get_if<http::Response>(&result)), "members")) {
     if (const auto address = parse_endpoint(bytes_field(member, "http_address"));
         std::holds_alternative<HostPort>(address)) {
-      addresses.push_back(std::get<HostPort>(address));
+      members.emplace(std::get<HostPort>(address), bytes_field(member, "id"));
     }
   }
-  return addresses;
+  return members;
 }
 
 // Adds the rows of the table `name` in `body`, a response of one member, to `table`.
@@ -295,7 +295,14 @@ int run_du(Context& context) {
 // A member can be both an endpoint and in the member list, under different addresses.
 int run_top(Context& context) {
   expect_operands(context, 0, "top takes no operands; -limit sets the number of rows");
-  const std::vector<HostPort> addresses = member_addresses(context);
+  std::vector<HostPort> addresses = context.cluster.endpoints();
+  std::vector<std::string> ids(addresses.size());  // Empty for the endpoints.
+  for (const auto& [address, id] : list_members(context)) {
+    if (std::ranges::count(context.cluster.endpoints(), address) == 0) {
+      addresses.push_back(address);
+      ids.push_back(id);
+    }
+  }
   const std::vector<cli::HttpResult> results = context.cluster.get_from_each(
       addresses, "/v1/top", std::min<Duration>(context.options.timeout, std::chrono::seconds(2)));
   net::LoadTables tables;
@@ -304,10 +311,14 @@ int run_top(Context& context) {
   std::set<std::string> failures;
   bool is_denied = false;
   for (std::size_t i = 0; i < results.size(); ++i) {
+    if (members.contains(ids[i])) {
+      continue;
+    }
     const bool has_responded = results[i].has_value() && http::is_from_node(*results[i]);
     const json::object body = parse_object(has_responded ? &*results[i] : nullptr);
     if (body.empty()) {
-      failures.insert(cli::describe_failure(addresses[i], results[i]));
+      failures.insert((ids[i].empty() ? "" : ids[i] + ": ") +
+                      cli::describe_failure(addresses[i], results[i]));
       is_denied = is_denied || (has_responded && results[i]->status / 100 == 4);
     } else if (const std::string member = header_or_empty(*results[i], http::served_by_header);
                members.insert(member).second) {

@@ -334,7 +334,8 @@ void configure_credentials(const Options& options, const cli::Environment& envir
       explicit_token.empty() ? load_login_token(options, environment) : explicit_token;
   cli::set_process_credentials(
       {.certificates = cli::load_client_certificates(options.credentials, "graftd client"),
-       .token = options.bench.api == bench::Api::etcd ? "" : token});
+       .token = options.bench.api == bench::Api::etcd ? "" : token},
+      options.endpoints);
 }
 
 }  // namespace graftd::client

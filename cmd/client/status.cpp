@@ -36,13 +36,15 @@ struct EndpointStatus {
   std::optional<IncidentSummary> incident;
   // The findings that name this member or none of the members that responded, worst first.
   std::vector<diagnosis::Finding> findings{};
-  std::string listed_id{};  // For a node that did not respond, its ID in the member list, if any.
+  std::string listed_id{};   // For a node that did not respond, its ID in the member list, if any.
+  bool is_left_out = false;  // The node was not asked, because it may not receive the credentials.
 };
 
 EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& result) {
   EndpointStatus node{.address = endpoint, .endpoint = to_string(endpoint)};
   if (!result.has_value() || !http::is_from_node(*result) || !is_success(*result)) {
     node.error = cli::describe_failure(endpoint, result);
+    node.is_left_out = result.has_error() && result.error().is_withheld;
     return node;
   }
   boost::system::error_code ec;
@@ -136,7 +138,9 @@ std::string format_findings(const std::vector<diagnosis::Finding>& findings) {
 // Returns the node's most important problem, or an empty string if the node is healthy.
 std::string describe_problem(const EndpointStatus& node) {
   if (!node.error.empty()) {
-    return node.findings.empty() ? "no response" : "certificate expired";
+    return node.is_left_out        ? "left out"
+           : node.findings.empty() ? "no response"
+                                   : "certificate expired";
   }
   if (cli::field_text(node.status, "member") == "no") {
     return "not in the cluster";

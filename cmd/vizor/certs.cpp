@@ -30,7 +30,7 @@ void apply_credentials(const cli::CredentialFlags& flags,
                  .allows_plaintext = allows_plaintext && options.certificates != nullptr};
   cluster.user = flags.user;
   cluster.password = flags.password;
-  cli::set_process_credentials(cluster.own);
+  cli::set_process_credentials(cluster.own, cluster.nodes);
   if (!(flags.certs + flags.cert + cluster.user + cluster.own.token).empty()) {
     options.startup_token = net::random_secret();
   }

@@ -78,6 +78,8 @@ class BlockingTransport {
   // has either closed it or sent unsolicited data.
   bool is_stale() const;
 
+  bool uses_tls() const { return tls_ != nullptr; }
+
   // Writes all of `text` to the socket. Returns nullopt on success.
   std::optional<ClientError> send_all(std::string_view text, Deadline deadline);
   // Waits for at least one byte. Reports eof if the server has closed the connection, and
@@ -324,6 +326,11 @@ void throw_exception_from_error(const ClientError& failure,
   throw std::runtime_error(failure.message);
 }
 
+bool carries_credentials(const Request& request) {
+  return request.header("authorization") != nullptr ||
+         (request.method == "POST" && request.target.starts_with("/v1/login"));
+}
+
 Client::Client(const HostPort& endpoint,
                Duration connect_timeout,
                ClientLimits limits,
@@ -343,15 +350,23 @@ std::optional<ClientError> Client::prepare(const Request& request) {
   if (has_line_break(request)) {
     return not_sent("the request contains an illegal line break or space");
   }
-  if (transport_ && !transport_->is_stale()) {
-    return std::nullopt;
+  if (!transport_ || transport_->is_stale()) {
+    transport_ = std::make_unique<BlockingTransport>();
+    if (auto failure = transport_->open(endpoint_, connect_timeout_, credentials_)) {
+      close();
+      return failure;
+    }
   }
-  transport_ = std::make_unique<BlockingTransport>();
-  std::optional<ClientError> failure = transport_->open(endpoint_, connect_timeout_, credentials_);
-  if (failure) {
-    close();
+  if (!credentials_.is_endpoint_named && !transport_->uses_tls() &&
+      (!credentials_.token.empty() || carries_credentials(request))) {
+    return ClientError{
+        .message = to_string(endpoint_) +
+                   " was left out, because without TLS credentials go only to addresses that you "
+                   "name; if you trust it, add it to -endpoints (in vizor, -nodes)",
+        .is_permanent = true,
+        .is_withheld = true};
   }
-  return failure;
+  return std::nullopt;
 }
 
 boost::system::result<Response, ClientError> Client::stream(const Request& request,

@@ -29,6 +29,7 @@ struct ClientError {
   std::string message;  // What failed and why, for display to the user.
   // True if retrying cannot succeed until a certificate or a flag is changed.
   bool is_permanent = false;
+  bool is_withheld = false;  // The request was not sent because of Credentials::is_endpoint_named.
 };
 
 // Throws std::runtime_error with the message of `failure`. Boost calls this hook when value() is
@@ -49,7 +50,13 @@ struct Credentials {
   std::string token{};
   // If true, the client falls back to plaintext when the server does not support TLS.
   bool allows_plaintext = false;
+  // True if the user chose the endpoint. Any program may listen at an address that a server has
+  // advertised, so a request with a token or a password otherwise fails unless TLS has verified it.
+  bool is_endpoint_named = false;
 };
+
+// Returns true if `request` has a token of its own or is a login.
+bool carries_credentials(const Request& request);
 
 // A blocking HTTP/1.1 client with one keep-alive connection, for command-line tools and background
 // threads. Do not use it on an event loop thread. The client connects on the first request, and

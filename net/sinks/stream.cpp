@@ -52,10 +52,12 @@ EventStream::Impl::Impl(const Options& options, Encoder event_encoder, GapCallba
     add_sink("file", make_file_sink(options.file), limits);
   }
   if (!options.vizor.empty()) {
-    add_sink(
-        "vizor",
-        make_vizor_sink(options.vizor, {options.certificates, net::token_from_url(options.vizor)}),
-        limits);
+    add_sink("vizor",
+             make_vizor_sink(options.vizor,
+                             {.certificates = options.certificates,
+                              .token = net::token_from_url(options.vizor),
+                              .is_endpoint_named = true}),
+             limits);
   }
   encoder_thread = net::start_background_thread("graftd-events", [this] { run(); });
 }

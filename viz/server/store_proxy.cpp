@@ -92,7 +92,8 @@ std::variant<StoreRequest, http::Response> parse_store_request(std::string_view 
 // The probe needs no credentials, and shows within a second whether a member can serve a request
 // that may itself take much longer.
 http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentials) {
-  const std::vector<HostPort> addresses = cluster_.addresses();
+  const std::vector<HostPort> addresses =
+      cluster_.addresses(!request.token.empty() || http::carries_credentials(request.request));
   if (addresses.empty()) {
     return http::json_error(
         404, "no_store", "vizor knows no running graftd member; start it with -nodes HOST:PORT");

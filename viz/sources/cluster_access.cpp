@@ -32,21 +32,21 @@ json::object get_object(ClusterAccess& cluster, const HostPort& address, std::st
 
 }  // namespace
 
-std::vector<HostPort> ClusterAccess::addresses() const {
+std::vector<HostPort> ClusterAccess::addresses(bool has_credentials) const {
   if (options_.nodes.empty() && options_.find_local_nodes) {
     return options_.find_local_nodes();
   }
   std::vector<HostPort> all = options_.nodes;
   const std::scoped_lock lock(mutex_);
   for (const HostPort& address : discovered_) {
-    if (std::ranges::count(all, address) == 0) {
+    if (std::ranges::count(all, address) == 0 && (!has_credentials || options_.trusted_cas)) {
       all.push_back(address);
     }
   }
   return all;
 }
 
-bool ClusterAccess::discover() {
+ClusterAccess::Discovery ClusterAccess::discover() {
   const std::vector<HostPort> known = addresses();
   for (const HostPort& address : known) {
     const json::object status = get_object(*this, address, "/v1/status");
@@ -64,6 +64,7 @@ bool ClusterAccess::discover() {
     if (members == nullptr) {
       continue;
     }
+    Discovery discovery{.pushes = !scalar_to_string(find_path(status, "settings.vizor")).empty()};
     std::vector<HostPort> found;
     for (std::size_t i = 0; i < std::min(members->size(), discovered_max); ++i) {
       const json::object member =
@@ -72,26 +73,34 @@ bool ClusterAccess::discover() {
       if (const auto* advertised = std::get_if<HostPort>(&parsed);
           advertised != nullptr &&
           ((is_same_cluster && std::ranges::count(known, *advertised) > 0) ||
-           is_member_at(*advertised, get_string(member, "id"), cluster_id))) {
+           is_member_at(*advertised, get_string(member, "id"), cluster_id, discovery))) {
         found.push_back(*advertised);
       }
     }
     lock.lock();
     cluster_id_ = cluster_id;
     discovered_ = std::move(found);
-    return !scalar_to_string(find_path(status, "settings.vizor")).empty();
+    return discovery;
   }
-  return false;
+  return {};
 }
 
 // The name needs no token, so a node with another name never receives one.
 bool ClusterAccess::is_member_at(const HostPort& address,
                                  std::string_view name,
-                                 std::string_view cluster_id) {
+                                 std::string_view cluster_id,
+                                 Discovery& discovery) {
   const Result version =
       send(address, {.method = "GET", .target = "/version"}, true, member_list_timeout);
-  return version && *version->header(http::served_by_header) == name &&
-         get_string(get_object(*this, address, "/v1/status"), "cluster") == cluster_id;
+  if (!version || *version->header(http::served_by_header) != name) {
+    return false;
+  }
+  const Result status = call(
+      address, {.method = "GET", .target = "/v1/status"}, {.is_vizor = true}, member_list_timeout);
+  if (!status && status.error().is_withheld) {
+    discovery.left_out.emplace(name, status.error().message);
+  }
+  return get_string(body_object(status), "cluster") == cluster_id;
 }
 
 // A request that gets 401 has had no effect, so it is safe to repeat after a login.
@@ -146,7 +155,10 @@ ClusterAccess::Result ClusterAccess::send(const HostPort& address,
   lock.unlock();
   const http::Credentials credentials{
       .certificates = is_vizor ? options_.own.certificates : options_.trusted_cas,
-      .allows_plaintext = is_vizor && options_.own.allows_plaintext};
+      .allows_plaintext = is_vizor && options_.own.allows_plaintext,
+      // Without configured addresses, vizor knows only the local nodes that its own user started.
+      .is_endpoint_named =
+          options_.nodes.empty() || std::ranges::count(options_.nodes, address) > 0};
   http::Client client = idle ? std::move(idle.mapped())
                              : http::Client(address, member_connect_timeout, {}, credentials);
   Result result = client.call(request, timeout);

@@ -43,13 +43,20 @@ class ClusterAccess {
 
   explicit ClusterAccess(ClusterOptions options) : options_(std::move(options)) {}
 
-  // Returns the configured addresses, followed by those that discover() has found.
-  std::vector<HostPort> addresses() const;
+  // Returns the configured addresses, followed by those that discover() has found. For a
+  // request that `has_credentials`, the latter require TLS.
+  std::vector<HostPort> addresses(bool has_credentials = false) const;
+
+  // What discover() has learned besides the addresses.
+  struct Discovery {
+    bool pushes = false;  // The member that was asked pushes its events to some vizor.
+    std::map<std::string, std::string> left_out{};  // By member, why it gets no credentials.
+  };
 
   // Asks a member for the client addresses of all members. An address counts only once the node
-  // there has proved to be that member of this cluster, because behind a tunnel an advertised
-  // address can lead elsewhere. Returns true if the member pushes its events to some vizor.
-  bool discover();
+  // there reports that it is that member of this cluster, because behind a tunnel an advertised
+  // address can lead elsewhere.
+  Discovery discover();
 
   // Sends `request` once. A response that does not come from a graftd node is an error.
   Result call(const HostPort& address,
@@ -58,7 +65,10 @@ class ClusterAccess {
               Duration timeout);
 
  private:
-  bool is_member_at(const HostPort& address, std::string_view name, std::string_view cluster_id);
+  bool is_member_at(const HostPort& address,
+                    std::string_view name,
+                    std::string_view cluster_id,
+                    Discovery& discovery);
   Result send(const HostPort& address,
               const http::Request& request,
               bool is_vizor,

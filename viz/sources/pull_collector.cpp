@@ -81,11 +81,18 @@ void PullCollector::tick() {
 void PullCollector::start_discovery() {
   next_discovery_ = Clock::time_point::max();
   std::ignore = discovery_.submit([this, alive = std::weak_ptr(alive_)] {
-    boost::asio::post(loop_, [this, alive, pushes = cluster_.discover()] {
+    boost::asio::post(loop_, [this, alive, found = cluster_.discover()] {
       if (!alive.expired()) {
         next_discovery_ = Clock::now() + discovery_interval;
         first_delivery_ =
-            std::min(first_delivery_, Clock::now() + (pushes ? push_wait : Duration{}));
+            std::min(first_delivery_, Clock::now() + (found.pushes ? push_wait : Duration{}));
+        // By the first delivery, each member behind a configured address has a position.
+        for (const auto& [member, error] : found.left_out) {
+          if (has_delivered_ && positions_.try_emplace(member).second) {
+            env_.logger(
+                LogNotice::warning("cannot pull events", {{"member", member}, {"error", error}}));
+          }
+        }
       }
     });
   });
