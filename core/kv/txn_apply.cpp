@@ -26,17 +26,25 @@ bool is_allowed_during_corrupt_alarm(const Operation* operation) {
          (revoke != nullptr && revoke->as_of != Index{});
 }
 
+// Such a grant has always failed in graftd's log, so it must on every version. A request from
+// etcd's log has no index.
+bool grants_reserved_id(Index index, const std::vector<const Operation*>& operations) {
+  const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLeaseOp>(operations.front());
+  return grant != nullptr && grant->id == lease_granted_in_txn && index != Index{};
+}
+
 }  // namespace
 
 // Checks that a key may be attached to `lease_id`. `grant` is the transaction's own grant, or null.
 TxnError StateMachine::validate(LeaseId lease_id,
                                 const GrantLeaseOp* grant,
                                 const AuthGuard& guard) const {
+  if (grant != nullptr && (lease_id == lease_granted_in_txn || lease_id == grant->id)) {
+    return TxnError::none;
+  }
   const Lease* lease = leases_.find(lease_id);
   if (lease == nullptr) {
-    const bool is_new =
-        grant != nullptr && (lease_id == lease_granted_in_txn || lease_id == grant->id);
-    return lease_id == LeaseId{} || is_new ? TxnError::none : TxnError::lease_not_found;
+    return lease_id == LeaseId{} ? TxnError::none : TxnError::lease_not_found;
   }
   return may_use(*lease, guard) ? TxnError::none : TxnError::forbidden;
 }
@@ -58,8 +66,7 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
     return TxnError::corrupt;
   }
   const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLeaseOp>(operations.front());
-  if (grant != nullptr &&
-      (grant->id == lease_granted_in_txn || leases_.find(grant->id) != nullptr)) {
+  if (grant != nullptr && leases_.find(grant->id) != nullptr) {
     return TxnError::lease_exists;
   }
   if (grant != nullptr && !leases_.has_room_for(guard.owner)) {
@@ -124,7 +131,10 @@ std::optional<StateMachine::ApplyResult> TxnExecution::run(StateMachine& store,
     if (!select_operations(store, budget)) {
       return std::nullopt;
     }
-    if (const TxnError error = store.validate(operations_, guard_); error != TxnError::none) {
+    const TxnError error = grants_reserved_id(index_, operations_)
+                               ? TxnError::lease_exists
+                               : store.validate(operations_, guard_);
+    if (error != TxnError::none) {
       store.enforce_quota(error);
       return StateMachine::ApplyResult{
           .revision = store.revision_,
@@ -331,8 +341,8 @@ void TxnExecution::put_key(StateMachine& store,
                            WorkBudget& budget) {
   const Revision revision = store.revision_.next();
   budget.charge_write(key_.size() + value.size());
-  store.put(
-      revision, step.position, key_, value, lease == lease_granted_in_txn ? granted_lease_ : lease);
+  const bool is_placeholder = lease == lease_granted_in_txn && granted_lease_ != LeaseId{};
+  store.put(revision, step.position, key_, value, is_placeholder ? granted_lease_ : lease);
   has_changes_ = true;
 }
 

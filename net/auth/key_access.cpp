@@ -97,7 +97,7 @@ struct AccessCollector {
   }
 
   void add_lease(LeaseId lease) {
-    if (lease != LeaseId{} && lease != kv::lease_granted_in_txn) {
+    if (lease != LeaseId{} && !(access.grants_lease && lease == kv::lease_granted_in_txn)) {
       access.leases.insert(lease);
     }
   }

@@ -189,7 +189,7 @@ void handle_lease_time_to_live(ServiceContext& context,
     self->write_header(*response.mutable_header(), result);
     response.set_id(id);
     response.set_ttl(-1);
-    if (leases != nullptr && !leases->leases.empty()) {
+    if (id != 0 && leases != nullptr && !leases->leases.empty()) {
       const kv::LeaseStatus& lease = leases->leases.front();
       response.set_ttl(std::max<std::int64_t>(to_seconds(lease.remaining), 0));
       response.set_grantedttl(to_seconds(lease.ttl));
@@ -199,7 +199,7 @@ void handle_lease_time_to_live(ServiceContext& context,
     }
     respond(std::move(response));
   };
-  // In a LeasesRequest, ID 0 selects all leases. Substitute a reserved ID that no lease can have.
+  // In a LeasesRequest, ID 0 selects all leases. Another ID stands in, to obtain the header.
   const LeaseId lease = request.id() == 0 ? kv::lease_granted_in_txn : to_lease_id(request.id());
   read_leases(context,
               {.lease = lease, .with_keys = request.keys()},

@@ -131,9 +131,6 @@ ValidationError add_operation(std::vector<kv::Operation>& out, const pb::PutRequ
     return etcd_error(grpc::StatusCode::invalid_argument, "lease is provided");
   }
   const LeaseId lease{static_cast<std::uint64_t>(request.lease())};
-  if (lease == kv::lease_granted_in_txn) {
-    return etcd_error(grpc::StatusCode::not_found, "requested lease not found");
-  }
   if (request.prev_kv()) {
     out.emplace_back(kv::RangeOp{.range = kv::single_key_range(request.key())});
   }

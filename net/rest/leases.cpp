@@ -27,8 +27,7 @@ constexpr std::string_view invalid_lease_id_message =
 
 std::optional<LeaseId> parse_lease_id(std::string_view text) {
   LeaseId id;
-  return parse_number(text, id.value) && id != kv::lease_granted_in_txn ? std::optional(id)
-                                                                        : std::nullopt;
+  return parse_number(text, id.value) ? std::optional(id) : std::nullopt;
 }
 
 std::optional<Duration> parse_ttl(const RouteRequest& input) {
@@ -64,7 +63,7 @@ ParseResult parse_lease_grant(const RouteRequest& input) {
   kv::GrantLeaseOp grant;
   if (const std::string* text = find_parameter(input, "id")) {
     const std::optional<LeaseId> id = parse_lease_id(*text);
-    if (!id) {
+    if (!id || id == kv::lease_granted_in_txn) {
       return http::bad_request(
           "id must be a number, 1 or more; omit it to let the server choose the lease ID");
     }

@@ -217,7 +217,7 @@ kv::Leases SnapshotFile::read_leases() const {
   bolt_.for_each("lease", [&](std::string_view /*id*/, std::string_view value) {
     parse_record(value, record, "a lease");
     const LeaseId id{record.id()};
-    if (id == LeaseId{} || id == kv::lease_granted_in_txn || leases.find(id) != nullptr) {
+    if (id == LeaseId{} || leases.find(id) != nullptr) {
       throw CorruptFileError("the ID of a lease is invalid or duplicated");
     }
     leases.grant(id,

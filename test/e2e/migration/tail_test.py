@@ -3,9 +3,11 @@
 import signal
 import unittest
 
+from harness import request
 from migration.swap_cluster import ETCD, GRAFTD, PERMISSION_DENIED, Client, Rejected, SwapCluster
 
 NO_PERIODIC_COMMIT = "--backend-batch-interval=1h"
+RESERVED_LEASE = 0x9e3779b97f4a7c15 - 2**64  # kv::lease_granted_in_txn
 
 
 def put(key, value=b"value", **fields):
@@ -56,6 +58,39 @@ class Replay(TailTest):
             self.member.put(b"last")
             contents = self.member.contents()
         self.assert_converts_to(contents)
+
+    def use_unusual_lease_ids(self):
+        for lease in (RESERVED_LEASE, -2**63, -1, 2**53, 2**63 - 1):
+            self.member.call("lease/grant", ID=lease, TTL=1000)
+            self.member.put(b"lease %d" % lease, lease=lease)
+        return self.member.contents()
+
+    def test_any_lease_id_in_the_wal_is_converted(self):
+        with self.cluster.only_in_wal():
+            contents = self.use_unusual_lease_ids()
+        self.assert_converts_to(contents)
+
+    def test_any_lease_id_in_the_database_is_converted_restored_and_protected(self):
+        member = self.member
+        member.add_user("alice", "password", b"alice/")
+        contents = self.use_unusual_lease_ids()
+        self.cluster.stop(signal.SIGTERM)
+        self.assert_converts_to(contents)
+        backup = member.save()
+        self.cluster.stop()
+        member.restore(backup)
+        self.assertEqual(self.cluster.run(GRAFTD).contents()["leases"], contents["leases"])
+
+        member.put(b"attached", lease=RESERVED_LEASE)
+        self.assertEqual(request(member.client_port, "PUT", "/v1/kv/own?ttl=1h", "value").status, 200)
+        self.assertEqual(len(member.call("lease/timetolive", ID=RESERVED_LEASE, keys=True)["keys"]), 2)
+        self.assertEqual(member.call("lease/timetolive", ID=0)["TTL"], "-1")
+        member.enable_auth()
+        with self.assertRaises(Rejected) as denial:
+            Client(member, ("alice", "password")).attempt("lease/revoke", ID=RESERVED_LEASE)
+        self.assertEqual(denial.exception.code, PERMISSION_DENIED)
+        member.call("lease/revoke", ID=RESERVED_LEASE)
+        self.assertNotIn("kvs", member.call("kv/range", key=b"attached"))
 
     def test_a_put_may_overlap_an_open_ended_delete(self):
         delete = {"request_delete_range": {"key": b"m", "range_end": b"\0"}}
