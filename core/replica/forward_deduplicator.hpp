@@ -4,18 +4,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
-#include <set>
-#include <utility>
+#include <tuple>
 
 namespace graftd::replica {
 
 // Remembers which forwarded requests this member has accepted, so that a message that the network
 // delivers twice is executed once.
 //
-// A sender is identified by its name and its data directory, because a wiped member numbers its
-// messages from the start. Copies of its old messages may arrive after it was removed or replaced,
-// so configuration changes never erase an entry.
+// A sender is one process: a name, a data directory and an incarnation. A higher incarnation
+// supersedes no other, because it may be damaged, or lost in a rollback. Copies of a member's old
+// messages may arrive after it was removed or replaced, so configuration changes erase no entry.
 class ForwardDeduplicator {
  public:
   // The number of message numbers remembered per sender. Older numbers count as duplicates.
@@ -30,15 +30,14 @@ class ForwardDeduplicator {
 
  private:
   struct Sender {
-    Incarnation incarnation;
-    std::uint64_t floor = 0;  // Numbers up to this one count as duplicates.
-    std::set<std::uint64_t> accepted;
+    std::uint64_t floor = 0;             // Numbers up to this one count as duplicates.
+    std::deque<std::uint64_t> accepted;  // Sorted.
     std::uint64_t last_used = 0;  // The value of message_count_ at this sender's last message.
   };
 
-  Sender& find_or_add_sender(const NodeId& from, StorageId storage_id);
+  Sender& find_or_add_sender(const NodeId& from, Incarnation incarnation, StorageId storage_id);
 
-  std::map<std::pair<NodeId, StorageId>, Sender> senders_;
+  std::map<std::tuple<NodeId, StorageId, Incarnation>, Sender> senders_;
   std::uint64_t message_count_ = 0;
 };
 

@@ -14,11 +14,20 @@ TEST_CASE("a forwarded request is accepted only once") {
   CHECK(deduplicator.accept({"n2"}, {5}, {{1}, 7}));
 }
 
-TEST_CASE("a restarted peer may reuse numbers, and its previous incarnation is rejected") {
+TEST_CASE("a restarted peer may reuse numbers, and its earlier requests stay duplicates") {
   ForwardDeduplicator deduplicator;
   CHECK(deduplicator.accept({"n1"}, {5}, {{1}, 7}));
   CHECK(deduplicator.accept({"n1"}, {5}, {{2}, 7}));
-  CHECK(!deduplicator.accept({"n1"}, {5}, {{1}, 8}));
+  CHECK(!deduplicator.accept({"n1"}, {5}, {{1}, 7}));
+}
+
+TEST_CASE("an inflated incarnation or number does not block later requests") {
+  ForwardDeduplicator deduplicator;
+  CHECK(deduplicator.accept({"n1"}, {5}, {{1'000'000}, 1}));
+  CHECK(deduplicator.accept({"n1"}, {5}, {{1}, 1'000'000}));
+  for (std::uint64_t number = 1; number < ForwardDeduplicator::window_size + 10; ++number) {
+    REQUIRE(deduplicator.accept({"n1"}, {5}, {{1}, number}));
+  }
 }
 
 TEST_CASE("a request older than the window is treated as a duplicate") {
