@@ -289,6 +289,13 @@ bool History::finish_loading(Revision compacted, Revision latest) {
     return start == latest;
   }
   retained_ = std::min(retained_, compacted);
+  // No hash covers the replaced values, and reads follow their revisions backward.
+  for (std::size_t i = index_of(compacted.next()); i < changes_.size(); ++i) {
+    if (changes_[i].previous_revision >= changes_[i].revision &&
+        (i == 0 || !has_repeat_change(i - 1))) {
+      return false;
+    }
+  }
   return start <= latest && changes_.front().revision <= start.next() &&
          changes_.back().revision == latest;
 }

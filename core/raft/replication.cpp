@@ -336,7 +336,9 @@ bool Raft::verify_log_hashes(const AppendRequest& request) const {
     if (entry.index < log_.base().index) {
       // The entry is in the local snapshot, so it is committed and identical.
     } else if (local && local->term == entry.term) {
-      if (local->log_hash != entry.log_hash) {
+      // After a conflict, the entry would be appended to another predecessor.
+      if (local->log_hash != entry.log_hash ||
+          (entry.index > commit_ && prev != log_.position_at(entry.index.prev()))) {
         return false;
       }
     } else if (!prev ||

@@ -90,7 +90,7 @@ void Raft::on_snapshot_reply(StepContext& ctx,
     progress->on_accepted(reply.match, message.id);
     record_progress(ctx, message.from, *progress);
     advance_commit_by_quorum(ctx);
-    if (is_leader()) {
+    if (progress_of(message.from) != nullptr) {
       replicate_to(ctx, message.from, leader_state().peers.at(message.from));
     }
   }

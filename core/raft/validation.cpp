@@ -18,9 +18,28 @@ bool is_from_member(const Configuration& configuration, const ReceivedMessage& r
          member->storage_id == received.storage_id;
 }
 
+// Terms never decrease along a log, and none exceeds that of its leader.
+bool has_possible_numbers(const Message& message) {
+  if (const auto* append = std::get_if<AppendRequest>(&message.body)) {
+    const std::vector<Entry>& entries = append->entries;
+    return entries.empty() ||
+           (append->prev_term <= entries.front().term && entries.back().term <= message.term &&
+            std::ranges::is_sorted(entries, {}, &Entry::term));
+  }
+  if (const auto* install = std::get_if<InstallSnapshotRequest>(&message.body)) {
+    return install->position.term <= message.term &&
+           install->position.index.value < json_safe_limit;
+  }
+  const auto* forward = std::get_if<ForwardRequest>(&message.body);
+  return forward == nullptr || forward->timeout < Duration(json_safe_limit);
+}
+
 }  // namespace
 
 std::string_view Raft::validate_message(const Message& message) const {
+  if (!has_possible_numbers(message)) {
+    return "has an impossible term, index or timeout";
+  }
   if (message.term != term()) {
     return "";
   }

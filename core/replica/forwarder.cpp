@@ -1,9 +1,11 @@
 #include "core/replica/forwarder.hpp"
 
 #include "core/ensure.hpp"
+#include "core/overloaded.hpp"
 #include "core/replica/payloads.hpp"
 #include "core/replica/request_traits.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -24,6 +26,52 @@ bool reports_lease_time(const kv::Request& request, const kv::Response& response
                            std::holds_alternative<kv::GrantLeaseOp>(txn->txn.then_ops.front());
   return only_grants || std::holds_alternative<kv::KeepAliveResponse>(response) ||
          std::holds_alternative<kv::LeasesResponse>(response);
+}
+
+bool has_shape_of(const kv::Txn& txn, const kv::TxnResult& txn_result) {
+  const auto is_result_of =
+      Overloaded{[](const kv::PutOp&, const std::monostate&) { return true; },
+                 [](const kv::UpdateOp&, const std::monostate&) { return true; },
+                 [](const kv::DeleteRangeOp&, const kv::DeleteResult&) { return true; },
+                 [](const kv::RevokeLeaseOp&, const kv::DeleteResult&) { return true; },
+                 [](const kv::RangeOp&, const kv::RangeResult&) { return true; },
+                 [](const kv::GrantLeaseOp&, const kv::GrantLeaseResult&) { return true; },
+                 [](const kv::NestedTxn& op, const kv::NestedTxnResult& nested) {
+                   return has_shape_of(op.nested.front(), nested.result.front());
+                 },
+                 [](const auto&, const auto&) { return false; }};
+  return (txn_result.succeeded || !txn.comparisons.empty()) &&
+         std::ranges::equal(txn_result.succeeded ? txn.then_ops : txn.else_ops,
+                            txn_result.results,
+                            [&](const auto& op, const auto& result) {
+                              return std::visit(is_result_of, op, result);
+                            });
+}
+
+// Returns true if `response` has the form that the APIs rely on for `request`.
+bool has_shape_of(const kv::Request& request, const kv::Response& response) {
+  using std::holds_alternative;
+  if (holds_alternative<kv::Error>(response) || holds_alternative<kv::UnknownOutcome>(response)) {
+    return true;
+  }
+  if (const auto* txn = std::get_if<kv::TxnRequest>(&request)) {
+    const auto* executed = std::get_if<kv::TxnResponse>(&response);
+    return executed != nullptr && has_shape_of(txn->txn, executed->result);
+  }
+  if (const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request)) {
+    const auto* renewed = std::get_if<kv::KeepAliveResponse>(&response);
+    return renewed != nullptr &&
+           std::ranges::mismatch(
+               renewed->renewals, keep_alive->leases, {}, &kv::LeaseRenewal::lease)
+                   .in1 == renewed->renewals.end();
+  }
+  if (holds_alternative<kv::LeasesRequest>(request)) {
+    return holds_alternative<kv::LeasesResponse>(response) ||
+           holds_alternative<kv::NotFound>(response);
+  }
+  return holds_alternative<kv::MembersRequest>(request)
+             ? holds_alternative<kv::MembersResponse>(response)
+             : holds_alternative<kv::AppliedResponse>(response);
 }
 
 }  // namespace
@@ -47,6 +95,10 @@ std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
                                              ForwardedResponse&& forwarded) {
   const std::optional<PendingId> pending_id = pending_.find_forwarded(reply.request_id);
   if (!pending_id) {
+    return std::nullopt;
+  }
+  if (!has_shape_of(pending_.at(*pending_id).request, forwarded.response)) {
+    raft_.reject_message(ctx, message, "the response does not fit the request");
     return std::nullopt;
   }
   pending_.add_leader_stages(*pending_id, forwarded.stages);

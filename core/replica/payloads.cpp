@@ -124,7 +124,9 @@ std::optional<MessagePayload> decode_payload(const raft::MessageBody& body) {
     return decode_exactly(install->data, [install](ByteReader& in) {
       ChunkPayload chunk = read_chunk(in);
       if (install->done != chunk.metadata.has_value() ||
-          install->items != chunk.kvs.size() + chunk.changes.size()) {
+          install->items != chunk.kvs.size() + chunk.changes.size() ||
+          (chunk.metadata && (chunk.metadata->position != install->position ||
+                              chunk.metadata->configuration_index > install->position.index))) {
         in.fail();
       }
       return chunk;

@@ -235,10 +235,10 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   void on_key_written(const kv::TxnResponse& put) {
     put_revision_ = put.revision;
     must_withdraw_ = put.result.succeeded;
-    create_revision = put.result.succeeded ? put.revision
-                                           : std::get<kv::RangeResult>(put.result.results.front())
-                                                 .kvs.front()
-                                                 .versioned.metadata.create_revision;
+    const auto* existing = std::get_if<kv::RangeResult>(&put.result.results.front());
+    create_revision = existing == nullptr || existing->kvs.empty()
+                          ? put.revision
+                          : existing->kvs.front().versioned.metadata.create_revision;
     read_waiters();
   }
 

@@ -180,6 +180,34 @@ TEST_CASE("an entry that cannot be decoded is not stored") {
   }
 }
 
+TEST_CASE("entries with impossible terms or hashes are not stored") {
+  const RecoveredState recovered = bootstrap_two_members();
+  const Position first = position_of(recovered.entries.front());
+  TestServer server(recovered);
+  const auto is_acknowledged = [&](std::vector<Entry> entries) {
+    const raft::AppendRequest request{
+        .prev_index = first.index, .prev_term = first.term, .entries = std::move(entries)};
+    return !server.step(start_time, raft::ReceivedMessage{forged_message({3}, request), {42}})
+                .messages_after_persist.empty();
+  };
+  const std::string noop = kv::encode_command(kv::Noop{});
+  CHECK_FALSE(is_acknowledged({make_entry(first, {0}, noop)}));
+  CHECK_FALSE(is_acknowledged({make_entry(first, {4}, noop)}));
+  const Entry second = make_entry(first, {3}, noop);
+  const Entry third = make_entry(position_of(second), {3}, noop);
+  CHECK(is_acknowledged({second, third}));
+  CHECK_FALSE(is_acknowledged({make_entry(first, {2}, noop), third}));
+}
+
+TEST_CASE("a snapshot in which a change replaces a later value fails verification") {
+  for (const Revision replaced : {Revision{2}, Revision{5}, Revision{6}}) {
+    kv::StateMachine store;
+    store.load("k", {"old", replaced, {{2}, 1}});
+    REQUIRE(store.load_change({"k", {"new", {5}, {{2}, 2}}}));
+    CHECK(store.finish_loading({.current = {5}, .compacted = {4}}, {}) == (replaced < Revision{5}));
+  }
+}
+
 TEST_CASE("the status counts rejected messages and leader changes") {
   TestServer server(bootstrap({"n0"}, voter_at("h:1")));
   CHECK(status_of(server).rejected_messages == 0);

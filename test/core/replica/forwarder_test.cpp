@@ -52,6 +52,41 @@ TEST_CASE_FIXTURE(ForwarderFixture, "a keep-alive is answered at once, or else r
   CHECK(std::holds_alternative<kv::KeepAliveResponse>(response()));
 }
 
+TEST_CASE_FIXTURE(ForwarderFixture, "only a reply with the shape of its request is accepted") {
+  std::vector<std::pair<kv::Request, kv::Response>> pairs = {
+      {kv::DeleteRequest{"k"}, kv::AppliedResponse{}},
+      {kv::MembersRequest{}, kv::MembersResponse{}},
+      {kv::LeasesRequest{}, kv::LeasesResponse{}},
+      {kv::KeepAliveRequest{{{1}}}, kv::KeepAliveResponse{{{LeaseId{1}, 10s}}}},
+      {kv::KeepAliveRequest{{{2}, {1}}},
+       kv::KeepAliveResponse{{{LeaseId{2}, 10s}, {LeaseId{1}, 10s}}}}};
+  const std::vector<std::pair<kv::Operation, kv::OperationResult>> operations = {
+      {kv::PutOp{}, std::monostate{}},
+      {kv::DeleteRangeOp{}, kv::DeleteResult{}},
+      {kv::RangeOp{}, kv::RangeResult{}},
+      {kv::GrantLeaseOp{}, kv::GrantLeaseResult{}}};
+  const auto add_txn = [&](const kv::Txn& txn, const kv::TxnResult& result) {
+    pairs.emplace_back(kv::TxnRequest{txn}, kv::TxnResponse{{}, {}, result});
+  };
+  for (const auto& [operation, result] : operations) {
+    const kv::Txn txn{{}, {operation}, {}};
+    const kv::TxnResult txn_result{true, {result}};
+    add_txn(txn, txn_result);
+    add_txn({{}, {kv::NestedTxn{{txn}}}, {}}, {true, {kv::NestedTxnResult{{txn_result}}}});
+  }
+  add_txn({{kv::Comparison{}}, {}, {}}, {false, {}});
+  for (std::size_t request = 0; request < pairs.size(); ++request) {
+    for (std::size_t answer = 0; answer < pairs.size(); ++answer) {
+      CAPTURE(request);
+      CAPTURE(answer);
+      out.responses.clear();
+      forward(pairs[request].first);
+      reply(pairs[answer].second, {});
+      CHECK(out.responses.empty() == (request != answer));
+    }
+  }
+}
+
 TEST_CASE_FIXTURE(ForwarderFixture, "a request that the known leader rejects waits in the queue") {
   const PendingId pending_id = forward(kv::DeleteRequest{"k"});
   CHECK_FALSE(reply(kv::Error{kv::ErrorCode::not_leader, ""}, {}));

@@ -24,6 +24,7 @@ raft::MessageBody make_body(const kv::Response& response) {
 
 raft::MessageBody make_body(const ChunkPayload& chunk) {
   raft::InstallSnapshotRequest request;
+  request.position = chunk.metadata ? chunk.metadata->position : Position{};
   set_chunk(request, chunk);
   return request;
 }
@@ -158,6 +159,15 @@ TEST_CASE("a snapshot chunk that contradicts the fields of its message is reject
   CHECK(decode_payload(request).has_value());
   SUBCASE("done") { request.done = true; }
   SUBCASE("items") { request.items = 1; }
+  kv::SnapshotMetadata metadata;
+  SUBCASE("position") {
+    metadata.position.index = {1};
+    set_chunk(request, {.metadata = metadata});
+  }
+  SUBCASE("configuration index") {
+    metadata.configuration_index = {1};
+    set_chunk(request, {.metadata = metadata});
+  }
   CHECK(!decode_payload(request).has_value());
 }
 
