@@ -27,17 +27,24 @@ bool is_allowed_during_corrupt_alarm(const Operation* operation) {
          (revoke != nullptr && revoke->as_of != Index{});
 }
 
+// Such a grant fails in cluster version 1, except in etcd's log, whose requests have no index.
+bool grants_reserved_id(Index index, const std::vector<const Operation*>& operations) {
+  const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLeaseOp>(operations.front());
+  return grant != nullptr && grant->id == lease_granted_in_txn && index != Index{};
+}
+
 }  // namespace
 
 // Checks that a key may be attached to `lease_id`. `grant` is the transaction's own grant, or null.
 TxnError StateMachine::validate(LeaseId lease_id,
                                 const GrantLeaseOp* grant,
                                 const AuthGuard& guard) const {
+  if (grant != nullptr && (lease_id == lease_granted_in_txn || lease_id == grant->id)) {
+    return TxnError::none;
+  }
   const Lease* lease = leases_.find(lease_id);
   if (lease == nullptr) {
-    const bool is_new =
-        grant != nullptr && (lease_id == lease_granted_in_txn || lease_id == grant->id);
-    return lease_id == LeaseId{} || is_new ? TxnError::none : TxnError::lease_not_found;
+    return lease_id == LeaseId{} ? TxnError::none : TxnError::lease_not_found;
   }
   return may_use(*lease, guard) ? TxnError::none : TxnError::forbidden;
 }
@@ -59,8 +66,7 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
     return TxnError::corrupt;
   }
   const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLeaseOp>(operations.front());
-  if (grant != nullptr &&
-      (grant->id == lease_granted_in_txn || leases_.find(grant->id) != nullptr)) {
+  if (grant != nullptr && leases_.find(grant->id) != nullptr) {
     return TxnError::lease_exists;
   }
   if (grant != nullptr && !leases_.has_room_for(guard.owner)) {
@@ -257,7 +263,8 @@ void TxnExecution::count_repeated_visits(const StateMachine& store) {
 
 TxnError TxnExecution::validate(const StateMachine& store) {
   if (store.version() < 2) {
-    return store.validate(operations_, guard_);
+    return grants_reserved_id(index_, operations_) ? TxnError::lease_exists
+                                                   : store.validate(operations_, guard_);
   }
   std::uint64_t copied_bytes = 0;
   std::size_t deletes = 0;
@@ -397,8 +404,8 @@ void TxnExecution::put_key(StateMachine& store,
                            WorkBudget& budget) {
   const Revision revision = store.revision_.next();
   budget.charge_write(key_.size() + value.size());
-  store.put(
-      revision, step.position, key_, value, lease == lease_granted_in_txn ? granted_lease_ : lease);
+  const bool is_placeholder = lease == lease_granted_in_txn && granted_lease_ != LeaseId{};
+  store.put(revision, step.position, key_, value, is_placeholder ? granted_lease_ : lease);
   has_changes_ = true;
 }
 

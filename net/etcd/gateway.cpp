@@ -14,14 +14,6 @@ namespace graftd::etcd {
 
 namespace {
 
-auth::Credentials gateway_credentials(ServiceContext& context, const http::Request& request) {
-  auth::Credentials credentials = service::credentials_of(request);
-  if (!context.authorizer().service().rules().certificates_always_name_users) {
-    credentials.certificate = nullptr;
-  }
-  return credentials;
-}
-
 // etcd 3.4 removed /v3alpha, but python3-etcd3gw still uses it.
 constexpr std::array<std::string_view, 3> gateway_prefixes = {"/v3/", "/v3beta/", "/v3alpha/"};
 
@@ -175,7 +167,7 @@ void call_method(const Method& method,
     return respond(json_error_response(*error));
   }
   CallOptions options{
-      .credentials = gateway_credentials(*context, request),
+      .credentials = service::credentials_of(request),
       .requires_leader = requires_leader(request),
       .auth_context = std::static_pointer_cast<auth::AuthContext>(request.auth_context),
       .wire_format = WireFormat::json,
@@ -235,7 +227,7 @@ void authenticate_gateway_request(const std::shared_ptr<ServiceContext>& context
   }
   const auto auth_context = std::make_shared<auth::AuthContext>(
       context->authorizer(),
-      gateway_credentials(*context, request),
+      service::credentials_of(request),
       required_permission(*method, context->authorizer().service().rules()),
       std::string(method->name));
   if (context->start_gate().admits(*method, requires_leader(request))) {
