@@ -14,7 +14,7 @@ namespace {
 Stage stage_of(const Phase& phase) {
   return std::visit(Overloaded{[](const phase::Delayed&) { return Stage::queue; },
                                [](const phase::Queued& queued) {
-                                 return queued.awaits_share ? Stage::queue : Stage::quorum;
+                                 return queued.weight > 0 ? Stage::queue : Stage::quorum;
                                },
                                [](const phase::Proposed&) { return Stage::disk; },
                                [](const phase::Scanning&) { return Stage::apply; },

@@ -25,7 +25,7 @@ namespace phase {
 
 // The phase of a request that waits until a leader is known and accepts requests.
 struct Queued {
-  bool awaits_share = false;  // It waits on the leader instead; see ApplyShares.
+  std::size_t weight = 0;  // If not 0, it waits on the leader for room in ApplyShares instead.
 };
 
 // The phase of a request that was forwarded to `leader` in `message` and waits for the reply.

@@ -38,10 +38,13 @@ void Proposer::propose_write(StepContext& ctx, PendingId pending_id) {
 
 bool Proposer::try_write(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& request = pending_.at(pending_id);
-  const std::size_t weight = ApplyShares::weight_of(request.request);
+  const auto* queued = std::get_if<phase::Queued>(&request.phase);
+  const std::size_t weight = queued != nullptr && queued->weight > 0
+                                 ? queued->weight
+                                 : ApplyShares::weight_of(request.request);
   const auto user = [&] { return request.author ? request.author->user : ""; };
   if (weight > 0 && !shares_.has_room(user())) {
-    pending_.set_phase(pending_id, phase::Queued{.awaits_share = true});
+    pending_.set_phase(pending_id, phase::Queued{weight});
     return true;
   }
   if (!throttle_.try_admit(ctx.now.mono, request.bytes)) {

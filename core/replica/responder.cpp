@@ -169,7 +169,7 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
         "timed out waiting for a quorum to commit the change; it may still be applied"};
   }
   if (const auto* queued = std::get_if<phase::Queued>(&request.phase);
-      queued != nullptr && queued->awaits_share && raft_.is_leader()) {
+      queued != nullptr && queued->weight > 0 && raft_.is_leader()) {
     return kv::Error{kv::ErrorCode::busy,
                      "the transaction timed out behind other expensive ones of the same user; it "
                      "was not applied; send fewer at once"};

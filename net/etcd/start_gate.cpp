@@ -16,7 +16,8 @@ constexpr Duration call_scan_interval = std::chrono::seconds(1);
 
 bool is_status(const Method& method) { return method.path == "/maintenance/status"; }
 
-// Operators need the status and the member list most while a member cannot become ready.
+// While a member cannot become ready, operators need its member list, and the reason that Status
+// gives.
 StartStage required_stage(const Method& method) {
   if (method.name.starts_with("/grpc.health.")) {
     return StartStage::loading;

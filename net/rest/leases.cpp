@@ -63,7 +63,7 @@ ParseResult parse_lease_grant(const RouteRequest& input) {
   kv::GrantLeaseOp grant;
   if (const std::string* text = find_parameter(input, "id")) {
     const std::optional<LeaseId> id = parse_lease_id(*text);
-    if (!id || id == kv::lease_granted_in_txn) {
+    if (!id) {
       return http::bad_request(
           "id must be a number, 1 or more; omit it to let the server choose the lease ID");
     }

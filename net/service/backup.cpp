@@ -56,6 +56,7 @@ void BackupStream::start(StartCallback done) {
         unavailable("this member is sending two other backups; try again later");
     return done(&failure);
   }
+  retries_ = 0;
   on_started_ = std::move(done);
   const kv::RangeRequest barrier{.range = kv::single_key_range(""), .mode = kv::RangeMode::count};
   submit_(barrier,

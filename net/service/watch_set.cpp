@@ -194,6 +194,9 @@ bool WatchSet::reauthorize_next() {
   if (watch.state != WatchCursor::State::failed) {
     if (std::optional<kv::Error> denial = auth_context_->authorize_watch(watch.options.range)) {
       fail(watch, *std::move(denial));
+      if (!next_to_authorize_ && std::next(next_watch) != watches_.end()) {
+        next_to_authorize_ = std::next(next_watch)->first;  // The token has expired for all.
+      }
     }
   }
   return true;

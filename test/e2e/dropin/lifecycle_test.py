@@ -39,7 +39,7 @@ class CallLifecycle(unittest.TestCase):
             for call in calls:
                 self.addCleanup(call.close)
                 await call.begin(member.client_port, token, requires_leader=True)
-            self.assertIn("etcdserver: no leader", scenario.post("maintenance/status", token).json()["errors"])
+            self.assertIn("it has no leader", scenario.post("maintenance/status", token).json()["message"])
             self.assertEqual(len(scenario.post("cluster/member/list").json()["members"]), 2)
             self.assertEqual(await calls[0].outcome(), UNAVAILABLE)  # Its client can try another member.
             await calls[1].connection.pause(0)
