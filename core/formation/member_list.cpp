@@ -138,7 +138,10 @@ Configuration Formation::first_configuration(Member self, const HashKey& hash_ke
   Configuration first{.members = {}, .hash_key = hash_key, .version = cluster_version_max};
   self.member_id = record_.etcd_member_id;
   if (settings_.force) {
-    return {.members = {{settings_.name, self}}, .hash_key = hash_key, .is_forming = true};
+    return {.members = {{settings_.name, self}},
+            .hash_key = hash_key,
+            .is_forming = true,
+            .version = first.version};
   }
   if (record_.etcd_member_id != 0) {
     first.unstarted = etcd_members_;

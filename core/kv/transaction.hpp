@@ -110,7 +110,7 @@ struct GrantLeaseOp {
 
 // A placeholder for the lease of a PutOp or UpdateOp. It stands for the lease that a GrantLeaseOp
 // creates earlier in the same transaction, whose ID may not be known in advance. Without such a
-// grant it is an ordinary ID, which only a lease that was granted on etcd can have.
+// grant it is an ordinary ID.
 constexpr LeaseId lease_granted_in_txn{0x9e37'79b9'7f4a'7c15};
 
 // An operation that removes a lease and deletes all its keys. It must be the only operation that
