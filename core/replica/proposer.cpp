@@ -41,7 +41,7 @@ bool Proposer::try_write(StepContext& ctx, PendingId pending_id) {
   const auto* queued = std::get_if<phase::Queued>(&request.phase);
   const std::size_t weight = queued != nullptr && queued->weight > 0
                                  ? queued->weight
-                                 : ApplyShares::weight_of(request.request);
+                                 : ApplyShares::weight_of(request.request, state_.store());
   const auto user = [&] { return request.author ? request.author->user : ""; };
   if (weight > 0 && !shares_.has_room(user())) {
     pending_.set_phase(pending_id, phase::Queued{weight});

@@ -1,5 +1,7 @@
 #include "core/replica/write_throttle.hpp"
 
+#include "core/kv/response_size.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -15,10 +17,12 @@ constexpr Duration retry_delay_min = std::chrono::milliseconds(1);
 constexpr Duration credit_interval_max = std::chrono::seconds(10);
 constexpr std::uint64_t limited_rate_max = std::uint64_t{1} << 36;
 
-// The weight that a user may have unapplied, and the ordinary operations that weigh as much as one
-// open-ended operation.
-constexpr std::size_t share_weight = 16;
-constexpr std::size_t operations_per_weight = 512;
+// The weight that a user may have unapplied. An open-ended operation weighs 1 if its transaction
+// looks cheap, which its estimate shows. Otherwise it is heavy, as is a long list of operations.
+constexpr std::size_t share_weight = 256;
+constexpr std::size_t heavy_weight = 16;
+constexpr std::uint64_t cheap_estimate_max = 64 << 10;
+constexpr std::size_t heavy_operations = 512;
 
 }  // namespace
 
@@ -88,23 +92,26 @@ bool WriteThrottle::try_admit(Instant now, std::uint64_t bytes) {
   return true;
 }
 
-std::size_t ApplyShares::weight_of(const kv::Request& request) {
+std::size_t ApplyShares::weight_of(const kv::Request& request, const kv::StateMachine& store) {
   const auto* txn = std::get_if<kv::TxnRequest>(&request);
-  return txn == nullptr ? 0
-                        : kv::count_open_ended(txn->txn) +
-                              kv::count_operations(txn->txn) / operations_per_weight;
+  if (txn == nullptr) {
+    return 0;
+  }
+  const std::size_t open_ended = kv::count_open_ended(txn->txn);
+  const bool is_heavy =
+      open_ended > 0 && kv::estimate_response_bytes(store, request) > cheap_estimate_max;
+  return open_ended * (is_heavy ? heavy_weight : 1) +
+         kv::count_operations(txn->txn) / heavy_operations * heavy_weight;
 }
 
 bool ApplyShares::has_room(const std::string& user) const {
-  std::size_t weight = 0;
-  for (const auto& [index, use] : uses_) {
-    weight += use.user == user ? use.weight : 0;
-  }
-  return weight < share_weight;
+  const auto total = totals_.find(user);
+  return total == totals_.end() || total->second < share_weight;
 }
 
 void ApplyShares::add(Index index, const std::string& user, std::size_t weight) {
   uses_[index] = {user, weight};
+  totals_[user] += weight;
 }
 
 void ApplyShares::extend(Index index, Instant time) {
@@ -114,17 +121,21 @@ void ApplyShares::extend(Index index, Instant time) {
 }
 
 bool ApplyShares::release(Index applied, Instant now) {
-  return std::erase_if(uses_, [&](const auto& use) {
-           return use.first <= applied && use.second.extended_to.value_or(now) <= now;
-         }) > 0;
-}
-
-Instant ApplyShares::next_deadline() const {
-  Instant due = Instant::max();
-  for (const auto& [index, use] : uses_) {
-    due = std::min(due, use.extended_to.value_or(due));
+  const std::size_t before = uses_.size();
+  next_deadline_ = Instant::max();
+  for (auto entry = uses_.begin(); entry != uses_.end() && entry->first <= applied;) {
+    const Use& use = entry->second;
+    if (use.extended_to > now) {
+      next_deadline_ = std::min(next_deadline_, use.extended_to);
+      ++entry;
+      continue;
+    }
+    if ((totals_[use.user] -= use.weight) == 0) {
+      totals_.erase(use.user);
+    }
+    entry = uses_.erase(entry);
   }
-  return due;
+  return uses_.size() < before;
 }
 
 }  // namespace graftd::replica

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/kv/request.hpp"
+#include "core/kv/state_machine.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/options.hpp"
 
@@ -78,12 +79,12 @@ class WriteThrottle {
 };
 
 // Shares the time for applying entries among users. Every write waits for the entries before it, so
-// the leader lets each user have only a few potentially expensive operations unapplied. They are
-// counted, not estimated, because earlier entries can change what they cost.
+// the leader lets each user have only a few potentially expensive operations unapplied. Those that
+// look cheap count a little too, because earlier entries can change what they cost.
 class ApplyShares {
  public:
   // Returns the part of its user's share that `request` takes, which is 0 for most requests.
-  static std::size_t weight_of(const kv::Request& request);
+  static std::size_t weight_of(const kv::Request& request, const kv::StateMachine& store);
 
   // Returns true if `user` may append another entry, of any weight.
   bool has_room(const std::string& user) const;
@@ -97,17 +98,19 @@ class ApplyShares {
   // Releases the entries up to `applied`. Returns true if there were any.
   bool release(Index applied, Instant now);
 
-  // Returns when the next extension ends, or Instant::max().
-  Instant next_deadline() const;
+  // Returns when release() must run again, or Instant::max().
+  Instant next_deadline() const { return next_deadline_; }
 
  private:
   struct Use {
     std::string user;
     std::size_t weight = 0;
-    std::optional<Instant> extended_to{};
+    Instant extended_to = Instant::min();
   };
 
   std::map<Index, Use> uses_;
+  std::map<std::string, std::size_t> totals_;  // By user.
+  Instant next_deadline_ = Instant::max();
 };
 
 }  // namespace graftd::replica

@@ -57,6 +57,12 @@ TEST_CASE_FIXTURE(MemberFixture,
     proposer.propose_write(ctx, id);
     return std::holds_alternative<phase::Proposed>(pending.at(id).phase);
   };
+  for (int i = 0; i < 200; ++i) {
+    REQUIRE(is_proposed("user of an empty range", 1));
+  }
+  for (int i = 0; i < 20; ++i) {
+    execute(kv::Put{{{"a" + std::to_string(i), ""}}});
+  }
   CHECK(is_proposed("ann", 100));
   const Index expensive = raft.log().last_index();
   CHECK_FALSE(is_proposed("ann", 1));
