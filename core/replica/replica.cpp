@@ -825,7 +825,7 @@ void Replica::Impl::time_slice(StepContext& ctx, const Entry& entry) {
   }
   sliced_entry_.log_after = 2 * took;
   event::LogLine line{.level = "warn",
-                      .module = "raft",
+                      .module = "apply",
                       .message = is_finished ? "slow log entry delayed later writes"
                                              : "slow log entry is still being applied",
                       .fields = {{"index", std::to_string(entry.index.value)},

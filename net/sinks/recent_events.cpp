@@ -18,7 +18,10 @@ bool is_about_election(const event::Body& body) {
 }  // namespace
 
 void RecentEvents::add(const event::Event& event, std::string_view line, bool is_open) {
-  if (event::describe(event.body).trace_level > event::TraceLevel::summary) {
+  // The line about a slow entry names a client, which only administrators may see.
+  const auto* log = std::get_if<event::LogLine>(&event.body);
+  if (event::describe(event.body).trace_level > event::TraceLevel::summary ||
+      (log != nullptr && log->module == "apply")) {
     return;
   }
   std::string text = std::string(line.substr(0, line.rfind('}'))) + ",\"excerpt\":true}\n";

@@ -91,6 +91,7 @@ class LargeTransactions(unittest.TestCase):
         self.assertEqual([count(node, "b", serializable=True) for node in self.cluster.nodes], [0] * 3)
         self.assertTrue(send(10).json()["succeeded"])
         wait_until("the log line", lambda: re.search(r"slow log entry.*client=127.0.0.1", self.leader.stderr()))
+        self.assertNotIn(b"slow log entry", self.leader.request("GET", "/v1/events").body)
 
     def test_a_lease_holds_more_than_ten_thousand_keys(self):
         call(self.leader, "lease/grant", TTL=600, ID=7)

@@ -146,7 +146,7 @@ void OperatorLog::handle(const event::ConfigurationChange& change, const event::
 }
 
 void OperatorLog::handle(const event::LogLine& line, const event::Event& event) {
-  if (line.module != "quota" && line.module != "snap" &&
+  if (line.module != "quota" && line.module != "snap" && line.module != "apply" &&
       (line.module != "raft" || line.level != "error")) {
     return;
   }
