@@ -22,7 +22,8 @@ import time
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 from effect_table import ALL, CASES, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, Case  # noqa: E402
 from harness import REPOSITORY, Cluster, Node, wait_until  # noqa: E402
-from wire import TXN, WATCH, Connection, Http2Connection, Tally, field, grpc_message, http_request  # noqa: E402
+from wire import (TXN, WATCH, Connection, Http2Connection, Tally, field, grpc_message, hpack_literal,  # noqa: E402
+                  http_request)
 
 MIB = 1 << 20
 MEMORY_LIMIT = 512 * MIB
@@ -39,6 +40,7 @@ CONNECTIONS = 100
 CALLS = 4  # On each connection.
 ATTACK_S = 2  # An attack ends earlier if the member becomes idle.
 DEADLINE_S = 120
+GZIP = hpack_literal(b"grpc-encoding", b"gzip")
 
 
 def methods():
@@ -172,7 +174,7 @@ async def send_calls(member, method, token, message, tally, reads):
     with contextlib.suppress(OSError), contextlib.closing(
             await connect(member, token, tally, window=1 << 30 if reads else 0)) as connection:
         for _ in range(CALLS):
-            await connection.write(await connection.open_stream(method), message, end=method != WATCH)
+            await connection.write(await connection.open_stream(method, headers=GZIP), message, end=method != WATCH)
         await connection.read_forever()
 
 

@@ -95,8 +95,7 @@ def hpack_literal(name, value, is_indexed=False):
 
 def call_headers(method, token):
     headers = [(":method", "POST"), (":scheme", "https"), (":path", method), (":authority", "localhost"),
-               ("content-type", "application/grpc"), ("grpc-encoding", "gzip"), ("te", "trailers")]
-    headers += [("token", token)] * bool(token)
+               ("content-type", "application/grpc"), ("te", "trailers")] + [("token", token)] * bool(token)
     return [(name.encode(), value.encode("latin-1")) for name, value in headers]
 
 
@@ -300,13 +299,13 @@ class Http2Connection(Connection):
     def stream_limit(self):
         return self.settings[MAX_CONCURRENT_STREAMS]
 
-    async def open_stream(self, method, units=0, keeps_messages=False):
+    async def open_stream(self, method, units=0, keeps_messages=False, headers=b""):
         """Queues the headers of a call and returns its Stream. Waits while no more streams are allowed."""
         while len(self.streams) >= self.stream_limit():
             await self.exchange()
         stream = self.streams[self.next_id] = Stream(self.next_id, self.settings[INITIAL_WINDOW_SIZE], keeps_messages)
         self.next_id += 2
-        self.output += frame(HEADERS, END_HEADERS, stream.id, call_block(method, self.token))
+        self.output += frame(HEADERS, END_HEADERS, stream.id, call_block(method, self.token) + headers)
         self.output_units += units
         return stream
 
