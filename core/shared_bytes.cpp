@@ -44,10 +44,4 @@ void SharedBytes::relocate() {
   }
 }
 
-void relocate(std::string& text) {
-  if (text.size() <= relocated_bytes_max) {
-    std::string(text).swap(text);
-  }
-}
-
 }  // namespace graftd

@@ -21,9 +21,6 @@ concept StringLike = std::convertible_to<const T&, std::string_view>;
 // Larger objects are not relocated to defragment the heap, because they have their own pages.
 inline constexpr std::size_t relocated_bytes_max = std::size_t{16} << 10;
 
-// Moves the characters of `text` to a new allocation, unless they exceed relocated_bytes_max.
-void relocate(std::string& text);
-
 // An immutable, reference-counted byte string. Copying one copies a pointer, so a value that is in
 // the key map, the history, a snapshot and many responses exists once in memory.
 //

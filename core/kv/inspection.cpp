@@ -102,35 +102,34 @@ bool ChangesRead::advance(const StateMachine& store, WorkBudget& work, ResultBud
 }
 
 UsageRead::UsageRead(KeyRange range, Revision current, Options options)
-    : unread_(std::move(range)), revision_(current), options_(options) {
+    : range_(std::move(range)), revision_(current), options_(options) {
   // A client's range of all keys starts after the empty key.
-  const bool is_all = !unread_.to && unread_.from <= std::string_view("\0", 1);
-  result_.total.prefix = is_all ? "" : unread_.from;
+  const bool is_all = !range_.to && range_.from <= std::string_view("\0", 1);
+  result_.total.prefix = is_all ? "" : range_.from;
 }
 
 // A key with changes in the history either exists or has a tombstone, so this merges both lists.
 bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudget& /*unused*/) {
   const auto& tombstones = store.history().tombstones();
-  auto tombstone =
-      options_.counts_history ? tombstones.lower_bound(unread_.from) : tombstones.end();
-  for (auto cursor = store.keys().lower_bound(unread_.from);;) {
+  const std::string_view from = started_key_ ? started_key_->view() : range_.from;
+  auto tombstone = options_.counts_history ? tombstones.lower_bound(from) : tombstones.end();
+  for (auto cursor = store.keys().lower_bound(from);;) {
     const KeyMap::Item* item = cursor.item();
     const bool is_deleted =
         tombstone != tombstones.end() && (item == nullptr || tombstone->first < item->key);
     if (item == nullptr && !is_deleted) {
       break;
     }
-    const std::string_view key = is_deleted ? tombstone->first.view() : item->key;
-    if (!unread_.contains(key) || (is_page_full() && segment_.bytes() > 0)) {
+    const SharedBytes& key = is_deleted ? tombstone->first : item->key;
+    if (!range_.contains(key) || (is_page_full() && segment_.bytes() > 0)) {
       break;
     }
-    if (!std::exchange(is_key_started_, false) || key != unread_.from) {
+    if (std::exchange(started_key_, std::nullopt) != key) {
       start_key(store, key, is_deleted ? nullptr : &item->versioned);
       work.charge_scans(3 + key.size() / 512);
     }
     if (!add_history(store, key, work)) {
-      unread_.from = key;
-      is_key_started_ = true;
+      started_key_ = key;
       return false;
     }
     is_deleted ? void(++tombstone) : cursor.advance();

@@ -83,10 +83,10 @@ class UsageRead {
 
   bool is_page_full() const { return options_.skipped && result_.largest.size() == options_.limit; }
 
-  KeyRange unread_;
+  KeyRange range_;
   Revision revision_;
   Options options_;
-  bool is_key_started_ = false;  // Only changes of the key unread_.from remain to be counted.
+  std::optional<SharedBytes> started_key_;  // Only its changes remain to be counted.
   Revision next_change_;
   PrefixUsage segment_;
   Usage result_;

@@ -33,6 +33,8 @@ std::uint16_t fingerprint_of(std::string_view key) {
 
 std::ptrdiff_t to_offset(std::size_t index) { return static_cast<std::ptrdiff_t>(index); }
 
+constexpr auto key_of_item = [](const KeyMap::Item& item) { return item.key.view(); };
+
 // Returns the eight bytes of `key` after its first `prefix_size` bytes, padded with zeros, as an
 // integer that sorts like those bytes.
 std::uint64_t abbreviate(std::string_view key, std::size_t prefix_size) {
@@ -70,14 +72,13 @@ std::size_t KeyMap::Leaf::find(std::string_view key, std::uint16_t fingerprint) 
 }
 
 VersionedValue& KeyMap::Leaf::insert(std::string_view key, std::uint16_t fingerprint) {
-  const auto pos = std::ranges::lower_bound(items, key, {}, &Item::key);
+  const auto pos = std::ranges::lower_bound(items, key, {}, key_of_item);
   fingerprints.insert(fingerprints.begin() + (pos - items.begin()), fingerprint);
-  return items.insert(pos, Item{std::string(key), {}})->versioned;
+  return items.insert(pos, Item{key, {}})->versioned;
 }
 
 void KeyMap::Leaf::erase(std::size_t index) {
   fingerprints.erase(fingerprints.begin() + to_offset(index));
-  std::string().swap(items[index].key);  // A short key that moves here would keep the buffer.
   items.erase(items.begin() + to_offset(index));
   if (items.size() * 3 < items.capacity()) {
     fingerprints.shrink_to_fit();
@@ -152,7 +153,7 @@ std::size_t KeyMap::split(std::size_t full, std::string_view key) {
     return next;
   }
   Leaf upper = leaf_at(full).split_off(leaf_capacity / 2);
-  std::string separator = upper.items.front().key;
+  std::string separator = upper.items.front().key.str();
   add_leaf(next, std::move(separator), std::move(upper));
   return key < leaf_at(next).separator ? full : next;
 }
@@ -218,7 +219,7 @@ void KeyMap::erase(std::size_t leaf, std::size_t index) {
   }
   // The quota no longer counts a deleted key, so a long one must not remain as the separator.
   if (index == 0 && leaf_at(leaf).separator.size() > stale_separator_bytes_max) {
-    set_separator(leaf, leaf_at(leaf).items.front().key);
+    set_separator(leaf, leaf_at(leaf).items.front().key.str());
   }
   merge_with_next(leaf);
   if (leaf > 0) {
@@ -249,7 +250,7 @@ void KeyMap::remove_leaf(std::size_t leaf) {
 
 void KeyMap::relocate(std::size_t leaf) {
   for (Item& item : leaf_at(leaf).items) {
-    graftd::relocate(item.key);
+    item.key.relocate();
     item.versioned.value.relocate();
   }
 }
@@ -261,7 +262,7 @@ KeyMap::Cursor KeyMap::upper_bound(std::string_view key) const {
   if (leaf == directory_.size()) {
     return first();
   }
-  return cursor_at(leaf, std::ranges::upper_bound(leaf_at(leaf).items, key, {}, &Item::key));
+  return cursor_at(leaf, std::ranges::upper_bound(leaf_at(leaf).items, key, {}, key_of_item));
 }
 
 KeyMap::Cursor KeyMap::lower_bound(std::string_view key) const {
@@ -269,7 +270,7 @@ KeyMap::Cursor KeyMap::lower_bound(std::string_view key) const {
   if (leaf == directory_.size()) {
     return first();
   }
-  return cursor_at(leaf, std::ranges::lower_bound(leaf_at(leaf).items, key, {}, &Item::key));
+  return cursor_at(leaf, std::ranges::lower_bound(leaf_at(leaf).items, key, {}, key_of_item));
 }
 
 KeyMap::Cursor KeyMap::cursor_at(std::size_t leaf, std::vector<Item>::const_iterator pos) const {

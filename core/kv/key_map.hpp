@@ -58,7 +58,7 @@ class KeyMap {
  public:
   // One entry of the map: a key and its current value.
   struct Item {
-    std::string key;
+    SharedBytes key;  // Shared, because each paused scan holds a key, and keys can be huge.
     VersionedValue versioned;
   };
 

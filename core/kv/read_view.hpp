@@ -62,7 +62,7 @@ class KeyScan {
 
   const KeyRange* range_;
   ReadPoint point_;
-  std::optional<std::string> next_key_;  // Set after the first slice.
+  std::optional<SharedBytes> next_key_;  // Set after the first slice.
   Revision next_change_;  // If not 0, the search in the history of next_key_ continues here.
 };
 
@@ -189,7 +189,7 @@ template <class Callback>
 bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callback& visit) {
   const History& history = store.history();
   const auto& tombstones = history.tombstones();
-  const std::string_view from = next_key_ ? *next_key_ : range_->from;
+  const std::string_view from = next_key_ ? next_key_->view() : range_->from;
   const Revision first_undone = point_.first_undone();
   const bool has_later_changes = history.index_of(first_undone) < history.size();
   auto tombstone = has_later_changes ? tombstones.lower_bound(from) : tombstones.end();
@@ -201,8 +201,7 @@ bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callbac
     if (item == nullptr && !is_deleted) {
       return true;
     }
-    const std::string_view key =
-        is_deleted ? std::string_view(tombstone->first) : std::string_view(item->key);
+    const SharedBytes& key = is_deleted ? tombstone->first : item->key;
     if (range_->to && key >= *range_->to) {
       return true;
     }
@@ -214,11 +213,11 @@ bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callbac
                                          : find_old_value(history, key, last_change, current, work);
     }
     if (!value) {
-      next_key_ = std::string(key);
+      next_key_ = key;
       return false;
     }
     work.charge_scan(key.size());
-    if (*value != nullptr && !visit(key, **value)) {
+    if (*value != nullptr && !visit(key.view(), **value)) {
       return true;
     }
     if (is_deleted) {

@@ -263,7 +263,7 @@ std::uint64_t StateMachine::detach_missing_leases(const Leases& leases) {
   for (auto cursor = keys_.first(); cursor.item() != nullptr; cursor.advance()) {
     const LeaseId lease = cursor.item()->versioned.metadata.lease;
     if (lease != LeaseId{} && leases.find(lease) == nullptr) {
-      orphans.push_back({cursor.item()->key, cursor.item()->versioned});
+      orphans.push_back({cursor.item()->key.str(), cursor.item()->versioned});
     }
   }
   for (KeyValue& orphan : orphans) {
@@ -338,7 +338,7 @@ KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
   while (!preserved_.empty() || item != nullptr) {
     const bool from_preserved =
         !preserved_.empty() && (item == nullptr || preserved_.begin()->first <= item->key);
-    const std::string_view key = from_preserved ? preserved_.begin()->first.view() : item->key;
+    const std::string_view key = from_preserved ? preserved_.begin()->first : item->key;
     const std::optional<VersionedValue> value =
         from_preserved ? preserved_.begin()->second : item->versioned;
     const bool is_omitted = !value || value->mod_revision >= before_;

@@ -226,7 +226,7 @@ std::optional<bool> TxnExecution::evaluate(const KeyMap& keys,
       return true;
     }
     if (budget.is_spent()) {
-      next_compared_key_ = cursor.item()->key;
+      next_compared_key_ = cursor.item()->key.str();
       return std::nullopt;
     }
   }
