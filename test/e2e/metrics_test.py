@@ -97,7 +97,7 @@ class Metrics(unittest.TestCase):
             for node in cluster.nodes:
                 text = metrics_of(node)
                 # promtool objects to the gauges that etcd has named like counters.
-                renamed = re.sub(r"(etcd_\w+_(committed|applied|keys|watcher))_total", r"\1", text)
+                renamed = re.sub(r"(etcd_\w+_(committed|applied|mvcc_keys|watcher))_total", r"\1", text)
                 check_with_promtool("check", "metrics", stdin=renamed)
                 leads = node is leader
                 self.assertEqual(samples(text, "graftd_role")['role="leader"'], leads)
