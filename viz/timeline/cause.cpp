@@ -195,13 +195,18 @@ std::optional<Cause> detect_stop(const CauseInput& input) {
     return make_injected_cause(input, CauseCode::process_stopped, *killed);
   }
   const Observation* timeout = find_peer_timeout(input);
+  // A graftd member waits up to 0.6 s before it redials a closed connection, and an election can
+  // be faster than that.
+  const bool awaits_redial = !input.cluster.is_inferred() &&
+                             !lost_connection_evidence(input).empty() &&
+                             !was_active_between(input, input.until_us, input.until_us + second);
+  const std::int64_t latest_us = input.until_us + (awaits_redial ? second : 0);
   const Observation* refused =
       find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
         // When a partition heals, the member resets the connections that it has given up on.
         const bool is_stale =
             obs.inferred && timeout != nullptr && timeout->when.to_us + second < obs.when.from_us;
-        return !connection.up && connection.peer == input.member &&
-               obs.when.from_us <= input.until_us &&
+        return !connection.up && connection.peer == input.member && obs.when.from_us <= latest_us &&
                (connection.loss == Connection::Loss::refused ||
                 (connection.loss == Connection::Loss::reset && !is_stale));
       });

@@ -44,6 +44,22 @@ TEST_CASE("A killed leader is still reported as stopped after it has restarted a
   CHECK(cluster.builder.build_final().incidents.front().kind == "leader-stopped");
 }
 
+TEST_CASE("A refused redial confirms a stop even if the election was faster") {
+  const auto title_if_refused_at = [](std::int64_t refused_ms) {
+    ObservationBuilder cluster;
+    cluster.start_three_nodes().advance_to(10'000);
+    for (const char* follower : {"node1", "node2"}) {
+      cluster.lose_connection(10'100, follower, "node0", Connection::Loss::other);
+    }
+    cluster.campaign(10'118, "node2", 3).elect(10'120, "node2", 3, {"node1"});
+    cluster.advance_to(refused_ms, {"node1", "node2"})
+        .lose_connection(refused_ms, "node1", "node0");
+    return leader_incident_title(cluster.advance_to(16'000, {"node1", "node2"}));
+  };
+  CHECK(title_if_refused_at(10'700) == "node0 stopped. node2 took over after 20 ms.");
+  CHECK(title_if_refused_at(14'000) == "node0 stopped responding. node2 took over after 20 ms.");
+}
+
 TEST_CASE("A brief loss of a leader that logs little may be a pause or a partition") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
