@@ -1,9 +1,5 @@
 #include "net/activity.hpp"
 
-#include "core/json_writer.hpp"
-
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -11,7 +7,7 @@ namespace graftd::net {
 
 namespace {
 
-constexpr std::size_t periods_max = 16;  // A minute, and the current period.
+constexpr std::size_t periods_max = ErrorTable::periods;  // A minute, and the current period.
 constexpr std::size_t slow_requests_max = 32;
 constexpr int log_lines_per_period = 20;
 constexpr int log_lines_per_client = 10;  // In one period, so that other clients are logged too.
@@ -52,19 +48,6 @@ LoadTable::Entry entry_with_most(const LoadTable& table, Field Load::* field) {
 }
 
 }  // namespace
-
-ClientName::ClientName(std::string_view user_name,
-                       std::string_view ip_address,
-                       std::string_view agent)
-    : Author{std::string(truncate_utf8(user_name, field_bytes_max)),
-             std::string(ip_address.substr(0, field_bytes_max))},
-      user_agent(truncate_utf8(agent, field_bytes_max)),
-      id(fmt::format("{} {} {}{}", address, user.size(), user, user_agent)) {}
-
-std::string ClientName::describe() const {
-  return escape_controls((user.empty() ? "" : user + " at ") + address +
-                         (user_agent.empty() ? "" : " (" + user_agent + ")"));
-}
 
 std::string_view activity_prefix(std::string_view key) {
   constexpr std::size_t prefix_bytes_max = 64;
@@ -222,6 +205,16 @@ void Activity::add_stream(const RequestRecord& record, const Load& load) {
   periods_.front().tables.add(record.client, record.key, load);
 }
 
+void Activity::add_error(const RequestRecord& record, const ClientError& error) {
+  std::string request = record.method.empty() ? "a request" : record.method;
+  // The key of a stream is only its first one, and the HTTP API has the key in its path.
+  if (!record.key.empty() && !record.is_stream && !request.ends_with("/" + record.key)) {
+    request += " " + record.key;
+  }
+  const std::scoped_lock lock(mutex_);
+  errors_.add(record.client, request, error);
+}
+
 void Activity::log_access(const RequestRecord& record) const {
   if (options_.log_access) {
     options_.log_access(record);
@@ -241,9 +234,11 @@ void Activity::on_tick(Instant now, bool is_disturbed) {
     return;
   }
   period_start_ = now;
+  errors_.end_period(periods_.front().is_disturbed);
   periods_.emplace_front().is_disturbed = is_disturbed;
   periods_.resize(std::min(periods_.size(), periods_max));
-  outliers_ = {};
+  outliers_ = {.persistent_errors = errors_.entries()};
+  std::erase_if(outliers_.persistent_errors, std::not_fn(&ErrorTable::Entry::is_persistent));
   find_delays();
   find_heaviest_clients();
 }
@@ -292,7 +287,7 @@ void Activity::find_heaviest_clients() {
 
 Activity::Summary Activity::summarize() const {
   const std::scoped_lock lock(mutex_);
-  Summary summary{.slow_requests = slow_requests_};
+  Summary summary{.slow_requests = slow_requests_, .errors = errors_.entries()};
   for (const Period& period : periods_) {
     summary.tables.add(period.tables);
   }
@@ -300,6 +295,11 @@ Activity::Summary Activity::summarize() const {
     summary.tables.add(watches);
   }
   return summary;
+}
+
+std::map<std::string, std::uint64_t> Activity::error_totals() const {
+  const std::scoped_lock lock(mutex_);
+  return errors_.totals();
 }
 
 Activity::Outliers Activity::outliers() const {

@@ -1,8 +1,9 @@
 #pragma once
 
-#include "core/author.hpp"
 #include "core/stage_times.hpp"
 #include "core/types.hpp"
+#include "net/client_name.hpp"
+#include "net/error_table.hpp"
 
 #include <array>
 #include <atomic>
@@ -20,8 +21,8 @@
 #include <vector>
 
 // Records what the clients of a server have done in the last minute: who is heaviest, on which key
-// prefixes, and which requests were slow. The ClientBudget limits what clients hold at one time;
-// its Activity only observes.
+// prefixes, and which requests were slow or failed. The ClientBudget limits what clients hold at
+// one time; its Activity only observes.
 //
 // Each request has a RequestMeter (request_meter.hpp), which passes a RequestRecord to the Activity
 // when the request ends. The Activity adds the record to the current period, of which it keeps a
@@ -30,20 +31,6 @@
 // Memory is bounded whatever clients do, because each table keeps only its heaviest entries.
 
 namespace graftd::net {
-
-// A client as an operator sees it. Connections with equal fields count as one client.
-struct ClientName : Author {
-  // Cuts each field to Author::field_bytes_max.
-  ClientName(std::string_view user_name, std::string_view ip_address, std::string_view agent);
-
-  // Returns a text such as "alice at 10.0.0.7 (grpc-go/1.60.1)", with control characters escaped.
-  std::string describe() const;
-
-  std::string user_agent;
-  std::string id;  // Unique for the three fields.
-};
-
-using SharedClientName = std::shared_ptr<const ClientName>;
 
 // Returns the prefix under which the requests for `key` are counted: its first two path segments,
 // such as "/registry/pods/", or its only one. Without a segment, the prefix ends before the first
@@ -166,6 +153,7 @@ class Activity {
   struct Summary {
     LoadTables tables{};
     std::deque<SlowRequest> slow_requests{};  // The latest that were logged, oldest first.
+    std::vector<ErrorTable::Entry> errors{};
   };
 
   // The requests on keys that took 100 ms or more, not counting the time that their size explains.
@@ -185,6 +173,7 @@ class Activity {
     LoadTable::Entry busiest{};
     LoadTable::Entry most_leases{};   // In the last minute.
     LoadTable::Entry most_stalled{};  // By Load::watch_stall.
+    std::vector<ErrorTable::Entry> persistent_errors{};
   };
 
   explicit Activity(ActivityOptions options) : options_(std::move(options)) {}
@@ -195,6 +184,10 @@ class Activity {
   // Counts `load`, which the stream `record` has caused since its previous call.
   void add_stream(const RequestRecord& record, const Load& load);
 
+  // Counts an error that the client of `record` receives. Every failed request, canceled watch and
+  // failed handshake is counted here. A normal outcome, such as a failed comparison, is no error.
+  void add_error(const RequestRecord& record, const ClientError& error);
+
   // Passes `record` to the access log if there is one.
   void log_access(const RequestRecord& record) const;
 
@@ -202,11 +195,14 @@ class Activity {
   void set_watches(std::uint64_t source, LoadTables watches);
 
   // Starts a new period if one is due. Call it once a second. Pass `is_disturbed` during an
-  // election or a start, which explain the delays of the current period.
+  // election or a start, which explain the delays and errors of the current period.
   void on_tick(Instant now, bool is_disturbed);
 
   Summary summarize() const;
   Outliers outliers() const;
+
+  // Returns the number of errors so far for each ClientError::code.
+  std::map<std::string, std::uint64_t> error_totals() const;
 
   // Returns the number of requests so far that reached ActivityOptions::slow_apply.
   std::uint64_t slow_applies() const { return slow_applies_; }
@@ -234,6 +230,7 @@ class Activity {
   std::deque<Period> periods_{1};  // The current one first.
   std::optional<Instant> period_start_;
   std::map<std::uint64_t, LoadTables> watches_;
+  ErrorTable errors_;
   std::deque<SlowRequest> slow_requests_;
   std::uint64_t suppressed_ = 0;
   std::atomic<std::uint64_t> slow_applies_ = 0;

@@ -71,6 +71,12 @@ void RequestMeter::on_sent(std::size_t bytes) {
   }
 }
 
+void RequestMeter::on_error(const ClientError& error) const {
+  if (account_ != nullptr && counts_errors_) {
+    account_->budget().activity().add_error(record_, error);
+  }
+}
+
 void RequestMeter::report_stream() {
   const Load total{.requests = record_.requests,
                    .bytes = record_.request_bytes + record_.response_bytes};

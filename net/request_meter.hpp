@@ -37,6 +37,12 @@ class RequestMeter {
   void on_received(std::size_t bytes);
   void on_sent(std::size_t bytes);
 
+  // Counts an error that the client receives; see Activity::add_error(). A stream can have many.
+  void on_error(const ClientError& error) const;
+
+  // Makes on_error() do nothing, because the coming error is a normal outcome or has been counted.
+  void ignore_errors() { counts_errors_ = false; }
+
   // Mark the start and the end of each request to the replica, with the stages that it reports.
   void on_submitted();
   void on_answered(const StageTimes& stages);
@@ -46,6 +52,7 @@ class RequestMeter {
 
   const std::shared_ptr<ClientAccount> account_;
   RequestRecord record_;
+  bool counts_errors_ = true;
   std::optional<Instant> started_at_;
   std::optional<Instant> answered_at_;  // Set while no request to the replica is pending.
   // What the Activity has counted of a stream, and when.

@@ -191,7 +191,22 @@ std::string format_slow_requests(const std::vector<json::object>& requests) {
   return requests.empty() ? "" : "\n" + cli::format_table(std::move(rows));
 }
 
-void print_top(Context& context, net::LoadTables tables, std::vector<json::object> slow_requests) {
+std::string format_client_errors(const std::vector<json::object>& errors) {
+  std::vector<cli::Row> rows = {{"ERRORS", "CODE", "MEMBER", "CLIENT", "LATEST"}};
+  for (const json::object& error : errors) {
+    rows.push_back({cli::field_text(error, "count"),
+                    cli::field_text(error, "code"),
+                    cli::field_text(error, "member"),
+                    client_of(error).describe(),
+                    bytes_field(error, "request") + ": " + bytes_field(error, "message")});
+  }
+  return errors.empty() ? "" : "\n" + cli::format_table(std::move(rows));
+}
+
+void print_top(Context& context,
+               net::LoadTables tables,
+               std::vector<json::object> errors,
+               std::vector<json::object> slow_requests) {
   const std::size_t limit = context.options.limit != 0 ? context.options.limit : 10;
   const auto first_rows = [limit](std::vector<json::object> rows) {
     rows.resize(std::min(rows.size(), limit));
@@ -204,15 +219,21 @@ void print_top(Context& context, net::LoadTables tables, std::vector<json::objec
     return bytes_field(request, "time");
   });
   slow_requests = first_rows(std::move(slow_requests));
+  std::ranges::sort(errors, std::greater(), [](const json::object& error) {
+    return number_field(error, "count");
+  });
+  errors = first_rows(std::move(errors));
   if (context.options.output == OutputFormat::json) {
     context.streams.out << json::serialize(
                                json::object{{"clients", json::value_from(clients)},
                                             {"prefixes", json::value_from(prefixes)},
+                                            {"errors", json::value_from(errors)},
                                             {"slow_requests", json::value_from(slow_requests)}})
                         << "\n";
   } else {
     context.streams.out << format_loads(clients, true) << "\n"
-                        << format_loads(prefixes, false) << format_slow_requests(slow_requests);
+                        << format_loads(prefixes, false) << format_client_errors(errors)
+                        << format_slow_requests(slow_requests);
   }
 }
 
@@ -306,6 +327,7 @@ int run_top(Context& context) {
   const std::vector<cli::HttpResult> results = context.cluster.get_from_each(
       addresses, "/v1/top", std::min<Duration>(context.options.timeout, std::chrono::seconds(2)));
   net::LoadTables tables;
+  std::vector<json::object> errors;
   std::vector<json::object> slow_requests;
   std::set<std::string> members;
   std::set<std::string> failures;
@@ -324,13 +346,16 @@ int run_top(Context& context) {
                members.insert(member).second) {
       add_loads(body, "clients", tables.clients);
       add_loads(body, "prefixes", tables.prefixes);
+      for (json::object& error : objects_in(body, "errors")) {
+        errors.emplace_back(std::move(error))["member"] = member;
+      }
       for (json::object& request : objects_in(body, "slow_requests")) {
         slow_requests.emplace_back(std::move(request))["member"] = member;
       }
     }
   }
   if (!members.empty()) {
-    print_top(context, std::move(tables), std::move(slow_requests));
+    print_top(context, std::move(tables), std::move(errors), std::move(slow_requests));
   }
   for (const std::string& failure : failures) {
     context.streams.err << "graftd client: " << failure << "\n";

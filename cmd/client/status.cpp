@@ -167,7 +167,7 @@ std::string format_problem(const EndpointStatus& node) {
   std::string problem = describe_problem(node);
   const auto worst = std::ranges::find_if(node.findings, [&](const diagnosis::Finding& finding) {
     return finding.ongoing && finding.severity != diagnosis::Severity::info &&
-           names_member(finding, node);
+           finding.cause != diagnosis::CauseCode::failing_client && names_member(finding, node);
   });
   if (worst != node.findings.end() && (problem.empty() || problem == catching_up)) {
     problem = diagnosis::name_of(worst->cause);

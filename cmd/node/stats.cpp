@@ -85,6 +85,7 @@ http::Response StatsCollector::metrics() const {
       .puts = sources_.replica.store().history().puts(),
       .freed_versions = sources_.replica.store().history().freed_versions(),
       .slow_applies = sources_.client_server.activity().slow_applies(),
+      .client_errors = sources_.client_server.activity().error_totals(),
       .etcd_log_writes = etcd_write_latencies_.snapshot(),
       .calls = sources_.client_server.call_stats()};
   metrics::TextWriter text;

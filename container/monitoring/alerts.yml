@@ -75,13 +75,23 @@ groups:
 
       - alert: GraftdRequestsFail
         expr: >-
-          sum by (instance, code) (rate(graftd_failed_requests_total{code!~"bad_request|not_found|conflict"}[5m]))
-          > 0.1
-        for: 2m
+          sum by (instance, code) (rate(graftd_failed_requests_total{
+          code=~"no_quorum|not_leader|outcome_unknown|unavailable|no_space|corrupt|Unavailable|DataLoss"}[2m])) > 0.1
+        for: 3m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} fails {{ $value | printf "%.1f" }} requests per second: {{ $labels.code }}'
           runbook: docs/operations/monitoring.md#graftdrequestsfail
+
+      - alert: GraftdClientsFail
+        expr: >-
+          sum by (instance, code) (rate(graftd_failed_requests_total{
+          code!~"no_quorum|not_leader|outcome_unknown|unavailable|no_space|corrupt|Unavailable|DataLoss"}[2m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'clients of {{ $labels.instance }} keep failing: {{ $labels.code }}'
+          runbook: docs/operations/monitoring.md#graftdclientsfail
 
       - alert: GraftdQueueFillsUp
         expr: >-

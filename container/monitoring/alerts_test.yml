@@ -117,3 +117,10 @@ tests:
             exp_annotations:
               summary: 'a fails 2.0 requests per second: no_quorum'
               runbook: docs/operations/monitoring.md#graftdrequestsfail
+      - eval_time: 10m
+        alertname: GraftdClientsFail
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, code: conflict}
+            exp_annotations:
+              summary: 'clients of a keep failing: conflict'
+              runbook: docs/operations/monitoring.md#graftdclientsfail

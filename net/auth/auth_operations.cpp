@@ -285,6 +285,7 @@ void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallb
   Authorizer& authorizer = op.context->authorizer();
   const AuthCallback on_refreshed = on_success(op, [=, &authorizer] {
     if (!authorizer.current_state().state.auth_enabled) {
+      op.context->meter().ignore_errors();  // Clients continue without a token.
       return op.fail(
           kv::Error{kv::ErrorCode::conflict,
                     "authentication is not enabled because this cluster has no administrator"});

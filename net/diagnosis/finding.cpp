@@ -40,6 +40,7 @@ constexpr std::array cause_texts = {
     CauseText{CauseCode::expensive_client, "expensive-client", "an expensive client"},
     CauseText{CauseCode::stalled_watcher, "stalled-watcher", "a watcher that does not read"},
     CauseText{CauseCode::lease_pileup, "lease-pileup", "leases that pile up"},
+    CauseText{CauseCode::failing_client, "failing-client", "a client that keeps failing"},
     CauseText{CauseCode::clock_skew, "clock-skew", "clock skew"},
     CauseText{CauseCode::replication_lag, "replication-lag", "fallen behind"},
     CauseText{CauseCode::leader_churn, "leader-churn", "frequent leader changes"},

@@ -18,8 +18,7 @@ constexpr std::size_t report_bytes_max = 8192;
 // Numbers are clamped to this magnitude, so that the arithmetic of the rules cannot overflow.
 constexpr std::int64_t metric_max = std::int64_t{1} << 53;
 
-template <class Peer, class Visitor>
-void visit_peer_fields(Peer& peer, Visitor visit) {
+constexpr auto visit_peer_fields = [](auto& peer, auto visit) {
   visit("id", peer.id);
   visit("silent_us", peer.silent_us);
   visit("rtt_us", peer.rtt_us);
@@ -31,7 +30,16 @@ void visit_peer_fields(Peer& peer, Visitor visit) {
   visit("lossy_seconds", peer.lossy_seconds);
   visit("retransmissions", peer.retransmissions);
   visit("black_holes", peer.black_holes);
-}
+};
+
+constexpr auto visit_failure_fields = [](auto& failure, auto visit) {
+  visit("code", failure.code);
+  visit("count", failure.count);
+  visit("other_clients", failure.other_clients);
+  visit("client", failure.client);
+  visit("request", failure.request);
+  visit("message", failure.message);
+};
 
 template <class Report, class Visitor>
 void visit_report_fields(Report& report, Visitor visit) {
@@ -141,7 +149,51 @@ struct MetricReader {
   }
 };
 
+template <class Item, class Fields>
+void write_list(std::string& out,
+                std::string_view name,
+                const std::vector<Item>& items,
+                Fields visit_fields) {
+  MetricWriter{out}.key(name);
+  out += '[';
+  for (const Item& item : items) {
+    if (out.size() < report_bytes_max) {
+      out += out.back() == '[' ? "{" : ",{";
+      visit_fields(item, MetricWriter{out});
+      out += '}';
+    }
+  }
+  out += ']';
+}
+
+// Skips the items in which the field `required` is empty. `list` may be null.
+template <class Item, class Fields>
+std::vector<Item> read_list(const boost::json::array* list,
+                            std::string Item::* required,
+                            std::size_t size_max,
+                            Fields visit_fields) {
+  std::vector<Item> items;
+  for (std::size_t i = 0; list != nullptr && i < list->size() && items.size() < size_max; ++i) {
+    Item item;
+    if (const boost::json::object* object = list->at(i).if_object()) {
+      visit_fields(item, MetricReader{*object});
+    }
+    if (!(item.*required).empty()) {
+      items.push_back(std::move(item));
+    }
+  }
+  return items;
+}
+
 }  // namespace
+
+void MemberReport::withhold_names() {
+  names = {};
+  for (ClientFailure& failure : failures) {
+    failure = {
+        .code = failure.code, .count = failure.count, .other_clients = failure.other_clients};
+  }
+}
 
 const PeerMetrics* MemberReport::find_peer(const std::string& peer) const {
   const auto found = std::ranges::find(peers, peer, &PeerMetrics::id);
@@ -151,15 +203,11 @@ const PeerMetrics* MemberReport::find_peer(const std::string& peer) const {
 std::string encode_report(const MemberReport& report) {
   std::string out = "{";
   visit_report_fields(report, MetricWriter{out});
-  out += ",\"peers\":[";
-  for (const PeerMetrics& peer : report.peers) {
-    if (out.size() < report_bytes_max) {
-      out += out.back() == '[' ? "{" : ",{";
-      visit_peer_fields(peer, MetricWriter{out});
-      out += '}';
-    }
+  write_list(out, "peers", report.peers, visit_peer_fields);
+  if (!report.failures.empty()) {
+    write_list(out, "failures", report.failures, visit_failure_fields);
   }
-  return out + "]}";
+  return out + "}";
 }
 
 std::optional<MemberReport> parse_report(const boost::json::object& object) {
@@ -168,17 +216,12 @@ std::optional<MemberReport> parse_report(const boost::json::object& object) {
   if (report.id.empty() || report.time_us <= 0) {
     return std::nullopt;
   }
-  if (const boost::json::array* peers = net::find_array(object, "peers")) {
-    for (const boost::json::value& item : *peers) {
-      PeerMetrics peer;
-      if (item.is_object()) {
-        visit_peer_fields(peer, MetricReader{item.get_object()});
-      }
-      if (!peer.id.empty() && report.peers.size() < report_peers_max) {
-        report.peers.push_back(std::move(peer));
-      }
-    }
-  }
+  report.peers = read_list(
+      net::find_array(object, "peers"), &PeerMetrics::id, report_peers_max, visit_peer_fields);
+  report.failures = read_list(net::find_array(object, "failures"),
+                              &ClientFailure::code,
+                              report_failures_max,
+                              visit_failure_fields);
   return report;
 }
 

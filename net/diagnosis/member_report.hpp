@@ -30,6 +30,8 @@ inline constexpr std::size_t starvation_window_seconds = 10;
 inline constexpr std::int64_t starved_percent_min = 25;
 // The most peers in a report.
 inline constexpr std::size_t report_peers_max = 32;
+// The most failing clients in a report.
+inline constexpr std::size_t report_failures_max = 12;
 
 // One member's measurements of another member.
 struct PeerMetrics {
@@ -60,6 +62,18 @@ struct ReportedNames {
   std::string lease_client{};
   std::string largest_prefix{};
   bool operator==(const ReportedNames&) const = default;
+};
+
+// A client that keeps receiving errors with one code; see net::ErrorTable.
+struct ClientFailure {
+  std::string code{};
+  std::int64_t count = 0;          // In the last minute.
+  std::int64_t other_clients = 0;  // Those that also keep receiving this code.
+  // These are like ReportedNames. The last two describe the latest error.
+  std::string client{};
+  std::string request{};
+  std::string message{};
+  bool operator==(const ClientFailure&) const = default;
 };
 
 // One health report. An optional metric is nullopt if there was nothing to measure.
@@ -123,6 +137,7 @@ struct MemberReport {
   std::optional<std::int64_t> cert_expires_us{};  // The end of the validity of tls.crt.
   std::optional<std::int64_t> ca_expires_us{};    // The same for the last CA in ca.crt to expire.
   std::vector<PeerMetrics> peers{};
+  std::vector<ClientFailure> failures{};
   ReportedNames names{};
   bool operator==(const MemberReport&) const = default;
 
@@ -130,12 +145,15 @@ struct MemberReport {
   // different members comparable despite clock skew.
   std::int64_t cluster_time_us() const { return time_us - clock_offset_us; }
 
+  // Clears what only administrators may see.
+  void withhold_names();
+
   // Returns the metrics for `peer`, or null if the report has none.
   const PeerMetrics* find_peer(const std::string& peer) const;
 };
 
 // Serializes `report` as a JSON object in printable ASCII. Shortens long strings, and omits the
-// last peers if the result would exceed about 8 KiB.
+// last failures and peers if the result would exceed about 8 KiB.
 std::string encode_report(const MemberReport& report);
 
 // Reads the output of encode_report() from untrusted JSON, which may have additional fields.

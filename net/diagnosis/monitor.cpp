@@ -23,7 +23,7 @@ constexpr std::size_t tracked_episodes_max = 32;
 // while it lasts, because the links of a partition are detected one by one.
 bool continues(const Finding& known, const Finding& match) {
   const std::int64_t gap_us = match.first_us - known.last_us;
-  if (known.cause != match.cause || gap_us > recurrence_us) {
+  if (known.cause != match.cause || known.subject != match.subject || gap_us > recurrence_us) {
     return false;
   }
   return known.members == match.members ||

@@ -52,6 +52,21 @@ std::string client_text(const std::string& name) {
   return name.empty() ? "A client, whose name only administrators see," : "The client " + name;
 }
 
+std::string describe_failure(const ClientFailure& failure, const std::string& member) {
+  std::string text =
+      fmt::format("{} keeps failing on {} with the code {}, {} times in the last minute.",
+                  client_text(failure.client),
+                  member,
+                  failure.code,
+                  failure.count);
+  if (!failure.message.empty()) {
+    text += fmt::format(" The latest error was \"{}\"{}.",
+                        failure.message,
+                        failure.request.empty() ? "" : ", for " + failure.request);
+  }
+  return text;
+}
+
 // Returns what a request waits for in `stage`, and what to do about it.
 std::pair<std::string_view, std::string_view> explain_stage(std::string_view stage) {
   if (stage == "disk") {
@@ -189,6 +204,7 @@ class RuleEvaluation {
       check_versions();
       check_slow_requests();
       check_leases();
+      check_failing_clients();
     }
     return std::move(matches_);
   }
@@ -757,6 +773,37 @@ class RuleEvaluation {
                                report.empty_leases,
                                report.lease_growth)},
         report.leases);
+  }
+
+  // These findings are only warnings, because anybody who can connect can cause them.
+  void check_failing_clients() {
+    std::map<std::string, std::map<std::string, const ClientFailure*>> by_code_and_member;
+    for (const auto& [id, report] : current_) {
+      for (const ClientFailure& failure : report->failures) {
+        by_code_and_member[failure.code][id] = &failure;
+      }
+    }
+    for (const auto& [code, by_member] : by_code_and_member) {
+      const auto& [member, worst] = *std::ranges::max_element(
+          by_member, {}, [](const auto& entry) { return entry.second->count; });
+      std::vector<std::string> members;
+      bool has_others = false;
+      for (const auto& [id, failure] : by_member) {
+        members.push_back(id);
+        has_others = has_others || failure->other_clients > 0 || failure->client != worst->client;
+      }
+      add({.cause = CauseCode::failing_client,
+           .members = std::move(members),
+           .subject = code,
+           .explanation = describe_failure(*worst, member),
+           .consequence = has_others ? "Other clients keep failing with this code too."
+                                     : "The application behind this client may not be working.",
+           .advice =
+               "Unless another finding explains the error, check the client's log and settings. "
+               "`graftd client top` lists all recent errors.",
+           .sample = fmt::format("code={} count={}", code, worst->count)},
+          worst->count);
+    }
   }
 
   void check_quota(const MemberReport& report) {

@@ -30,8 +30,11 @@ net::OutputParts result_parts(net::OutputParts message) {
 
 http::Response unary_response(grpc::Output output) {
   auto* message = std::get_if<std::string>(&output);
-  return message != nullptr ? http::json_response(200, std::move(*message))
-                            : json_error_response(std::get<grpc::Status>(output));
+  http::Response response = message != nullptr
+                                ? http::json_response(200, std::move(*message))
+                                : json_error_response(std::get<grpc::Status>(output));
+  response.error.reset();  // CountedHandler has counted it.
+  return response;
 }
 
 // Returns a JSON response whose body is exactly `body`, without an added newline.
@@ -42,22 +45,29 @@ http::Response verbatim_response(unsigned status, std::string body) {
 }
 
 // A handler whose output is counted in the gRPC metrics, as etcd counts the calls of its gateway.
+// It also counts the errors, which may come after the HTTP status.
 class CountedHandler {
  public:
   CountedHandler(const Method& method,
                  const ServiceContext& context,
-                 std::shared_ptr<Handler> handler)
+                 std::shared_ptr<Handler> handler,
+                 std::shared_ptr<net::RequestMeter> meter)
       : handler_(std::move(handler)),
+        meter_(std::move(meter)),
         recorder_(std::make_shared<grpc::CallRecorder>(context.counters_of(method))),
         is_streaming_(method.is_streaming) {}
 
   void pull(grpc::OutputCallback callback) const {
     handler_->pull([recorder = recorder_,
+                    meter = meter_,
                     is_streaming = is_streaming_,
                     callback = std::move(callback)](grpc::Output output) {
       const auto* piece = std::get_if<grpc::MessagePiece>(&output);
       if (const auto* status = std::get_if<grpc::Status>(&output)) {
         recorder->finish(status->code);
+        if (status->code != grpc::StatusCode::ok && meter != nullptr) {
+          meter->on_error(grpc::to_client_error(*status));
+        }
       } else if (piece == nullptr || piece->is_last) {
         recorder->counters().sent_messages.add();
         if (!is_streaming) {
@@ -72,6 +82,7 @@ class CountedHandler {
 
  private:
   std::shared_ptr<Handler> handler_;
+  std::shared_ptr<net::RequestMeter> meter_;
   std::shared_ptr<grpc::CallRecorder> recorder_;
   bool is_streaming_;
 };
@@ -173,7 +184,7 @@ void call_method(const Method& method,
       .wire_format = WireFormat::json,
       .charges = method.is_long_lived() ? nullptr : memory};
   const std::shared_ptr<Handler> handler = Handler::open(method, context, std::move(options));
-  const CountedHandler counted(method, *context, handler);
+  const CountedHandler counted(method, *context, handler, request.meter);
   context->counters_of(method)->received_messages.add(std::get<JsonRequests>(parsed).size());
   for (std::unique_ptr<ProtoMessage>& message : std::get<JsonRequests>(parsed)) {
     handler->on_parsed_message(std::move(message));
@@ -192,8 +203,10 @@ http::Response denial_response(const Method& method, const grpc::Status& status)
   if (!method.is_streaming) {
     return json_error_response(status);
   }
-  return verbatim_response(method.is_blocking ? 200 : to_http_status(status.code),
-                           stream_error_line(status));
+  http::Response response = verbatim_response(
+      method.is_blocking ? 200 : to_http_status(status.code), stream_error_line(status));
+  response.error = grpc::to_client_error(status);
+  return response;
 }
 
 void authenticate_call(const std::shared_ptr<ServiceContext>& context,

@@ -4,6 +4,7 @@
 #include "core/json_writer.hpp"
 #include "net/base64.hpp"
 #include "net/etcd/request_limits.hpp"
+#include "net/grpc/call_stats.hpp"
 #include "net/json_size.hpp"
 
 #include <boost/json/serialize.hpp>
@@ -383,7 +384,9 @@ http::Response json_error_response(const grpc::Status& status) {
   const std::string message = to_valid_utf8(status.message);
   const json::object body = {
       {"error", message}, {"message", message}, {"code", static_cast<int>(status.code)}};
-  return http::json_response(to_http_status(status.code), json::serialize(body));
+  http::Response response = http::json_response(to_http_status(status.code), json::serialize(body));
+  response.error = grpc::to_client_error(status);
+  return response;
 }
 
 std::string stream_error_line(const grpc::Status& status) {

@@ -115,6 +115,9 @@ class KeepAliveHandler final
   void send_next() {
     message_.set_id(to_etcd_lease_id(renewed_.back().lease));
     message_.set_ttl(to_seconds(renewed_.back().ttl));
+    if (renewed_.back().ttl == Duration::zero()) {
+      context().auth_context()->meter().on_error({"NotFound", "the renewed lease does not exist"});
+    }
     renewed_.pop_back();
     if (renewed_.empty()) {
       renewed_.shrink_to_fit();

@@ -356,6 +356,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       pb::WatchResponse& response = queue_response(id, state, Revision{});
       response.set_canceled(true);
       response.set_compact_revision(static_cast<std::int64_t>(state.revisions.compacted.value));
+      client().meter().on_error({"compacted", to_grpc_status(error).message});
     } else if (error.code == kv::ErrorCode::busy || error.code == kv::ErrorCode::bad_request) {
       queue_cancel(id, state, "graftd: " + error.message);
     } else if (is_denial(error)) {
@@ -376,6 +377,9 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     response.set_created(id == no_watch);
     response.set_canceled(true);
     response.set_cancel_reason(reason);
+    if (!reason.empty()) {
+      client().meter().on_error({"watch_canceled", reason});
+    }
   }
 
   // Queues a response without events, and returns it for the caller to complete.

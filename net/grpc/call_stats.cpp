@@ -43,4 +43,8 @@ void CallRecorder::finish(StatusCode code) {
   }
 }
 
+net::ClientError to_client_error(const Status& status) {
+  return {std::string(status_code_names.at(static_cast<std::size_t>(status.code))), status.message};
+}
+
 }  // namespace graftd::grpc

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/client_error.hpp"
 #include "net/grpc/call.hpp"
 #include "net/histogram.hpp"
 
@@ -107,5 +108,8 @@ class CallRecorder {
   const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   bool is_finished_ = false;
 };
+
+// Returns `status`, which is not OK, in the form in which errors are counted.
+net::ClientError to_client_error(const Status& status);
 
 }  // namespace graftd::grpc

@@ -146,6 +146,11 @@ void CallStream::drain() {
 }
 
 void CallStream::on_close() {
+  // A client's own deadline expires a little before the server's, and it then resets the stream.
+  if (!status_ && !meter_->record().is_stream &&
+      deadline_ - connection().now() < (connection().now() - opened_at_) / 4) {
+    meter_->on_error(to_client_error({StatusCode::deadline_exceeded, "context deadline exceeded"}));
+  }
   gate_.end_call(call_bytes_);
   gate_.release_reservation(std::exchange(reserved_bytes_, 0));
   Stream::on_close();
@@ -158,6 +163,14 @@ std::size_t CallStream::own_bytes() const {
 void CallStream::check_deadlines() {
   const http2::TimePoint now = connection().now();
   const http2::Client& client = connection().client();
+  // The status makes the client retry, but must not count as unavailability of the server.
+  const auto time_out = [this](const char* message) {
+    if (!status_) {
+      meter_->on_error({"request_timeout", message});
+      meter_->ignore_errors();
+      finish({StatusCode::unavailable, message});
+    }
+  };
   if (now > deadline_) {
     return finish({StatusCode::deadline_exceeded, "context deadline exceeded"});
   }
@@ -165,8 +178,7 @@ void CallStream::check_deadlines() {
     opened_at_ = now;
   }
   if (client.is_anonymous() && now - opened_at_ > limits_.connection.anonymous_timeout) {
-    return finish({StatusCode::unavailable,
-                   "graftd: a call without a certificate or token took too long; try again"});
+    return time_out("graftd: a call without a certificate or token took too long; try again");
   }
   const bool awaits_client =
       needs_input() && !client.is_throttled() && (!input().empty() || !handler_.is_streaming) &&
@@ -174,8 +186,7 @@ void CallStream::check_deadlines() {
   if (!awaits_client) {
     input_progress_at_ = now;
   } else if (now - input_progress_at_ > connection().stall_timeout()) {
-    finish({StatusCode::unavailable,
-            "graftd: the request message did not arrive in time; send it again"});
+    time_out("graftd: the request message did not arrive in time; send it again");
   }
 }
 
@@ -406,6 +417,11 @@ void CallStream::finish(Status status) {
     recorder_->finish(status.code);
   }
   meter_->record().status = static_cast<unsigned>(status.code);
+  // A deadline is a normal way to end a watch or to give up waiting for a lock.
+  if (status.code != StatusCode::ok &&
+      (status.code != StatusCode::deadline_exceeded || !meter_->record().is_stream)) {
+    meter_->on_error(to_client_error(status));
+  }
   status_ = std::move(status);
   if (output().empty()) {
     restart_output_timeout();

@@ -130,6 +130,19 @@ std::shared_ptr<net::RequestMeter> start_meter(Request& request) {
   return request.meter = std::make_shared<net::RequestMeter>(request.account);
 }
 
+void record_outcome(const Response& response,
+                    net::RequestMeter* meter,
+                    net::ClientAccount& account) {
+  if (meter != nullptr) {
+    meter->record().status = response.status;
+  }
+  if (response.error && meter != nullptr) {
+    meter->on_error(*response.error);
+  } else if (response.error) {
+    account.budget().activity().add_error({.client = account.name()}, *response.error);
+  }
+}
+
 void call_authenticator(const Server::State& server,
                         const Request& request,
                         std::shared_ptr<Exchange> exchange) {

@@ -82,6 +82,11 @@ ChunkWriter make_chunk_writer(std::weak_ptr<ExchangeOwner> owner, std::uint64_t 
 
 // Gives `request` its meter, which the caller must keep until the response has been sent.
 std::shared_ptr<net::RequestMeter> start_meter(Request& request);
+
+// Records the status and the error of `response`. `meter` is null if the header was rejected.
+void record_outcome(const Response& response,
+                    net::RequestMeter* meter,
+                    net::ClientAccount& account);
 // Passes `request` to the server's Authenticator, or admits it if there is none.
 void call_authenticator(const Server::State& server,
                         const Request& request,

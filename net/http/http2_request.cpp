@@ -145,9 +145,7 @@ void Http2Request::send(Response response) {
   enter(Phase::writing);
   route_ = response.route;
   status_ = response.status;
-  if (meter_) {
-    meter_->record().status = status_;
-  }
+  record_outcome(response, meter_.get(), *account_);
   const bool has_body = !is_head_request_ && status_ != 204 && status_ != 304 &&
                         (response.next_chunk || !response.body.empty());
   transport_.send_header(http2_response_fields(response, server_->options.response_headers),

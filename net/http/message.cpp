@@ -194,7 +194,9 @@ Response json_error(unsigned status,
     append_json_string(body, *extras.leader);
   }
   body += extras.retryable ? ",\"retryable\":true}}" : ",\"retryable\":false}}";
-  return json_response(status, std::move(body));
+  Response response = json_response(status, std::move(body));
+  response.error = {std::string(code), std::string(message)};
+  return response;
 }
 
 }  // namespace graftd::http

@@ -80,7 +80,7 @@ struct WebSocketOptions {
 // Describes, for the audit log, a client that failed the TLS handshake or the origin check.
 struct RejectedClient {
   std::string remote;   // The client's "ip:port".
-  std::string subject;  // What was rejected: "a connection" or "a request".
+  std::string subject;  // What was rejected, such as "a connection" or "a request".
   std::string reason;   // A clause for a log message, in which "it" refers to the client.
 };
 

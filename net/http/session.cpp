@@ -96,8 +96,14 @@ void Session::on_handshake(const tls::HandshakeResult& handshake) {
     }
     return read();
   }
-  report_rejection("a connection", handshake.reason);
+  const std::string& certificate = handshake.rejected_certificate;
+  const std::string subject =
+      certificate.empty() ? "a connection" : "a connection with " + certificate;
+  report_rejection(subject, handshake.reason);
   if (!is_plaintext) {
+    state_->budget->activity().add_error(
+        {.client = account_->name(), .method = subject},
+        {certificate.empty() ? "tls_handshake" : "certificate_rejected", handshake.reason});
     return linger();
   }
   reject(json_error(
@@ -510,8 +516,8 @@ void Session::send(Response response) {
                         {.close = close_after_response_, .http10 = header_.http10});
   route_ = response.route;
   status_ = response.status;
+  record_outcome(response, meter_.get(), *account_);
   if (meter_) {
-    meter_->record().status = status_;
     meter_->on_sent(response.body.size());
   }
   chunks_ = bodiless ? ChunkSource() : ChunkSource(response);

@@ -4,6 +4,7 @@
 #include "core/time_format.hpp"
 #include "net/base64.hpp"
 #include "net/json_text.hpp"
+#include "net/json_value.hpp"
 #include "net/rest/key_value_json.hpp"
 #include "net/rest/keys.hpp"
 
@@ -124,6 +125,15 @@ json::object slow_request_json(const net::Activity::SlowRequest& slow) {
   return object;
 }
 
+json::object client_error_json(const net::ErrorTable::Entry& entry) {
+  json::object object{{"code", entry.error.code},
+                      {"count", entry.count()},
+                      {"message", entry.error.message},
+                      {"request", entry.request}};
+  add_client(object, *entry.client);
+  return object;
+}
+
 }  // namespace
 
 ParseResult parse_history(const RouteRequest& input) {
@@ -172,13 +182,11 @@ std::string usage_json(const kv::Usage& usage) {
 }
 
 std::string top_json(const net::Activity::Summary& summary) {
-  json::array slow_requests;
-  for (const net::Activity::SlowRequest& slow : summary.slow_requests) {
-    slow_requests.push_back(slow_request_json(slow));
-  }
-  return net::to_json_text({{"clients", loads_json(summary.tables.clients)},
-                            {"prefixes", loads_json(summary.tables.prefixes)},
-                            {"slow_requests", std::move(slow_requests)}});
+  return net::to_json_text(
+      {{"clients", loads_json(summary.tables.clients)},
+       {"prefixes", loads_json(summary.tables.prefixes)},
+       {"errors", net::to_json_array(summary.errors, client_error_json)},
+       {"slow_requests", net::to_json_array(summary.slow_requests, slow_request_json)}});
 }
 
 }  // namespace graftd::rest

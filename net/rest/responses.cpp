@@ -329,11 +329,15 @@ http::Response render_applied(const RouteContext& route, const kv::AppliedRespon
 }
 
 http::Response render_not_found(const RouteContext& route) {
-  const bool is_lease = route.kind == RouteKind::lease || route.kind == RouteKind::keep_alive;
-  return http::json_error(
-      404,
-      "not_found",
-      is_lease ? "lease not found; it may have expired or been revoked" : "key not found");
+  if (route.kind != RouteKind::lease && route.kind != RouteKind::keep_alive) {
+    return render_missing_key();
+  }
+  http::Response response =
+      http::json_error(404, "not_found", "lease not found; it may have expired or been revoked");
+  if (route.kind == RouteKind::lease) {
+    response.error.reset();
+  }
+  return response;
 }
 
 http::Response render_status(const RouteContext& route,

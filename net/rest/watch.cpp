@@ -140,11 +140,12 @@ bool WatchStream::step() {
     return false;
   }
   if (error_) {
+    const http::Response failure = render_failure(*error_);
+    watch_->meter().on_error(failure.error.value());
     // An error cannot follow an incomplete message, so the client then sees only the end.
     const bool is_within_message =
         sent_ > 0 && sending_.events[sent_ - 1]->revision == sending_.events[sent_]->revision;
-    write({.bytes = is_within_message ? "" : render_watch_error(format_, render_failure(*error_)),
-           .last = true});
+    write({.bytes = is_within_message ? "" : render_watch_error(format_, failure), .last = true});
     return false;
   }
   if (sent_ > 0) {

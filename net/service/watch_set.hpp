@@ -101,6 +101,9 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   // Requires: there is a barrier.
   bool try_pass_barrier();
 
+  // Returns the meter of the request that has the watches.
+  net::RequestMeter& meter() const { return auth_context_->meter(); }
+
  private:
   friend class WatchFeed;
 

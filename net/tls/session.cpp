@@ -185,6 +185,9 @@ struct Session::Impl {
     if (SSL_set_ex_data(ssl, 0, &offers_http2) != 1) {  // For the ALPN callback.
       return false;
     }
+    if (!Verifier::report_rejection_to(ssl, rejected_certificate)) {
+      return false;
+    }
     is_client(role) ? SSL_set_connect_state(ssl) : SSL_set_accept_state(ssl);
     const bool requires_member = is_peer_role(role) && files().empty();
     SSL_set_verify(ssl, verify_mode(), requires_member ? verify_member : nullptr);
@@ -239,7 +242,8 @@ struct Session::Impl {
                                      : describe_peer_alert(files(), role);
     const std::string generic = "the TLS handshake failed: " + openssl::pop_error_reason();
     return {.status = HandshakeResult::Status::rejected,
-            .reason = specific.empty() ? generic : specific};
+            .reason = specific.empty() ? generic : specific,
+            .rejected_certificate = rejected_certificate};
   }
 
   void record_failure() {
@@ -275,6 +279,7 @@ struct Session::Impl {
   std::shared_ptr<const Context> context{};
   SSL* ssl = nullptr;
   BioBuffers io{};
+  std::string rejected_certificate{};
   // Plaintext bytes that have been encrypted but that write() has not reported as sent yet.
   std::size_t encrypted_bytes = 0;
   bool has_received = false;

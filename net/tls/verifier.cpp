@@ -1,9 +1,13 @@
 #include "net/tls/verifier.hpp"
 
+#include "core/json_writer.hpp"
+#include "core/time_format.hpp"
+
 #include <fmt/core.h>
 #include <openssl/err.h>
 
 #include <algorithm>
+#include <ctime>
 #include <optional>
 #include <stdexcept>
 #include <utility>
@@ -70,6 +74,34 @@ std::string describe_error_with_files(long verify_result,
   }
 }
 
+const SSL* connection_of(const X509_STORE_CTX* store) {
+  return static_cast<const SSL*>(
+      X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+}
+
+int description_index() {
+  static const int index = SSL_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
+  return index;
+}
+
+// A stranger chooses all of these fields.
+std::string describe_unverified(X509& certificate) {
+  const auto name = [](std::string_view text) {
+    constexpr std::size_t name_bytes_max = 40;
+    return escape_controls(truncate_utf8(text, name_bytes_max));
+  };
+  const auto date = [](const ASN1_TIME* time) {
+    std::tm parts{};
+    return ASN1_TIME_to_tm(time, &parts) == 1 ? format_rfc3339(timegm(&parts)) : "an invalid date";
+  };
+  const CertificateInfo info = openssl::certificate_info(certificate);
+  return fmt::format("the unverified certificate of {} (issuer {}, valid from {} to {})",
+                     name(info.subject.name.empty() ? "a nameless subject" : info.subject.name),
+                     name(info.issuer),
+                     date(X509_get0_notBefore(&certificate)),
+                     date(X509_get0_notAfter(&certificate)));
+}
+
 }  // namespace
 
 std::string describe_verify_error(long verify_result, const std::string& host, const Files& files) {
@@ -111,15 +143,24 @@ void Verifier::install(SSL_CTX* context) {
   SSL_CTX_set_cert_verify_callback(
       context,
       [](X509_STORE_CTX* store, void* self) {
-        return static_cast<Verifier*>(self)->verify(store) ? 1 : 0;
+        if (static_cast<Verifier*>(self)->verify(store)) {
+          return 1;
+        }
+        if (void* description = SSL_get_ex_data(connection_of(store), description_index())) {
+          *static_cast<std::string*>(description) =
+              describe_unverified(*X509_STORE_CTX_get0_cert(store));
+        }
+        return 0;
       },
       this);
 }
 
+bool Verifier::report_rejection_to(SSL* ssl, std::string& description) {
+  return SSL_set_ex_data(ssl, description_index(), &description) == 1;
+}
+
 bool Verifier::verify(X509_STORE_CTX* store) {
-  const auto* ssl = static_cast<const SSL*>(
-      X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  const bool is_incoming = SSL_is_server(ssl) == 1;
+  const bool is_incoming = SSL_is_server(connection_of(store)) == 1;
   if (is_peer_port_ && !is_incoming && files_.generated_days > 0) {
     return true;  // The other members have generated certificates too, which cannot be verified.
   }

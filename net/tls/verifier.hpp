@@ -24,6 +24,10 @@ class Verifier {
   // Makes `context` use this object, which must outlive the context's handshakes.
   void install(SSL_CTX* context);
 
+  // Makes the handshake of `ssl` describe a certificate that it rejects in `description`, because
+  // OpenSSL discards that certificate. Returns false if OpenSSL is out of memory.
+  static bool report_rejection_to(SSL* ssl, std::string& description);
+
  private:
   bool verify(X509_STORE_CTX* store);
   bool has_allowed_name(X509& certificate) const;

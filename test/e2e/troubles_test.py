@@ -1,5 +1,6 @@
 """Injects everyday troubles into three members, and checks what `graftd client status`, `top` and the logs say."""
 
+import collections
 import contextlib
 import functools
 import http.client
@@ -53,7 +54,7 @@ class TroubleCase(unittest.TestCase):
     def start(self, cluster=None):
         self.cluster = self.enterContext(cluster or Cluster(3))
         self.leader = self.cluster.start().wait_leader()
-        self.follower = next(node for node in self.cluster.nodes if node is not self.leader)
+        self.follower = next((node for node in self.cluster.nodes if node is not self.leader), None)
 
     def repeat(self, action, pause_s=0.05):
         """Calls `action` on a thread until the test ends."""
@@ -180,6 +181,86 @@ class Troubles(TroubleCase):
         drop_packets([self.follower.raft_port], "meta length > 1400")
         self.repeat(lambda: self.leader.put("a", "x" * 4000), 0.2)
         self.assertNotIn("network-partition", self.expect("lossy-link", self.follower, "MTU"))
+
+
+class FailingClients(TroubleCase):
+    def failures(self, run_status, codes):
+        """Waits for findings about exactly `codes`, and returns their explanations by code."""
+        def explanations():
+            status = run_status("status", "-o", "json", "-timeout", "3s")
+            found = {finding["sample"].split()[0].removeprefix("code="): finding
+                     for entry in json.loads(status.stdout) for finding in entry["findings"]
+                     if finding["cause"] == "failing-client"}
+            return found if found.keys() >= codes else None
+        findings = wait_until(f"findings about {codes}", explanations, 2 * DETECTION_S, 0.5)
+        self.assertEqual({code: finding["severity"] for code, finding in findings.items()},
+                         dict.fromkeys(codes, "warning"))
+        return {code: finding["explanation"] for code, finding in findings.items()}
+
+    def test_every_api_counts_each_error_once_and_no_normal_outcome(self):
+        member = self.enterContext(EtcdCluster(1)).start().members[0]
+        port = member.client_port
+        for _ in range(4):
+            member.output("put", "a", "1")
+        member.output("compact", "4")
+
+        def totals():
+            return collections.Counter({code: int(count) for code, count in re.findall(
+                r'graftd_failed_requests_total\{code="(\w+)"\} (\d+)', request(port, "GET", "/metrics").body.decode())})
+        during_start = totals()
+        socket.create_connection(("127.0.0.1", port)).close()
+        self.assertEqual(request(port, "GET", "/v1/kv/missing").status, 404)
+        self.assertEqual(request(port, "GET", "/v1/kv/missing?json").status, 404)
+        self.assertEqual(request(port, "PUT", "/v1/kv/a", "2", headers={"If-Match": '"2"'}).status, 412)
+        self.assertEqual(request(port, "GET", "/v1/leases/7").status, 404)
+        member.output("--user=app:unneeded", "get", "a")
+        member.etcdctl("put", "--lease=7", "a", "1")
+        member.etcdctl("watch", "--rev=2", "a")
+        request(port, "POST", "/v3/kv/range", '{"key":"YQ==","revision":99}')
+        request(port, "POST", "/v3/kv/put", "{")
+        request(port, "GET", "/v1/nothing")
+        request(port, "PUT", "/v1/kv/a", headers={"Content-Length": str(1 << 30)})
+        expected = dict.fromkeys(
+            ("NotFound", "compacted", "OutOfRange", "InvalidArgument", "not_found", "too_large"), 1)
+        self.assertEqual(totals() - during_start, expected)
+        self.assertRegex(run_client("-endpoints", f"127.0.0.1:{port}", "top").stdout.decode(),
+                         r"1 +NotFound .*grpc-go.*KV/Put a: etcdserver: requested lease not found")
+
+    def test_lost_leases_and_calls_that_time_out_at_the_client_are_errors(self):
+        member, other = self.enterContext(EtcdCluster(2)).start().members
+        wait_until("two voters", lambda: request(member.client_port, "GET", "/v1/members").body.count(b'"voter"') == 2)
+
+        def codes():
+            return {error["code"] for error in request(member.client_port, "GET", "/v1/top").json()["errors"]}
+        member.etcdctl("lease", "keep-alive", "--once", "7")
+        self.assertIn("NotFound", codes())
+        other.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(other.process.send_signal, signal.SIGCONT)
+        self.repeat(lambda: member.etcdctl("--command-timeout=200ms", "put", "a", "1"))
+        wait_until("a timeout", lambda: "DeadlineExceeded" in codes())
+
+    def test_clients_that_keep_failing_are_named_only_to_administrators(self):
+        self.start(Cluster(1, secure=True))
+        self.cluster.client("user", "set", "admin", "admin").check_returncode()
+        observer = self.cluster.client("token", "new", "nagios", "-role", "observe").stdout.decode().strip()
+        foreign = os.path.join(self.cluster.directory, "foreign")
+        harness.run_graftd("cert", "new", foreign, "other", "-client", "apiserver").check_returncode()
+        shutil.copy(self.cluster.certs("admin/ca.crt"), os.path.join(foreign, "apiserver"))
+        stranger = harness.tls_context(os.path.join(foreign, "apiserver"))
+        self.repeat(lambda: request(self.leader.http_port, "GET", "/v1/kv/a", tls=stranger), 0.3)
+        self.repeat(lambda: self.leader.request("PUT", "/v1/kv/inventory?lease=7", "x", headers=AGENT), 0.3)
+        self.leader.request("GET", "/v1/kv/a?level=once")
+        codes = {"certificate_rejected", "not_found"}
+        found = self.failures(self.cluster.client, codes)
+        self.assertRegex(found["certificate_rejected"],
+                         r"not in ca.crt.*unverified certificate of apiserver \(.*valid from 2\S+ to 2\S+\)")
+        self.assertRegex(found["not_found"], re.escape("admin at " + CULPRIT) + ".*lease.*PUT /v1/kv/inventory")
+        self.assertRegex(harness.run_graftd("vizor", "explain", self.leader.log_path("err")).stdout.decode(),
+                         "Client connections to node0 failed the certificate check")
+        as_observer = functools.partial(run_client, "-endpoints", self.cluster.endpoints(),
+                                        *self.cluster.credentials("anybody"), environment={"GRAFTD_TOKEN": observer})
+        self.failures(as_observer, codes)
+        self.assertNotRegex(as_observer("status", "-o", "json").stdout.decode(), "inventory|culprit|apiserver")
 
 
 @serial

@@ -20,6 +20,8 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
     {"apply request took too long|apply entries took too long", Signal::slow_request},
     {"took too long ( & to execute", Signal::slow_request},
     {"request stats|warning: slow request |msg:slow request,", Signal::slow_request},
+    {"audit: request denied & a connection with the unverified certificate",
+     Signal::inbound_client_tls},
     {"client limit reached", Signal::client_limit},
     {"msg:trace[|audit: request allowed", Signal::routine, Scope::any_level},
 

@@ -72,6 +72,26 @@ void add_outliers(const net::Activity::Outliers& outliers, diagnosis::MemberRepo
   report.names.lease_client = describe_client(outliers.most_leases);
 }
 
+// Takes the worst client of each code, so that many clients with one error do not hide another.
+// One address can fill only half of the list.
+void add_failures(const net::Activity::Outliers& outliers, diagnosis::MemberReport& report) {
+  std::map<std::string, std::size_t> codes_by_address;
+  for (const net::ErrorTable::Entry& entry : outliers.persistent_errors) {
+    const auto known =
+        std::ranges::find(report.failures, entry.error.code, &diagnosis::ClientFailure::code);
+    if (known != report.failures.end()) {
+      ++known->other_clients;
+    } else if (report.failures.size() < diagnosis::report_failures_max &&
+               ++codes_by_address[entry.client->address] <= diagnosis::report_failures_max / 2) {
+      report.failures.push_back({.code = entry.error.code,
+                                 .count = to_metric(entry.count()),
+                                 .client = entry.client->describe(),
+                                 .request = escape_controls(entry.request),
+                                 .message = escape_controls(entry.error.message)});
+    }
+  }
+}
+
 void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
   const kv::QuotaStatus& quota = inputs.status.quota;
   report.db_bytes = to_metric(quota.used_bytes());
@@ -171,6 +191,7 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
   }
   add_quota(inputs, result);
   add_outliers(inputs.outliers, result);
+  add_failures(inputs.outliers, result);
   add_trends(inputs, result);
   add_latencies(inputs, result);
   add_peers(inputs, result);
@@ -315,7 +336,7 @@ void PublishedReport::set(diagnosis::MemberReport report, bool is_open) {
   const std::scoped_lock lock(mutex_);
   is_open_ = is_open;
   with_names_ = diagnosis::encode_report(report);
-  report.names = {};
+  report.withhold_names();
   without_names_ = diagnosis::encode_report(report);
 }
 

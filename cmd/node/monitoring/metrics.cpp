@@ -128,10 +128,9 @@ void add_requests(metrics::TextWriter& out, const MetricsInput& input) {
                 "Latency of client reads on this node, from acceptance to response.");
   out.sample({{"level", "linearizable"}}, requests.latencies(RequestKind::read).snapshot());
   out.sample({{"level", "local"}}, requests.latencies(RequestKind::local_read).snapshot());
-  out.counter(
-      "graftd_failed_requests_total",
-      "Client requests on this node that failed or whose outcome is unknown, by error code.");
-  for (const auto& [code, count] : requests.failures()) {
+  out.counter("graftd_failed_requests_total",
+              "Failed requests, canceled watches and failed handshakes, by error code.");
+  for (const auto& [code, count] : input.client_errors) {
     out.sample({{"code", code}}, count);
   }
   out.gauge("graftd_leases", "Leases in the store.", input.status.leases);

@@ -44,8 +44,9 @@ struct MetricsInput {
   std::uint64_t puts = 0;  // See kv::History.
   std::uint64_t freed_versions = 0;
   std::uint64_t slow_applies = 0;
-  net::Histogram::Snapshot etcd_log_writes{};  // log_write_latencies with etcd's buckets.
-  std::vector<grpc::MethodStats> calls{};      // In the order of etcd::all_methods().
+  std::map<std::string, std::uint64_t> client_errors{};  // By net::ClientError::code.
+  net::Histogram::Snapshot etcd_log_writes{};            // log_write_latencies with etcd's buckets.
+  std::vector<grpc::MethodStats> calls{};                // In the order of etcd::all_methods().
 };
 
 // Writes the node's Raft, peer, request, queue and disk metrics to `out` in the Prometheus text

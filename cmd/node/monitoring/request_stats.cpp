@@ -1,7 +1,6 @@
 #include "cmd/node/monitoring/request_stats.hpp"
 
 #include "core/replica/request_traits.hpp"
-#include "net/rest/responses.hpp"
 
 #include <variant>
 
@@ -39,11 +38,8 @@ void RequestStats::record(RequestKind kind, const kv::Response& response, Durati
   if (kind != RequestKind::other) {
     key_requests_.observe(elapsed);
   }
-  if (const auto* error = std::get_if<kv::Error>(&response)) {
-    ++failures_[rest::name_of(error->code)];
-  } else if (std::holds_alternative<kv::UnknownOutcome>(response)) {
-    ++failures_[rest::outcome_unknown_code];
-  } else {
+  if (!std::holds_alternative<kv::Error>(response) &&
+      !std::holds_alternative<kv::UnknownOutcome>(response)) {
     latencies_.at(static_cast<std::size_t>(kind)).observe(elapsed);
   }
 }

@@ -7,8 +7,6 @@
 
 #include <array>
 #include <cstdint>
-#include <map>
-#include <string_view>
 
 namespace graftd::node {
 
@@ -32,9 +30,6 @@ class RequestStats {
     return latencies_.at(static_cast<std::size_t>(kind));
   }
 
-  // Returns the number of failed requests for each error code of the HTTP API, such as "no_quorum".
-  const std::map<std::string_view, std::uint64_t>& failures() const { return failures_; }
-
   // Returns the latencies of all reads and writes, including the failed ones.
   const LatencyCounts& key_requests() const { return key_requests_; }
 
@@ -46,7 +41,6 @@ class RequestStats {
   std::uint64_t failed_proposals_ = 0;
   LatencyCounts key_requests_;
   std::array<net::Histogram, 4> latencies_;
-  std::map<std::string_view, std::uint64_t> failures_;
 };
 
 }  // namespace graftd::node

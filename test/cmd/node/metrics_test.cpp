@@ -35,7 +35,7 @@ std::string leader_metrics() {
   const net::ClientBudget budget;
   http::LatencyMetrics latencies(rest::list_routes().size());
   latencies.observe(1, 200, std::chrono::milliseconds(4));
-  const MetricsInput stats{
+  MetricsInput stats{
       .options = options,
       .status = {.id = {"node0"}, .role = RaftRole::leader, .rejected_messages = 5},
       .members = {{{.id = {"node0"}, .member = {.role = MemberRole::voter}},
@@ -48,6 +48,7 @@ std::string leader_metrics() {
       .requests = requests,
       .log_write_latencies = syncs,
       .events = {}};
+  stats.client_errors = {{"no_quorum", 1}, {"outcome_unknown", 1}};
   metrics::TextWriter text;
   add_metrics(text, stats);
   add_etcd_metrics(text, stats);

@@ -127,7 +127,9 @@ test("an operator attaches after a failover, restores a deleted key and finds a 
   await go(page, "story");
   await see(page, /busy with large requests/, "#story", 60_000);
   assert.doesNotMatch(await page.innerText("#story"), /inventory|registry/);
+  await cluster.send("PUT", "/v1/kv/jobs/owner?lease=7", "x", { as: "cleanup-job" });
   await page.click('[data-cause="expensive-client"] a');
+  await see(page, /cleanup-job at 127.0.0.1\s+not_found[^]*PUT \/v1\/kv\/jobs\/owner/);
   await see(page, /inventory at 127.0.0.1\s+inventory-sync\/1.4\s+\/registry\/pods\//, "#console tbody tr >> nth=0");
   isListing = false;
   await page.click('#tabs [data-view="space"]');

@@ -1,5 +1,5 @@
-// The clients view: the heaviest clients and prefixes of the last minute on all members, and the
-// latest slow requests with their stages.
+// The clients view: the heaviest clients and prefixes of the last minute on all members, their
+// errors, and the latest slow requests with their stages.
 
 import { bdi, el, muted } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
@@ -74,15 +74,24 @@ function slowRequestCells(request) {
     formatDuration(took)];
 }
 
+/** @param {Row} error */
+function errorCells(error) {
+  return [authorCell(error),
+    el("span", {}, bdi(error["code"]), el("small", {}, bdi(error["member"]))),
+    el("span", {}, bdi(error["message"]), el("small", {}, bdi(error["request"]))),
+    formatCount(error["count"])];
+}
+
 export async function clientsView() {
   /** @type {[string, Row][]} */
   const members = Object.entries((await call("GET", "top")).members);
   /** @type {(name: string) => Row[]} */
   const rowsOf = (name) => members.flatMap(([member, top]) =>
-    top[name].map((/** @type {Row} */ row) => ({ ...row, member })));
+    (top[name] ?? []).map((/** @type {Row} */ row) => ({ ...row, member })));
   const clients = heaviest(rowsOf("clients"),
     ({ user, address, user_agent: agent }) => JSON.stringify([user, address, agent]));
   const prefixes = heaviest(rowsOf("prefixes"), ({ prefix }) => prefix);
+  const errors = rowsOf("errors").sort((a, b) => b["count"] - a["count"]);
   const slow = rowsOf("slow_requests").sort((a, b) => b["time"].localeCompare(a["time"]));
   return [
     section("Heaviest clients",
@@ -93,6 +102,9 @@ export async function clientsView() {
     section("Heaviest prefixes", "last minute",
       table(["Prefix", ...LOAD_TITLES], prefixes.map((load) =>
         [keyLink("prefix", load["prefix"]), ...loadCells(load, prefixes)]), "No key was used.")),
+    section("Errors", "last minute",
+      table(["Client", "Code", "Latest", "#Errors"],
+        errors.slice(0, ROWS_SHOWN).map(errorCells), "No request has failed.")),
     section("Slow requests", "the latest",
       slow.length > 0 && legend(STAGES.map((stage, i) => [`m${i}`, stage])),
       table(["Request", "Client", "Time", "Stages", "#Took"],

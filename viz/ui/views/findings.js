@@ -12,7 +12,8 @@ const [EXPANDED_MAX, LISTED_MAX] = [2, 5];
 const RECENT_US = 300e6;
 const TEXT_CHARS_MAX = 1000;
 /** The view that shows the evidence for a cause, if not the events. @type {[RegExp, string][]} */
-const EVIDENCE_VIEWS = [[/^(expensive-client|stalled-watcher|slow-requests)$/, "clients"],
+const EVIDENCE_VIEWS = [
+  [/^(expensive-client|failing-client|stalled-watcher|slow-requests)$/, "clients"],
   [/^lease-pileup$/, "leases"], [/^quota-exceeded$/, "space"],
   [/^(disk-|slow-disk|cpu-|lossy-link|replication-lag|process-paused)/, "metrics"]];
 
