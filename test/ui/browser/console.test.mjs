@@ -130,7 +130,8 @@ test("an operator attaches after a failover, restores a deleted key and finds a 
   await cluster.send("PUT", "/v1/kv/jobs/owner?lease=7", "x", { as: "cleanup-job" });
   await page.click('[data-cause="expensive-client"] a');
   await see(page, /cleanup-job at 127.0.0.1\s+not_found[^]*PUT \/v1\/kv\/jobs\/owner/);
-  await see(page, /inventory at 127.0.0.1\s+inventory-sync\/1.4\s+\/registry\/pods\//, "#console tbody tr >> nth=0");
+  await see(page, /inventory at 127.0.0.1\s+inventory-sync\/1.4\s+\/registry\/pods\//,
+    '#console section:has(> h2:has-text("Heaviest clients")) tbody tr >> nth=0');
   isListing = false;
   await page.click('#tabs [data-view="space"]');
   await see(page, /in use[^]*pods\/ \d+%[^]*events\//);

@@ -94,6 +94,9 @@ export async function clientsView() {
   const errors = rowsOf("errors").sort((a, b) => b["count"] - a["count"]);
   const slow = rowsOf("slow_requests").sort((a, b) => b["time"].localeCompare(a["time"]));
   return [
+    section("Errors", "last minute",
+      table(["Client", "Code", "Latest", "#Errors"],
+        errors.slice(0, ROWS_SHOWN).map(errorCells), "No request has failed.")),
     section("Heaviest clients",
       `last minute on ${sanitize(members.map(([name]) => name).join(", "))}`,
       table(["Client", "Main prefix", ...LOAD_TITLES], clients.map((load) => [authorCell(load),
@@ -102,9 +105,6 @@ export async function clientsView() {
     section("Heaviest prefixes", "last minute",
       table(["Prefix", ...LOAD_TITLES], prefixes.map((load) =>
         [keyLink("prefix", load["prefix"]), ...loadCells(load, prefixes)]), "No key was used.")),
-    section("Errors", "last minute",
-      table(["Client", "Code", "Latest", "#Errors"],
-        errors.slice(0, ROWS_SHOWN).map(errorCells), "No request has failed.")),
     section("Slow requests", "the latest",
       slow.length > 0 && legend(STAGES.map((stage, i) => [`m${i}`, stage])),
       table(["Request", "Client", "Time", "Stages", "#Took"],
