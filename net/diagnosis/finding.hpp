@@ -88,7 +88,7 @@ struct Finding {
   CauseCode cause = CauseCode::unknown;
   Severity severity = Severity::warning;
   std::vector<std::string> members;  // The members that have the problem, not those that report it.
-  std::string subject{};             // Tells apart findings with the same cause and members.
+  std::string subject{};             // Distinguishes findings with the same cause and members.
   std::int64_t first_us = 0;         // The time of the first evidence; 0 if unknown.
   std::int64_t last_us = 0;          // The time of the latest evidence; 0 if unknown.
   std::vector<Episode> episodes;     // Oldest first. Empty means one from first_us to last_us.

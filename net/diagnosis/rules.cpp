@@ -775,7 +775,7 @@ class RuleEvaluation {
         report.leases);
   }
 
-  // These findings are only warnings, because anybody who can connect can cause them.
+  // These findings are only warnings, because an unauthenticated client can cause them.
   void check_failing_clients() {
     std::map<std::string, std::map<std::string, const ClientFailure*>> by_code_and_member;
     for (const auto& [id, report] : current_) {

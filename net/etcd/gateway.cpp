@@ -45,7 +45,7 @@ http::Response verbatim_response(unsigned status, std::string body) {
 }
 
 // A handler whose output is counted in the gRPC metrics, as etcd counts the calls of its gateway.
-// It also counts the errors, which may come after the HTTP status.
+// This class also counts the errors, which may come after the HTTP status.
 class CountedHandler {
  public:
   CountedHandler(const Method& method,

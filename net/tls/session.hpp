@@ -51,7 +51,7 @@ struct HandshakeResult {
   // Why the handshake failed, as a phrase for an error message in which "its" refers to the remote
   // end. Empty on success.
   std::string reason{};
-  // What the certificate that this end rejected claims, as a phrase; otherwise empty.
+  // The subject, issuer and dates of the certificate that this end rejected, if any, as a phrase.
   std::string rejected_certificate{};
   // The identity in the remote end's verified certificate. Null if the handshake failed, or if
   // there was no certificate or no usable common name. Also null for a peer role with separate

@@ -84,7 +84,7 @@ int description_index() {
   return index;
 }
 
-// A stranger chooses all of these fields.
+// The fields of the certificate are untrusted input.
 std::string describe_unverified(X509& certificate) {
   const auto name = [](std::string_view text) {
     constexpr std::size_t name_bytes_max = 40;

@@ -246,8 +246,8 @@ class FailingClients(TroubleCase):
         foreign = os.path.join(self.cluster.directory, "foreign")
         harness.run_graftd("cert", "new", foreign, "other", "-client", "apiserver").check_returncode()
         shutil.copy(self.cluster.certs("admin/ca.crt"), os.path.join(foreign, "apiserver"))
-        stranger = harness.tls_context(os.path.join(foreign, "apiserver"))
-        self.repeat(lambda: request(self.leader.http_port, "GET", "/v1/kv/a", tls=stranger), 0.3)
+        untrusted = harness.tls_context(os.path.join(foreign, "apiserver"))
+        self.repeat(lambda: request(self.leader.http_port, "GET", "/v1/kv/a", tls=untrusted), 0.3)
         self.repeat(lambda: self.leader.request("PUT", "/v1/kv/inventory?lease=7", "x", headers=AGENT), 0.3)
         self.leader.request("GET", "/v1/kv/a?level=once")
         codes = {"certificate_rejected", "not_found"}
