@@ -183,12 +183,14 @@ ClientAccount::ClientAccount(std::shared_ptr<ClientBudget> budget,
 
 void ClientAccount::name_user(std::string_view user) {
   if (truncate_utf8(user, Author::field_bytes_max) != name_->user) {
+    const std::lock_guard lock(budget_->mutex_);
     name_ = std::make_shared<ClientName>(user, name_->address, name_->user_agent);
   }
 }
 
 void ClientAccount::name_user_agent(std::string_view user_agent) {
   if (name_->user_agent.empty() && !user_agent.empty()) {
+    const std::lock_guard lock(budget_->mutex_);
     name_ = std::make_shared<ClientName>(name_->user, name_->address, user_agent);
   }
 }
@@ -442,6 +444,27 @@ ClientBudgetStats ClientBudget::stats() const {
     result.anonymous_used[resource] = used(anonymous_sum, resource);
   }
   return result;
+}
+
+std::string ClientBudget::largest_consumer(Resource resource, bool is_anonymous) const {
+  const std::lock_guard lock(mutex_);
+  std::map<std::string_view, std::size_t> held;
+  std::size_t total = 0;
+  const ClientName* largest = nullptr;
+  for (const auto& [user_name, user] :
+       pools_[is_anonymous ? anonymous_sum : authenticated_sum].users) {
+    for (const auto& [address_name, address] : user.addresses) {
+      for (const ClientAccount* account : address.accounts) {
+        const std::size_t amount = account->held(resource);
+        total += amount;
+        const std::size_t sum = held[account->name_->id] += amount;
+        largest = largest == nullptr || sum > held[largest->id] ? account->name_.get() : largest;
+      }
+    }
+  }
+  return total == 0
+             ? ""
+             : fmt::format("{}, with {}%", largest->describe(), 100 * held[largest->id] / total);
 }
 
 ClientBudget::Sum ClientBudget::sum_of(const ClientAccount& account) {

@@ -329,7 +329,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   const std::shared_ptr<ClientBudget> budget_;
   const std::string address_;
-  SharedClientName name_;
+  SharedClientName name_;  // Written only under the budget's mutex.
   std::atomic<Trust> trust_;
   std::atomic<bool> is_evicted_ = false;
   std::atomic<int> socket_fd_ = -1;
@@ -378,6 +378,10 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   const ClientBudgetOptions& options() const { return options_; }
 
   ClientBudgetStats stats() const;
+
+  // Returns a text such as "alice at 10.0.0.7, with 93%" for the client that holds the most of
+  // `resource` among the anonymous or the other connections, or an empty string. Visits them all.
+  std::string largest_consumer(Resource resource, bool is_anonymous) const;
 
   // Returns the record of what the clients have done recently.
   Activity& activity() { return activity_; }

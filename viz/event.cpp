@@ -139,6 +139,15 @@ Body parse_gap(const Details& details) {
 }
 
 Body parse_stat(const Details& details) {
+  std::vector<PeerContact> peers;
+  const json::array* list = find_array(details, "peers");
+  for (std::size_t i = 0; list != nullptr && i < list->size(); ++i) {
+    const json::object* peer = list->at(i).if_object();
+    if (peer != nullptr && (peer->contains("lost") || peer->contains("rtt_us"))) {
+      peers.push_back(
+          {get_name(*peer, "id"), get_duration_us(*peer, "silent_us"), get_bool(*peer, "lost")});
+    }
+  }
   return Stat{.commit = get_uint(details, "commit"),
               .applied = get_uint(details, "applied"),
               .last_index = get_uint(details, "last"),
@@ -147,7 +156,8 @@ Body parse_stat(const Details& details) {
               .leader = get_name(details, "leader"),
               .leader_us = get_duration_us(details, "leader_us"),
               .voters = get_names(details, "voters"),
-              .sync_us_max = get_duration_us(details, "sync_us_max")};
+              .sync_us_max = get_duration_us(details, "sync_us_max"),
+              .peers = std::move(peers)};
 }
 
 Body parse_role_change(const Details& details) {
@@ -417,9 +427,7 @@ void parse_clocks(const json::object& line, Event& event) {
   event.hlc.us = logical_us.value_or(wall_us.value_or(0));
   event.wall_us = wall_us ? wall_us : logical_us;
   event.recorded_us = clamp_us(get_uint(line, "at"));
-  if (const auto mono = get_uint(line, "mono")) {
-    event.mono_us = static_cast<std::int64_t>(*mono);
-  }
+  event.mono_us = clamp_us(get_uint(line, "mono"));
 }
 
 }  // namespace

@@ -81,6 +81,13 @@ struct Gap {
   std::uint64_t to = 0;
 };
 
+// What a health report says about a peer that has either responded recently or been lost.
+struct PeerContact {
+  std::string peer;
+  std::int64_t silent_us = 0;
+  bool lost = false;
+};
+
 // A `node.stat` event: the node's periodic report of its log, state machine and leader.
 struct Stat {
   std::optional<std::uint64_t> commit;
@@ -92,6 +99,7 @@ struct Stat {
   std::int64_t leader_us = 0;               // How long the node has known this leader.
   std::vector<std::string> voters;
   std::int64_t sync_us_max = 0;  // The slowest log write since the previous report.
+  std::vector<PeerContact> peers{};
 };
 
 // A `role.change` event: the node has changed its Raft role.

@@ -2,20 +2,22 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/client/incident.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "net/clock.hpp"
 #include "net/diagnosis/finding.hpp"
 #include "net/diagnosis/member_report.hpp"
-#include "net/diagnosis/rules.hpp"
+#include "net/diagnosis/text.hpp"
+#include "net/diagnosis/verdict.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/json_text.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <iostream>
-#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -24,8 +26,6 @@
 
 namespace graftd::client {
 namespace {
-
-constexpr const char* catching_up = "catching up";
 
 // The /v1/status response of one endpoint, or the reason why there is none.
 struct EndpointStatus {
@@ -36,7 +36,8 @@ struct EndpointStatus {
   std::optional<IncidentSummary> incident;
   // The findings that name this member or none of the members that responded, worst first.
   std::vector<diagnosis::Finding> findings{};
-  std::string listed_id{};   // For a node that did not respond, its ID in the member list, if any.
+  std::optional<diagnosis::MemberReport> report{};
+  std::string id{};          // From the status or the member list; empty if unknown.
   bool is_left_out = false;  // The node was not asked, because it may not receive the credentials.
 };
 
@@ -51,7 +52,10 @@ EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& res
   node.status = boost::json::parse(result->body, ec);
   if (ec || !node.status.is_object()) {
     node.error = node.endpoint + ": the response is not JSON";
+    return node;
   }
+  node.id = cli::field_text(node.status, "id");
+  node.report = diagnosis::report_in_status(node.status.get_object());
   return node;
 }
 
@@ -68,7 +72,7 @@ void fetch_statuses(Context& context,
 }
 
 bool names_member(const diagnosis::Finding& finding, const EndpointStatus& node) {
-  return std::ranges::count(finding.members, cli::field_text(node.status, "id")) > 0;
+  return std::ranges::count(finding.members, node.id) > 0;
 }
 
 // A member with an expired certificate cannot return its report, so the handshake is the evidence.
@@ -78,7 +82,7 @@ void add_expired_certificates(std::vector<EndpointStatus>& nodes,
     if (node.error.find("its certificate has expired") == std::string::npos) {
       continue;
     }
-    const std::string& name = node.listed_id.empty() ? node.endpoint : node.listed_id;
+    const std::string& name = node.id.empty() ? node.endpoint : node.id;
     node.findings.push_back(
         {.cause = diagnosis::CauseCode::peer_certificate,
          .severity = diagnosis::Severity::critical,
@@ -95,22 +99,27 @@ void add_expired_certificates(std::vector<EndpointStatus>& nodes,
   diagnosis::sort_worst_first(findings);
 }
 
-// Returns the findings for the health reports of `nodes`, and assigns them to the nodes.
-std::vector<diagnosis::Finding> diagnose_members(std::vector<EndpointStatus>& nodes) {
+std::int64_t wall_time_us() { return net::timestamps_now().wall.time_since_epoch().count(); }
+
+// All reports are current, because the members have just returned them.
+diagnosis::Verdict judge_members(const std::vector<EndpointStatus>& nodes) {
+  const std::int64_t now_us = wall_time_us();
+  std::set<std::pair<std::string, std::string>> seen;
   std::vector<diagnosis::MemberReport> reports;
   for (const EndpointStatus& node : nodes) {
-    const auto* health =
-        node.error.empty() ? node.status.as_object().if_contains("health") : nullptr;
-    const auto report = health != nullptr && health->is_object()
-                            ? diagnosis::parse_report(health->get_object())
-                            : std::nullopt;
-    if (report && std::ranges::count(reports, report->id, &diagnosis::MemberReport::id) == 0) {
-      reports.push_back(*report);
+    if (node.report && seen.emplace(node.report->cluster, node.id).second) {
+      reports.emplace_back(*node.report).observed_us = now_us;
     }
   }
-  std::vector<diagnosis::Finding> findings = diagnosis::diagnose(reports);
+  return diagnosis::judge(reports, now_us);
+}
+
+void assign_findings(std::vector<EndpointStatus>& nodes,
+                     const std::vector<diagnosis::Finding>& findings) {
   for (const diagnosis::Finding& finding : findings) {
-    const auto is_named = [&](const EndpointStatus& node) { return names_member(finding, node); };
+    const auto is_named = [&](const EndpointStatus& node) {
+      return node.error.empty() && names_member(finding, node);
+    };
     const bool names_none = std::ranges::none_of(nodes, is_named);
     for (EndpointStatus& node : nodes) {
       if (node.error.empty() && (names_none || is_named(node))) {
@@ -118,8 +127,13 @@ std::vector<diagnosis::Finding> diagnose_members(std::vector<EndpointStatus>& no
       }
     }
   }
-  add_expired_certificates(nodes, findings);
-  return findings;
+}
+
+std::string format_headline(const diagnosis::Verdict& verdict) {
+  return fmt::format("{}{}{}",
+                     fmt::join(verdict.headline, " "),
+                     verdict.details.empty() ? "" : " ",
+                     verdict.details);
 }
 
 std::string format_findings(const std::vector<diagnosis::Finding>& findings) {
@@ -135,52 +149,27 @@ std::string format_findings(const std::vector<diagnosis::Finding>& findings) {
   return text;
 }
 
-// Returns the node's most important problem, or an empty string if the node is healthy.
-std::string describe_problem(const EndpointStatus& node) {
-  if (!node.error.empty()) {
-    return node.is_left_out        ? "left out"
-           : node.findings.empty() ? "no response"
-                                   : "certificate expired";
+// Returns the PROBLEM column: the node's standing, or else the cause of its worst ongoing finding.
+std::string_view format_problem(const EndpointStatus& node, const diagnosis::Verdict& verdict) {
+  using diagnosis::Standing;
+  const Standing standing = verdict.members.contains(node.id) ? verdict.members.at(node.id)
+                            : node.error.empty()              ? Standing::serving
+                                                              : Standing::unreported;
+  if (node.is_left_out && standing == Standing::unreported) {
+    return "left out";
   }
-  if (cli::field_text(node.status, "member") == "no") {
-    return "not in the cluster";
-  }
-  if (cli::field_text(node.status, "leader") == "-") {
-    return cli::field_text(node.status, "recovering") == "yes" ? "no leader; recovering"
-                                                               : "no leader";
-  }
-  if (const std::string space = cli::field_text(node.status, "disk_space");
-      space == "low" || space == "none") {
-    return "disk full: writes rejected";
-  }
-  if (cli::field_text(node.status, "alarm") == "CORRUPT") {
-    return "CORRUPT alarm: writes rejected";
-  }
-  if (cli::field_text(node.status, "alarm") == "NOSPACE") {
-    return "NOSPACE alarm: new data rejected";
-  }
-  return cli::field_text(node.status, "caught_up") == "no" ? catching_up : "";
-}
-
-// Returns the PROBLEM column: the node's problem, or else the cause of its worst ongoing finding.
-std::string format_problem(const EndpointStatus& node) {
-  std::string problem = describe_problem(node);
   const auto worst = std::ranges::find_if(node.findings, [&](const diagnosis::Finding& finding) {
     return finding.ongoing && finding.severity != diagnosis::Severity::info &&
            finding.cause != diagnosis::CauseCode::failing_client && names_member(finding, node);
   });
-  if (worst != node.findings.end() && (problem.empty() || problem == catching_up)) {
-    problem = diagnosis::name_of(worst->cause);
-  }
-  return problem;
+  return worst != node.findings.end() && standing >= Standing::unreported ? name_of(worst->cause)
+                                                                          : describe(standing);
 }
 
-// Catching up does not count as a problem, because it resolves itself. Neither does a warning.
-bool has_problem(const EndpointStatus& node) {
-  const std::string problem = describe_problem(node);
-  return (!problem.empty() && problem != catching_up) ||
-         std::ranges::count(
-             node.findings, diagnosis::Severity::critical, &diagnosis::Finding::severity) > 0;
+std::string format_period(std::optional<std::int64_t> us) {
+  std::string text = !us ? "-" : *us < 0 ? "expired" : diagnosis::duration_text(*us);
+  std::erase(text, ' ');  // Scripts split the table at spaces.
+  return text;
 }
 
 // Returns the usage and the quota, such as "12.5/4096MiB", or "-" if the node reports no quota.
@@ -201,7 +190,8 @@ std::string format_quota(const EndpointStatus& node) {
 }
 
 std::string format_status_table(const cli::Streams& streams,
-                                const std::vector<EndpointStatus>& nodes) {
+                                const std::vector<EndpointStatus>& nodes,
+                                const diagnosis::Verdict& verdict) {
   std::vector<cli::Row> rows = {{"ENDPOINT",
                                  "ID",
                                  "ROLE",
@@ -212,6 +202,9 @@ std::string format_status_table(const cli::Streams& streams,
                                  "LAST",
                                  "KEYS",
                                  "USED/QUOTA",
+                                 "VERSION",
+                                 "UPTIME",
+                                 "CERT",
                                  "PROBLEM"}};
   std::vector<std::optional<cli::Color>> colors = {cli::Color::gray};
   for (const EndpointStatus& node : nodes) {
@@ -220,21 +213,35 @@ std::string format_status_table(const cli::Streams& streams,
          {"id", "role", "term", "leader", "commit_index", "applied_index", "last_index", "keys"}) {
       row.push_back(cli::field_text(node.status, name));
     }
-    if (!node.listed_id.empty()) {
-      row[1] = node.listed_id;
+    if (!node.id.empty()) {
+      row[1] = node.id;
     }
     row.push_back(format_quota(node));
-    row.push_back(format_problem(node));
+    row.push_back(node.report ? node.report->version : "-");
+    row.push_back(format_period(node.report ? node.report->uptime_us : std::nullopt));
+    row.push_back(format_period(node.report ? node.report->certificate_left_us() : std::nullopt));
+    row.emplace_back(format_problem(node, verdict));
     colors.push_back(!node.error.empty()   ? std::optional(cli::Color::red)
                      : !row.back().empty() ? std::optional(cli::Color::yellow)
                      : row[2] == "leader"  ? std::optional(cli::Color::green)
                                            : std::nullopt);
     rows.push_back(std::move(row));
   }
+  for (const auto& [id, standing] : verdict.members) {
+    if (standing == diagnosis::Standing::unstarted &&
+        std::ranges::count(nodes, id, &EndpointStatus::id) == 0) {
+      cli::Row row(rows.front().size(), "-");
+      row[1] = id;
+      row.back() = describe(standing);
+      rows.push_back(std::move(row));
+      colors.emplace_back(cli::Color::yellow);
+    }
+  }
   return cli::format_table(streams, rows, colors);
 }
 
-std::string format_status_json(const std::vector<EndpointStatus>& nodes) {
+std::string format_status_json(const std::vector<EndpointStatus>& nodes,
+                               const diagnosis::Verdict& verdict) {
   boost::json::array entries;
   for (const EndpointStatus& node : nodes) {
     boost::json::object entry{{"endpoint", node.endpoint}};
@@ -248,6 +255,9 @@ std::string format_status_json(const std::vector<EndpointStatus>& nodes) {
       findings.push_back(diagnosis::to_json_object(finding));
     }
     entry["findings"] = std::move(findings);
+    entry["verdict"] = {{"writes", name_of(verdict.writes)},
+                        {"level", name_of(verdict.level)},
+                        {"text", format_headline(verdict)}};
     if (node.incident) {
       entry["incident"] = {{"from", node.incident->at_us}, {"text", node.incident->text}};
     }
@@ -256,31 +266,10 @@ std::string format_status_json(const std::vector<EndpointStatus>& nodes) {
   return net::to_json_text(entries) + "\n";
 }
 
-// Returns a warning if the endpoints belong to different clusters, otherwise an empty string.
-std::string cluster_mismatch_warning(const std::vector<EndpointStatus>& nodes) {
-  std::map<std::string, std::string> clusters;  // Maps each cluster ID to its endpoints.
-  for (const EndpointStatus& node : nodes) {
-    if (const std::string cluster = cli::field_text(node.status, "cluster"); cluster != "-") {
-      std::string& endpoints = clusters[cluster];
-      endpoints += (endpoints.empty() ? "" : ", ") + node.endpoint;
-    }
-  }
-  std::string message;
-  for (const auto& [cluster, endpoints] : clusters) {
-    message += fmt::format("\n  cluster {}: {}", cluster, endpoints);
-  }
-  return clusters.size() < 2 ? ""
-                             : "these endpoints belong to different clusters, which do not share "
-                               "their keys; list only one cluster in -endpoints:" +
-                                   message;
-}
-
 // Formats the latest incidents, which follow the table. Duplicates are dropped, because usually all
 // nodes share one vizor.
 std::string format_incidents(const std::vector<EndpointStatus>& nodes) {
-  const std::int64_t now_us = std::chrono::duration_cast<std::chrono::microseconds>(
-                                  std::chrono::system_clock::now().time_since_epoch())
-                                  .count();
+  const std::int64_t now_us = wall_time_us();
   std::set<std::string> lines;
   for (const EndpointStatus& node : nodes) {
     if (node.incident) {
@@ -294,35 +283,17 @@ std::string format_incidents(const std::vector<EndpointStatus>& nodes) {
   return text;
 }
 
-boost::json::array fetch_members_from(Context& context,
-                                      const EndpointStatus& node,
-                                      const char* path) {
-  const cli::HttpResult result = context.cluster.get_from(node.address, path);
-  return result.has_value() && is_success(*result) ? parse_members(*result) : boost::json::array();
-}
-
-// Returns the leader's member list, or an empty array if there is no leader. Only the leader knows
-// which members are reachable.
-boost::json::array fetch_leader_members(Context& context,
-                                        const std::vector<EndpointStatus>& nodes) {
-  for (const EndpointStatus& node : nodes) {
-    boost::json::array members = cli::field_text(node.status, "leader") == "-"
-                                     ? boost::json::array()
-                                     : fetch_members_from(context, node, "/v1/members?timeout=1s");
-    if (!members.empty()) {
-      return members;
-    }
-  }
-  return {};
-}
-
 // Returns the member list from the local state of the first node that provides one. Works without a
 // leader.
 boost::json::array fetch_local_members(Context& context, const std::vector<EndpointStatus>& nodes) {
   for (const EndpointStatus& node : nodes) {
-    boost::json::array members = node.error.empty()
-                                     ? fetch_members_from(context, node, "/v1/members?level=local")
-                                     : boost::json::array();
+    if (!node.error.empty()) {
+      continue;
+    }
+    const cli::HttpResult result =
+        context.cluster.get_from(node.address, "/v1/members?level=local");
+    boost::json::array members =
+        result.has_value() && is_success(*result) ? parse_members(*result) : boost::json::array();
     if (!members.empty()) {
       return members;
     }
@@ -330,18 +301,12 @@ boost::json::array fetch_local_members(Context& context, const std::vector<Endpo
   return {};
 }
 
-// Looks up the IDs of the nodes that did not respond. `members` is the leader's list, or empty.
-void identify_failed_nodes(Context& context,
-                           const boost::json::array& members,
-                           std::vector<EndpointStatus>& nodes) {
-  if (std::ranges::all_of(nodes, [](const EndpointStatus& node) { return node.error.empty(); })) {
-    return;
-  }
-  for (const boost::json::value& member :
-       members.empty() ? fetch_local_members(context, nodes) : members) {
+// Looks up the IDs of the nodes that did not respond.
+void identify_failed_nodes(const boost::json::array& members, std::vector<EndpointStatus>& nodes) {
+  for (const boost::json::value& member : members) {
     for (EndpointStatus& node : nodes) {
       if (!node.error.empty() && node.endpoint == cli::field_text(member, "http_address")) {
-        node.listed_id = cli::field_text(member, "id");
+        node.id = cli::field_text(member, "id");
       }
     }
   }
@@ -350,16 +315,15 @@ void identify_failed_nodes(Context& context,
 bool was_queried(const std::vector<EndpointStatus>& nodes, const boost::json::value& member) {
   const std::string id = cli::field_text(member, "id");
   const std::string address = cli::field_text(member, "http_address");
-  return std::ranges::any_of(nodes, [&](const EndpointStatus& node) {
-    return node.endpoint == address || cli::field_text(node.status, "id") == id;
-  });
+  return std::ranges::any_of(
+      nodes, [&](const EndpointStatus& node) { return node.endpoint == address || node.id == id; });
 }
 
-// Implements -cluster: appends the status of each member that is not in `nodes` yet.
+// Appends the status of each member that is not in `nodes` yet.
 void fetch_other_statuses(Context& context,
                           const boost::json::array& members,
                           std::vector<EndpointStatus>& nodes) {
-  if (members.empty()) {
+  if (members.empty() && context.options.all_members) {
     context.streams.err << "graftd client: no endpoint returned the member list\n";
   }
   std::vector<HostPort> others;
@@ -374,26 +338,11 @@ void fetch_other_statuses(Context& context,
       others.push_back(*endpoint);
     } else {
       without_address.push_back(
-          {.endpoint = id, .error = id + ": its HTTP address is not known yet"});
+          {.endpoint = id, .error = id + ": its HTTP address is not known yet", .id = id});
     }
   }
   fetch_statuses(context, others, nodes);
   nodes.insert(nodes.end(), without_address.begin(), without_address.end());
-}
-
-// Returns a warning that names the members that the leader cannot reach and that were not queried,
-// or an empty string if there are none. `members` is the leader's list.
-std::string unreachable_members_warning(const boost::json::array& members,
-                                        const std::vector<EndpointStatus>& nodes) {
-  std::string unreachable;
-  for (const boost::json::value& member : members) {
-    if (cli::field_text(member, "reachable") == "no" && !was_queried(nodes, member)) {
-      unreachable += (unreachable.empty() ? "" : ", ") + cli::field_text(member, "id");
-    }
-  }
-  return unreachable.empty()
-             ? ""
-             : fmt::format("the leader cannot reach {}; -cluster shows all members", unreachable);
 }
 
 }  // namespace
@@ -401,19 +350,21 @@ std::string unreachable_members_warning(const boost::json::array& members,
 int run_status(Context& context) {
   expect_operands(context,
                   0,
-                  "status takes no operands; -endpoints selects the nodes, -cluster queries all "
+                  "status takes no operands; -endpoints selects the nodes, -cluster shows all "
                   "members, and -w=5s repeats every 5 seconds");
   std::vector<EndpointStatus> nodes;
   fetch_statuses(context, context.cluster.endpoints(), nodes);
-  const boost::json::array members = fetch_leader_members(context, nodes);
-  if (context.options.all_members) {
-    fetch_other_statuses(
-        context, members.empty() ? fetch_local_members(context, nodes) : members, nodes);
+  const std::size_t endpoint_count = nodes.size();
+  const boost::json::array members = fetch_local_members(context, nodes);
+  fetch_other_statuses(context, members, nodes);
+  identify_failed_nodes(members, nodes);
+  diagnosis::Verdict verdict = judge_members(nodes);
+  // The other members are shown on request, or if their errors explain why the state is unknown.
+  if (!context.options.all_members && verdict.writes != diagnosis::Writes::unknown) {
+    nodes.resize(endpoint_count);
   }
-  identify_failed_nodes(context, members, nodes);
-  const std::string mismatch = cluster_mismatch_warning(nodes);
-  const auto findings =
-      mismatch.empty() ? diagnose_members(nodes) : std::vector<diagnosis::Finding>();
+  assign_findings(nodes, verdict.findings);
+  add_expired_certificates(nodes, verdict.findings);
   IncidentFetcher incidents;
   for (EndpointStatus& node : nodes) {
     node.incident = incidents.fetch_latest(node.address, node.status);
@@ -421,24 +372,19 @@ int run_status(Context& context) {
   const auto failed_count = static_cast<std::size_t>(
       std::ranges::count_if(nodes, [](const EndpointStatus& node) { return !node.error.empty(); }));
   if (context.options.output == OutputFormat::json) {
-    context.streams.out << format_status_json(nodes);
-  } else if (failed_count < nodes.size() || !findings.empty()) {
-    cli::write_verbatim(context.streams.out, format_status_table(context.streams, nodes));
-    context.streams.out << format_findings(findings) << format_incidents(nodes);
+    context.streams.out << format_status_json(nodes, verdict);
+  } else if (failed_count < nodes.size() || !verdict.findings.empty()) {
+    cli::write_verbatim(context.streams.out, format_status_table(context.streams, nodes, verdict));
+    context.streams.out << "\n"
+                        << format_headline(verdict) << "\n"
+                        << format_findings(verdict.findings) << format_incidents(nodes);
   }
   for (const EndpointStatus& node : nodes) {
     if (!node.error.empty()) {
       context.streams.err << "graftd client: " << node.error << "\n";
     }
   }
-  const std::string unreachable = unreachable_members_warning(members, nodes);
-  for (const std::string& message : {mismatch, unreachable}) {
-    if (!message.empty()) {
-      context.streams.err << "graftd client: " << message << "\n";
-    }
-  }
-  const bool is_healthy =
-      mismatch.empty() && unreachable.empty() && std::ranges::none_of(nodes, has_problem);
+  const bool is_healthy = failed_count == 0 && !verdict.needs_action;
   return failed_count == nodes.size() ? exit_unavailable : is_healthy ? 0 : exit_failure;
 }
 

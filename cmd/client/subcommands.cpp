@@ -283,8 +283,9 @@ std::vector<Subcommand> make_subcommands() {
         .aliases = {"health"},
         .summary = "show the status and problems of each endpoint",
         .description =
-            "-cluster also queries the members that are not in -endpoints. The exit code is 0 "
-            "if all are healthy, 1 if there is a problem, and 3 if no endpoint responds.",
+            "-cluster also shows the members that are not in -endpoints. The exit code is 0 "
+            "if all members serve, 1 if there is a problem or the state is unknown, and 3 if no "
+            "endpoint responds.",
         .examples = "graftd client status -cluster\n"
                     "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 status -w"},
        run_status,

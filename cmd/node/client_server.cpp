@@ -429,11 +429,6 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   if (call.route.kind == rest::RouteKind::watch) {
     return start_watch(auth_context, account, std::move(call), received_at, std::move(respond));
   }
-  if (std::holds_alternative<kv::StatusRequest>(*call.request)) {
-    node_info_.watches = account->budget().stats().used.watches;
-    node_info_.health = callbacks_.health(false);
-    node_info_.full_health = callbacks_.health(true);
-  }
   call.route.sees_everything =
       (call.route.kind == rest::RouteKind::status || call.route.kind == rest::RouteKind::history) &&
       auth_context->sees_everything();
@@ -441,6 +436,11 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   auth::ResponseCallback done =
       [this, account, route = std::move(call.route), respond = std::move(respond)](
           const replica::ClientResponse& result) {
+        if (std::holds_alternative<kv::StatusResponse>(result.body)) {
+          node_info_.watches = account->budget().stats().used.watches;
+          node_info_.health = callbacks_.health(false);
+          node_info_.full_health = callbacks_.health(true);
+        }
         respond(render_for_connection(*account, route, result, node_info_));
       };
   auth::RequestOrigin origin{std::move(call.op_id), received_at, std::move(account)};

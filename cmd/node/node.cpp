@@ -7,12 +7,15 @@
 #include "cmd/node/client_server.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"
+#include "cmd/node/monitoring/run_history.hpp"
 #include "cmd/node/options/certificates.hpp"
 #include "cmd/node/preflight.hpp"
 #include "cmd/node/process.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/http/fd_limit.hpp"
 #include "store/heap.hpp"
+
+#include <fmt/core.h>
 
 #include <chrono>
 #include <csignal>
@@ -33,7 +36,10 @@ constexpr std::chrono::milliseconds file_batch_delay{50};
 // cluster, so a signal ends the process at once. RunningNode installs its own handlers.
 void exit_immediately_on_signal() {
   for (const int signal : {SIGINT, SIGTERM}) {
-    std::signal(signal, [](int) { std::_Exit(0); });
+    std::signal(signal, [](int) {
+      record_exit("was stopped by a signal");
+      std::_Exit(0);
+    });
   }
 }
 
@@ -105,10 +111,15 @@ int run_node(const Options& initial_options) {
       exit_immediately_on_signal();
       exit_code = Process(options).run(formation);
     }
+    record_exit(fmt::format("exited with code {}", *exit_code));
     return *exit_code;
   } catch (const StartupError& error) {
     report_command_problem(logging::Level::error, "cannot run node", error.what());
+    record_exit(fmt::format("exited with code {}", error.exit_code));
     return error.exit_code;
+  } catch (const std::exception&) {
+    record_exit("exited after an error that its log names");
+    throw;
   }
 }
 

@@ -3,6 +3,7 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/node/monitoring/run_history.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
@@ -11,6 +12,7 @@
 #include "net/rest/chaos.hpp"
 
 #include <boost/asio/post.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>
@@ -28,6 +30,8 @@ using boost::system::error_code;
 
 // How long a health report may wait for a log write.
 constexpr Duration stat_delay_max = std::chrono::milliseconds(200);
+// The changes within this time share one extra health report.
+constexpr Duration change_report_delay = std::chrono::milliseconds(50);
 // How long /health fails after two processes have run as one member.
 constexpr Duration duplicate_memory = std::chrono::seconds(5);
 
@@ -94,6 +98,31 @@ peers::Limits make_peer_limits(const replica::Options& options) {
       std::max<std::size_t>(limits.message_bytes_max, 5 * options.request_bytes_max);
   limits.queue_bytes_max = std::max(limits.queue_bytes_max, 2 * limits.message_bytes_max);
   return limits;
+}
+
+// See MemberReport::settings. The names are etcd's, where it has one.
+std::string describe_shared_settings(const Options& options) {
+  const replica::Options& replica = options.replica;
+  return fmt::format(
+      "election-timeout={} heartbeat-interval={} max-request-bytes={} max-txn-ops={} "
+      "auto-compaction-retention={} quota-backend-bytes={} client-tls={} client-cert-auth={}",
+      cli::format_duration(replica.election_timeout),
+      cli::format_duration(replica.heartbeat_interval),
+      replica.request_bytes_max,
+      options.etcd_txn_ops_max,
+      replica.history_revisions > 0 ? std::to_string(replica.history_revisions)
+                                    : cli::format_duration(replica.history_retention),
+      options.strict_quota_bytes,
+      options.client_uses_tls(),
+      options.requires_client_certificate());
+}
+
+bool changes_health(const event::Event& event) {
+  const auto* line = std::get_if<event::LogLine>(&event.body);
+  return std::holds_alternative<event::RoleChange>(event.body) ||
+         std::holds_alternative<event::LeaderSeen>(event.body) ||
+         std::holds_alternative<event::ConfigurationChange>(event.body) ||
+         (line != nullptr && line->module == "quota");
 }
 
 }  // namespace
@@ -167,13 +196,14 @@ void RunningNode::start(OpenedStore& opened) {
   operator_log_.start(current_members(replica_, member_.known_members()),
                       replica_.configuration_index(),
                       net::instant_now());
+  record_start(options_.member_directory() + "/runs");
   emit(make_start_event(options_));
   on_tick();
   signals_.add(SIGINT);
   signals_.add(SIGTERM);
-  signals_.async_wait([this](error_code error, int) {
+  signals_.async_wait([this](error_code error, int signal) {
     if (!error) {
-      on_signal();
+      on_signal(signal);
     }
   });
   member_.announce_address();
@@ -185,6 +215,10 @@ void RunningNode::start_request(kv::Request&& request,
                                 Instant deadline,
                                 auth::RequestOrigin&& origin,
                                 InFlightRequests::ResponseCallback&& done) {
+  if (is_report_outdated_ && !shutdown_.in_progress() &&
+      std::holds_alternative<kv::StatusRequest>(request)) {
+    report_change();
+  }
   const RequestKind kind = classify_request(request);
   replica_loop_.step(replica::ClientRequest{requests_.next_id(),
                                             std::move(request),
@@ -213,6 +247,7 @@ LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
       asio::post(loop_, [this, change] {
         operator_log_.on_disk_space_change(*change, net::instant_now());
         replica_loop_.step(*change);
+        report_change_soon();
       });
     }
     if (is_disk_short_) {
@@ -235,6 +270,9 @@ replica::Callbacks RunningNode::replica_callbacks() {
       .emit =
           [this](std::vector<event::Event> events) {
             operator_log_.on_events(events);
+            if (std::ranges::any_of(events, changes_health)) {
+              report_change_soon();
+            }
             events_sent_until_ = events.back().time.mono;
             events_.push(std::move(events));
           },
@@ -329,6 +367,9 @@ void RunningNode::write_log(raft::LogWrite&& write) {
 
 void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::string& reason) {
   operator_log_.on_link_change(peer, link, reason, net::instant_now());
+  if (replica_.configuration().contains(peer)) {
+    report_change_soon();
+  }
   if (options_.policy.etcd_log_lines && link == peers::LinkState::up &&
       !std::exchange(has_logged_link_, true)) {
     logging::log_unfiltered("established TCP streaming connection with remote peer",
@@ -367,7 +408,7 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   liveness_.member->sees_duplicate = std::ranges::any_of(links, [&](const auto& link) {
     return link.second.last_duplicate > now.mono - duplicate_memory;
   });
-  diagnosis::MemberReport report =
+  report_ =
       health_.report({.now = now,
                       .status = status,
                       .members = replica_.members(now.mono),
@@ -376,22 +417,58 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
                       .starved_time = std::chrono::duration_cast<Duration>(pauses_.starved_time()),
                       .disk_free_bytes = disk_space_.free_bytes(),
                       .outliers = client_server_.activity().outliers(),
-                      .largest_prefix = largest_prefix_.result()});
-  report.disk_reserve_bytes = static_cast<std::int64_t>(options_.replica.disk_reserve);
-  report.version = GRAFTD_VERSION;
-  report.uses_etcd_flags = options_.policy.uses_etcd_flags;
-  report_certificate_expiry(options_, report);
-  liveness_.report.set(report,
-                       !client_server_.auth_service().requires_credentials() &&
-                           !options_.requires_client_certificate());
-  event::NodeStat stat = stats_.sample();
-  if (Duration(report.fsync_pending_us) < StatsCollector::interval) {
+                      .largest_prefix = largest_prefix_.result(),
+                      .limits = stats_.limits(status, report_.limits),
+                      .warnings = logging::recurring_warnings().list(now.mono)});
+  report_.disk_reserve_bytes = static_cast<std::int64_t>(options_.replica.disk_reserve);
+  report_.version = GRAFTD_VERSION;
+  report_.uses_etcd_flags = options_.policy.uses_etcd_flags;
+  report_.settings = describe_shared_settings(options_);
+  report_certificate_expiry(options_, report_);
+  report_restarts(report_);
+  publish_report();
+  event::NodeStat stat = stat_ = stats_.sample();
+  if (Duration(report_.fsync_pending_us) < StatsCollector::interval) {
     emit(stat);
   }
   stat.commit = status.commit_index;
   stat.last = status.last_index;
   stat.applied = status.applied_index;
   bypass_slow_disk(std::move(stat), now.mono);
+}
+
+void RunningNode::publish_report() {
+  liveness_.report.set(report_,
+                       !client_server_.auth_service().requires_credentials() &&
+                           !options_.requires_client_certificate());
+}
+
+void RunningNode::report_change_soon() {
+  if (std::exchange(is_report_outdated_, true)) {
+    return;
+  }
+  change_timer_.expires_after(change_report_delay);
+  change_timer_.async_wait([this](error_code error) {
+    if (error || shutdown_.in_progress()) {
+      return;
+    }
+    is_report_outdated_ = false;
+    report_change();
+    stat_.sync_us_max = 0;  // That write has been reported.
+    emit(stat_);
+  });
+}
+
+void RunningNode::report_change() {
+  const Timestamps now = read_clock();
+  health_.update_state({.now = now,
+                        .status = replica_.status(now.mono),
+                        .members = replica_.members(now.mono),
+                        .links = peers_.call(&peers::Network::link_health),
+                        .requests = requests_.stats().key_requests(),
+                        .largest_prefix = largest_prefix_.result()},
+                       report_);
+  publish_report();
 }
 
 // The replica's events wait for their log write, which would make a node with a slow disk look
@@ -421,7 +498,8 @@ void RunningNode::on_tick() {
   client_server_.on_tick(now,
                          std::exchange(ticked_term_, status.term) != status.term ||
                              !status.leader || status.is_recovering);
-  largest_prefix_.on_tick(now);
+  largest_prefix_.on_tick(
+      now, std::ranges::count(report_.limits, "quota", &diagnosis::LimitUse::name) > 0);
   report_health(status, time);
   liveness_.last_tick = now;
   member_.on_tick(status);
@@ -444,7 +522,8 @@ void RunningNode::abandon_store() {
   abandoned->push_back(replica_.release_store());
 }
 
-void RunningNode::on_signal() {
+void RunningNode::on_signal(int signal) {
+  record_exit(signal == SIGTERM ? "was stopped by SIGTERM" : "was stopped by SIGINT");
   signals_.async_wait([](error_code error, int) {
     if (!error) {
       std::_Exit(130);  // A second signal ends the process immediately.
@@ -465,6 +544,9 @@ void RunningNode::refresh_members() {
     const bool is_ready = liveness_.leader_contact == replica::LeaderContact::present &&
                           (replica_.has_recovered() || status().caught_up);
     stage = is_ready ? etcd::StartStage::ready : etcd::StartStage::loaded;
+    if (is_ready) {
+      report_change_soon();
+    }
   }
 }
 
@@ -480,6 +562,7 @@ void RunningNode::refresh_leader_contact() {
     return;
   }
   liveness_.leader_contact = contact;
+  report_change_soon();
   if (contact == replica::LeaderContact::lost) {
     client_server_.end_leader_bound_streams();
   }

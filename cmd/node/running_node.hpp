@@ -118,8 +118,11 @@ class RunningNode {
   Timestamps read_clock();
   void on_tick();
   void report_health(const kv::StatusResponse& status, Timestamps now);
+  void report_change_soon();
+  void report_change();
+  void publish_report();
   void bypass_slow_disk(event::NodeStat stat, Instant sampled_at);
-  void on_signal();
+  void on_signal(int signal);
   void refresh_members();
   void refresh_leader_contact();
 
@@ -130,7 +133,10 @@ class RunningNode {
   // Whether the messages of Policy::etcd_log_lines have been logged.
   bool has_logged_ready_ = false;
   bool has_logged_link_ = false;
-  Term ticked_term_;            // At the previous tick.
+  Term ticked_term_;  // At the previous tick.
+  diagnosis::MemberReport report_;
+  event::NodeStat stat_;  // Of the latest tick.
+  bool is_report_outdated_ = false;
   bool is_disk_short_ = false;  // Belongs to the log writer's thread.
 
   // A member may use those above it, and is destroyed before them. The signal set comes first so
@@ -138,6 +144,7 @@ class RunningNode {
   boost::asio::signal_set signals_{loop_};
   boost::asio::steady_timer tick_timer_{loop_};
   boost::asio::steady_timer stat_timer_{loop_};
+  boost::asio::steady_timer change_timer_{loop_};
   Instant events_sent_until_;  // The time of the latest event that the replica has released.
   net::LazyTimer replica_timer_{loop_, [this] { replica_loop_.tick(); }};
   nodelog::SystemdNotifier systemd_{cli::process_environment};

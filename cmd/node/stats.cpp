@@ -3,6 +3,7 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/node.hpp"
+#include "core/replica/write_throttle.hpp"
 #include "net/clock.hpp"
 
 #include <algorithm>
@@ -22,6 +23,63 @@ std::uint64_t database_bytes(const std::string& path) {
     total += error ? 0 : bytes;
   }
   return total;
+}
+
+diagnosis::LimitUse make_limit_use(const char* name,
+                                   const char* what,
+                                   std::uint64_t used,
+                                   std::uint64_t limit) {
+  return {.name = name,
+          .used = static_cast<std::int64_t>(used),
+          .limit = static_cast<std::int64_t>(limit),
+          .what = what};
+}
+
+std::vector<diagnosis::LimitUse> client_limits(const net::ClientBudget& budget,
+                                               const Options& options,
+                                               const std::vector<diagnosis::LimitUse>& previous) {
+  using net::Resource;
+
+  struct Row {
+    const char* name;
+    const char* what;
+    Resource resource;
+    std::string setting{};
+    bool is_anonymous = false;
+  };
+
+  const std::string& memory = options.name_of(Setting::client_memory);
+  const bool lacks_files =
+      budget.options().limits.connections < net::ClientBudgetOptions().limits.connections;
+  const net::ClientBudgetStats stats = budget.stats();
+  std::vector<diagnosis::LimitUse> uses;
+  for (const Row& row :
+       {Row{"http_connections",
+            "connections",
+            Resource::connections,
+            lacks_files ? "the open file limit" : ""},
+        Row{"anonymous_connections",
+            "unauthenticated connections",
+            Resource::connections,
+            "",
+            true},
+        Row{"client_memory", "memory for clients", Resource::memory, memory},
+        Row{"streams", "streams", Resource::streams, memory},
+        Row{"watches", "watches", Resource::watches, memory},
+        Row{"http_requests", "requests in progress", Resource::requests},
+        Row{"http_requests", "the size of requests in progress", Resource::request_bytes}}) {
+    const net::ResourceAmounts& used = row.is_anonymous ? stats.anonymous_used : stats.used;
+    const net::ResourceAmounts& limits =
+        row.is_anonymous ? budget.options().anonymous_limits : budget.options().limits;
+    diagnosis::LimitUse& use = uses.emplace_back(
+        make_limit_use(row.name, row.what, used[row.resource], limits[row.resource]));
+    use.is_bytes = row.resource == Resource::memory || row.resource == Resource::request_bytes;
+    use.setting = row.setting;
+    if (std::ranges::count(previous, use.what, &diagnosis::LimitUse::what) > 0) {
+      use.consumer = budget.largest_consumer(row.resource, row.is_anonymous);
+    }
+  }
+  return uses;
 }
 
 }  // namespace
@@ -60,12 +118,56 @@ nodelog::OperatorLog::StatusSample StatsCollector::status_sample(const kv::Statu
   return result;
 }
 
+std::vector<diagnosis::LimitUse> StatsCollector::limits(
+    const kv::StatusResponse& status, const std::vector<diagnosis::LimitUse>& previous) const {
+  std::vector<diagnosis::LimitUse> uses =
+      client_limits(sources_.client_server.budget(), sources_.options, previous);
+  const auto count =
+      [&](const char* name, const char* what, std::uint64_t used, std::uint64_t limit) {
+        uses.push_back(make_limit_use(name, what, used, limit));
+      };
+  const auto size =
+      [&](const char* name, const char* what, std::uint64_t used, std::uint64_t limit) {
+        count(name, what, used, limit);
+        uses.back().is_bytes = true;
+      };
+  const Options& options = sources_.options;
+  const replica::Options& replica = options.replica;
+  const peers::Stats peers = sources_.peers.call(&peers::Network::stats);
+  count("requests", "pending requests", status.pending_requests, replica.pending_requests_max);
+  size("requests", "pending data", status.pending_bytes, replica.pending_bytes_max);
+  count("peer_messages", "messages to a peer", peers.queue_messages, peers.queue_messages_max);
+  size("peer_messages", "data to a peer", peers.queue_bytes, peers.queue_bytes_max);
+  size("uncommitted",
+       "uncommitted entries",
+       status.uncommitted_bytes,
+       replica.uncommitted_bytes_max);
+  size("unsaved",
+       "entries that await a snapshot",
+       status.unsaved_bytes,
+       replica::SnapshotPacer::backlog_bytes_max(replica));
+  count(
+      "events", "queued events", sources_.events.stats().queued, sinks::Options().queue_events_max);
+  count("leases", "leases", status.leases, kv::Leases::count_max);
+  size("auth",
+       "users, roles and tokens",
+       sources_.replica.auth().bytes.size(),
+       replica::request_bytes_ceiling);
+  size("memory",
+       "memory",
+       static_cast<std::uint64_t>(cli::resident_bytes()),
+       options.memory_limit.bytes);
+  uses.back().setting = options.memory_limit.source;
+  return uses;
+}
+
 http::Response StatsCollector::metrics() const {
   const Instant now = net::instant_now();
   const std::string directory = sources_.options.member_directory();
+  const kv::StatusResponse status = sources_.replica.status(now);
   const MetricsInput input{
       .options = sources_.options,
-      .status = sources_.replica.status(now),
+      .status = status,
       .members = sources_.replica.members(now),
       .peers = sources_.peers.call(&peers::Network::stats),
       .dropped_messages = dropped_messages_,
@@ -76,7 +178,7 @@ http::Response StatsCollector::metrics() const {
       .requests = sources_.requests.stats(),
       .log_write_latencies = write_latencies_,
       .events = sources_.events.stats(),
-      .queued_events_max = make_event_stream_options(sources_.options).queue_events_max,
+      .limits = limits(status),
       .log_file_bytes =
           database_bytes(directory + "/raft.db") + database_bytes(directory + "/raft2.db"),
       .state_file_bytes = database_bytes(directory + "/state.db"),

@@ -6,6 +6,7 @@
 #include "cmd/node/options/options.hpp"
 #include "core/event/event.hpp"
 #include "core/replica/replica.hpp"
+#include "net/diagnosis/member_report.hpp"
 #include "net/histogram.hpp"
 #include "net/metrics/process.hpp"
 #include "net/pause_monitor.hpp"
@@ -17,6 +18,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace graftd::node {
 
@@ -60,6 +62,13 @@ class StatsCollector {
   // `status`.
   nodelog::OperatorLog::StatusSample status_sample(const kv::StatusResponse& status,
                                                    Instant now) const;
+
+  // Returns the use of every limit on a sum, without trends. A limit on one item or on a time has
+  // no use to measure; reaching it is a client's error. Finding the largest consumer takes long, so
+  // it is named only for the limits in `previous`, the list of the previous health report.
+  std::vector<diagnosis::LimitUse> limits(
+      const kv::StatusResponse& status,
+      const std::vector<diagnosis::LimitUse>& previous = {}) const;
 
   // Returns the response to GET /metrics.
   http::Response metrics() const;

@@ -17,7 +17,9 @@ void apply_credentials(const cli::CredentialFlags& flags,
         .is_server = true,
         .allows_plaintext = allows_plaintext,
         .log_info = logging::detail_logger(logging::Level::info, "TLS certificate status"),
-        .log_warning = logging::detail_logger(logging::Level::warn, "TLS certificate problem")});
+        .log_warning = [](const std::string& detail) {
+          logging::log_persistent_warning("TLS certificate problem", {{"detail", detail}});
+        }});
   }
   if (flags.uses_tls()) {
     cluster.trusted_cas = std::make_shared<tls::Certificates>(tls::CertificatesOptions{

@@ -35,6 +35,8 @@ enum class CauseCode : std::uint8_t {
   wrong_address,
   dns,
   sealed,
+  restart_loop,
+  member_unstarted,
   disk_filling,
   slow_disk,
   process_paused,
@@ -45,11 +47,14 @@ enum class CauseCode : std::uint8_t {
   expensive_client,
   stalled_watcher,
   lease_pileup,
+  saturation,
   failing_client,
   clock_skew,
   replication_lag,
   leader_churn,
   version_skew,
+  settings_skew,
+  repeated_warning,
   process_stopped,   // A process ended without a clean shutdown, for an unknown reason.
   peer_unreachable,  // A member cannot be reached, for an unknown reason.
   unknown,

@@ -13,8 +13,8 @@
 namespace graftd::diagnosis {
 namespace {
 
-constexpr std::size_t report_text_bytes_max = 200;
-constexpr std::size_t report_bytes_max = 8192;
+constexpr std::size_t report_text_bytes_max = 400;
+constexpr std::size_t report_bytes_max = 12 << 10;
 // Numbers are clamped to this magnitude, so that the arithmetic of the rules cannot overflow.
 constexpr std::int64_t metric_max = std::int64_t{1} << 53;
 
@@ -30,6 +30,35 @@ constexpr auto visit_peer_fields = [](auto& peer, auto visit) {
   visit("lossy_seconds", peer.lossy_seconds);
   visit("retransmissions", peer.retransmissions);
   visit("black_holes", peer.black_holes);
+  visit("error_us", peer.error_us);
+  visit("lost", peer.lost);
+  visit("learner", peer.is_learner);
+  visit("address", peer.address);
+};
+
+constexpr auto visit_unstarted_fields = [](auto& peer, auto visit) {
+  visit("id", peer.id);
+  visit("peer_url", peer.peer_url);
+  visit("learner", peer.is_learner);
+  visit("waiting_us", peer.waiting_us);
+};
+
+constexpr auto visit_limit_fields = [](auto& use, auto visit) {
+  visit("name", use.name);
+  visit("bytes", use.is_bytes);
+  visit("used", use.used);
+  visit("limit", use.limit);
+  visit("what", use.what);
+  visit("setting", use.setting);
+  visit("full_seconds", use.full_seconds);
+  visit("growth_per_minute", use.growth_per_minute);
+  visit("consumer", use.consumer);
+};
+
+constexpr auto visit_warning_fields = [](auto& warning, auto visit) {
+  visit("message", warning.message);
+  visit("duration_us", warning.duration_us);
+  visit("fields", warning.fields);
 };
 
 constexpr auto visit_failure_fields = [](auto& failure, auto visit) {
@@ -42,11 +71,31 @@ constexpr auto visit_failure_fields = [](auto& failure, auto visit) {
 };
 
 template <class Report, class Visitor>
-void visit_report_fields(Report& report, Visitor visit) {
+void visit_state_fields(Report& report, Visitor visit) {
   visit("id", report.id);
   visit("state", report.role);
   visit("version", report.version);
   visit("uses_etcd_flags", report.uses_etcd_flags);
+  visit("cluster", report.cluster);
+  visit("term", report.term);
+  visit("follows", report.leader);
+  visit("address", report.address);
+  visit("outside", report.is_outside);
+  visit("recovering", report.is_recovering);
+  visit("corrupt_alarm", report.has_corrupt_alarm);
+  visit("stalled_us", report.stalled_us);
+  visit("settings", report.settings);
+  visit("uptime_us", report.uptime_us);
+  visit("restarts", report.restarts);
+  visit("restart_gap_us", report.restart_gap_us);
+  visit("last_exit", report.last_exit);
+  visit("earlier_exit", report.earlier_exit);
+  visit("clean_exit", report.was_exit_clean);
+}
+
+template <class Report, class Visitor>
+void visit_report_fields(Report& report, Visitor visit) {
+  visit_state_fields(report, visit);
   visit("time_us", report.time_us);
   visit("clock_offset_us", report.clock_offset_us);
   visit("running_us", report.running_us);
@@ -96,6 +145,11 @@ void visit_report_fields(Report& report, Visitor visit) {
   visit("stalled_prefix", report.names.stalled_prefix);
   visit("lease_client", report.names.lease_client);
   visit("largest_prefix", report.names.largest_prefix);
+  visit("peers", report.peers, &PeerMetrics::id, visit_peer_fields);
+  visit("unstarted", report.unstarted, &UnstartedPeer::id, visit_unstarted_fields);
+  visit("limits", report.limits, &LimitUse::name, visit_limit_fields);
+  visit("warnings", report.warnings, &RepeatedWarning::message, visit_warning_fields);
+  visit("failures", report.failures, &ClientFailure::code, visit_failure_fields);
 }
 
 // Appends fields to the open JSON object at the end of `out`. Omits empty and false values.
@@ -130,6 +184,25 @@ struct MetricWriter {
       append_ascii_json_string(out, truncate_utf8(value, report_text_bytes_max));
     }
   }
+
+  template <class Item, class Fields>
+  void operator()(std::string_view name,
+                  const std::vector<Item>& items,
+                  std::string Item::* /*required*/,
+                  Fields visit_fields) const {
+    key(name);
+    out += '[';
+    for (const Item& item : items) {
+      const std::size_t size = out.size();
+      out += out.back() == '[' ? "{" : ",{";
+      visit_fields(item, *this);
+      out += '}';
+      if (out.size() > report_bytes_max) {
+        out.resize(size);
+      }
+    }
+    out += ']';
+  }
 };
 
 struct MetricReader {
@@ -147,48 +220,43 @@ struct MetricReader {
   void operator()(std::string_view name, std::string& value) const {
     value = truncate_utf8(net::get_string(object, name), report_text_bytes_max);
   }
+
+  // Skips the items in which the field `required` is empty.
+  template <class Item, class Fields>
+  void operator()(std::string_view name,
+                  std::vector<Item>& items,
+                  std::string Item::* required,
+                  Fields visit_fields) const {
+    const boost::json::array* list = net::find_array(object, name);
+    for (std::size_t i = 0; list != nullptr && i < std::min(list->size(), report_items_max); ++i) {
+      Item item;
+      if (const boost::json::object* fields = list->at(i).if_object()) {
+        visit_fields(item, MetricReader{*fields});
+      }
+      if (!(item.*required).empty()) {
+        items.push_back(std::move(item));
+      }
+    }
+  }
 };
-
-template <class Item, class Fields>
-void write_list(std::string& out,
-                std::string_view name,
-                const std::vector<Item>& items,
-                Fields visit_fields) {
-  MetricWriter{out}.key(name);
-  out += '[';
-  for (const Item& item : items) {
-    if (out.size() < report_bytes_max) {
-      out += out.back() == '[' ? "{" : ",{";
-      visit_fields(item, MetricWriter{out});
-      out += '}';
-    }
-  }
-  out += ']';
-}
-
-// Skips the items in which the field `required` is empty. `list` may be null.
-template <class Item, class Fields>
-std::vector<Item> read_list(const boost::json::array* list,
-                            std::string Item::* required,
-                            std::size_t size_max,
-                            Fields visit_fields) {
-  std::vector<Item> items;
-  for (std::size_t i = 0; list != nullptr && i < list->size() && items.size() < size_max; ++i) {
-    Item item;
-    if (const boost::json::object* object = list->at(i).if_object()) {
-      visit_fields(item, MetricReader{*object});
-    }
-    if (!(item.*required).empty()) {
-      items.push_back(std::move(item));
-    }
-  }
-  return items;
-}
 
 }  // namespace
 
+std::optional<std::int64_t> MemberReport::certificate_left_us() const {
+  if (!cert_expires_us) {
+    return std::nullopt;
+  }
+  return std::min(*cert_expires_us, ca_expires_us.value_or(*cert_expires_us)) - cluster_time_us();
+}
+
 void MemberReport::withhold_names() {
   names = {};
+  for (LimitUse& use : limits) {
+    use.consumer.clear();
+  }
+  for (RepeatedWarning& warning : warnings) {
+    warning.fields.clear();
+  }
   for (ClientFailure& failure : failures) {
     failure = {
         .code = failure.code, .count = failure.count, .other_clients = failure.other_clients};
@@ -203,10 +271,6 @@ const PeerMetrics* MemberReport::find_peer(const std::string& peer) const {
 std::string encode_report(const MemberReport& report) {
   std::string out = "{";
   visit_report_fields(report, MetricWriter{out});
-  write_list(out, "peers", report.peers, visit_peer_fields);
-  if (!report.failures.empty()) {
-    write_list(out, "failures", report.failures, visit_failure_fields);
-  }
   return out + "}";
 }
 
@@ -216,12 +280,41 @@ std::optional<MemberReport> parse_report(const boost::json::object& object) {
   if (report.id.empty() || report.time_us <= 0) {
     return std::nullopt;
   }
-  report.peers = read_list(
-      net::find_array(object, "peers"), &PeerMetrics::id, report_peers_max, visit_peer_fields);
-  report.failures = read_list(net::find_array(object, "failures"),
-                              &ClientFailure::code,
-                              report_failures_max,
-                              visit_failure_fields);
+  return report;
+}
+
+std::optional<MemberReport> report_in_event(std::string_view line) {
+  // This test avoids parsing the other events, of which there can be millions.
+  if (line.find("\"running_us\"") == std::string_view::npos) {
+    return std::nullopt;
+  }
+  const std::optional<boost::json::value> value = net::parse_json(line, {});
+  const boost::json::object* event = value ? value->if_object() : nullptr;
+  const boost::json::object* details = event != nullptr ? net::find_object(*event, "d") : nullptr;
+  std::optional<MemberReport> report = details != nullptr ? parse_report(*details) : std::nullopt;
+  if (!report || net::get_string(*event, "type") != "node.stat" ||
+      net::get_string(*event, "node") != report->id) {
+    return std::nullopt;
+  }
+  if (!report->uptime_us) {
+    if (!event->contains("term")) {
+      return std::nullopt;  // The event bypassed a slow disk, and does not name the leader.
+    }
+    MetricReader{*event}("run", report->cluster);
+    MetricReader{*event}("term", report->term);
+    MetricReader{*details}("leader", report->leader);
+  }
+  return report;
+}
+
+std::optional<MemberReport> report_in_status(const boost::json::object& status) {
+  const boost::json::object* health = net::find_object(status, "health");
+  std::optional<MemberReport> report = health != nullptr ? parse_report(*health) : std::nullopt;
+  if (report && !report->uptime_us) {
+    MetricReader{status}("cluster", report->cluster);
+    MetricReader{status}("term", report->term);
+    MetricReader{status}("leader", report->leader);
+  }
   return report;
 }
 

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 // The health report: the metrics that a graftd member measures once per second. The member
-// publishes the report in `GET /v1/status` and in its `node.stat` events.
+// publishes the report in `GET /v1/status` and in its `node.stat` events, and also as soon as its
+// role, leader, peers or alarms change.
 // docs/reference/events.md lists the JSON fields.
 
 namespace graftd::diagnosis {
@@ -28,8 +30,12 @@ inline constexpr std::size_t loss_window_seconds = 30;
 // makes it count toward MemberReport::starved_seconds.
 inline constexpr std::size_t starvation_window_seconds = 10;
 inline constexpr std::int64_t starved_percent_min = 25;
-// The most peers in a report.
-inline constexpr std::size_t report_peers_max = 32;
+// The period that MemberReport::restarts covers. Kubernetes waits up to 5 minutes between restarts.
+inline constexpr std::int64_t restart_window_us = 1'200'000'000;
+// The share of a limit from which it is nearly reached.
+inline constexpr std::int64_t nearly_full_percent = 80;
+// The most items in each list of a report.
+inline constexpr std::size_t report_items_max = 32;
 // The most failing clients in a report.
 inline constexpr std::size_t report_failures_max = 12;
 
@@ -49,6 +55,11 @@ struct PeerMetrics {
   std::int64_t lossy_seconds = 0;
   std::int64_t retransmissions = 0;
   std::int64_t black_holes = 0;
+  std::int64_t error_us = 0;  // How long connecting has been failing.
+  // Nothing has arrived since connecting failed, or the peer does not respond to this leader.
+  bool lost = false;
+  bool is_learner = false;
+  std::string address{};  // For clients.
   bool operator==(const PeerMetrics&) const = default;
 };
 
@@ -76,6 +87,37 @@ struct ClientFailure {
   bool operator==(const ClientFailure&) const = default;
 };
 
+// A member that was added to the configuration and has never joined.
+struct UnstartedPeer {
+  std::string id;  // Its name or, if it has none yet, its numeric ID in hexadecimal.
+  std::string peer_url{};
+  bool is_learner = false;
+  std::int64_t waiting_us = 0;  // For how long the reporting process has known of it.
+  bool operator==(const UnstartedPeer&) const = default;
+};
+
+// How much of one limit is in use.
+struct LimitUse {
+  std::string name;  // The `queue` label of the graftd_queue_* metrics.
+  bool is_bytes = false;
+  std::int64_t used = 0;
+  std::int64_t limit = 0;
+  std::string what{};                  // The words that follow "the limit on".
+  std::string setting{};               // What raises the limit; empty if it is fixed.
+  std::int64_t full_seconds = 0;       // In how many of the last 10 it was nearly reached.
+  std::int64_t growth_per_minute = 0;  // The rate that has held throughout the last 30 s.
+  std::string consumer{};              // The largest one, if known. It is like ReportedNames.
+  bool operator==(const LimitUse&) const = default;
+};
+
+// A warning or error that the member keeps logging; see logging::RecurringWarnings.
+struct RepeatedWarning {
+  std::string message;
+  std::int64_t duration_us = 0;
+  std::string fields{};  // Of the latest line. They are like ReportedNames.
+  bool operator==(const RepeatedWarning&) const = default;
+};
+
 // One health report. An optional metric is nullopt if there was nothing to measure.
 struct MemberReport {
   std::string id;
@@ -90,6 +132,21 @@ struct MemberReport {
   std::int64_t elections = 0;        // Leader changes, not counting leadership transfers.
   std::int64_t starved_percent = 0;  // The share of the time in which the process could not run.
   std::int64_t starved_seconds = 0;
+
+  std::string cluster{};
+  std::int64_t term = 0;
+  std::string leader{};         // Empty if the member is not in contact with a leader.
+  std::string address{};        // For clients.
+  bool is_outside = false;      // The member's own configuration does not list it.
+  bool is_recovering = false;   // It has not caught up since its start.
+  std::int64_t stalled_us = 0;  // How long its log has had entries of which none was applied.
+  std::string settings{};       // "name=value ..." for those that all members should share.
+  std::optional<std::int64_t> uptime_us{};
+  std::int64_t restarts = 0;
+  std::int64_t restart_gap_us = 0;  // The longest time between two of those restarts.
+  std::string last_exit{};          // How the previous process ended, such as "was killed".
+  std::string earlier_exit{};       // How one before it ended, if that differs.
+  bool was_exit_clean = false;
 
   std::int64_t fsyncs = 0;  // The number of completed log writes.
   std::optional<std::int64_t> fsync_p50_us{};
@@ -127,6 +184,7 @@ struct MemberReport {
   std::int64_t largest_prefix_percent = 0;  // Its share of the data; 0 while there is room.
   std::string quota_member{};  // The member with the smallest quota, which applies to all.
   std::string alarm{};         // The NOSPACE alarm: "automatic", "strict", "manual" or empty.
+  bool has_corrupt_alarm = false;
 
   bool disk_full = false;  // The free space is below the reserve.
   std::optional<std::int64_t> disk_free_bytes{};
@@ -138,12 +196,19 @@ struct MemberReport {
   std::optional<std::int64_t> ca_expires_us{};    // The same for the last CA in ca.crt to expire.
   std::vector<PeerMetrics> peers{};
   std::vector<ClientFailure> failures{};
+  std::vector<UnstartedPeer> unstarted{};
+  std::vector<LimitUse> limits{};  // Only those that were nearly reached or are running out.
+  std::vector<RepeatedWarning> warnings{};
   ReportedNames names{};
+  // When the report was made, on the clock of the observer, who sets this field. Not encoded.
+  std::int64_t observed_us = 0;
   bool operator==(const MemberReport&) const = default;
 
-  // Returns the time of the report on the members' median clock, which makes the reports of
-  // different members comparable despite clock skew.
+  // Returns the time of the report on the members' median clock.
   std::int64_t cluster_time_us() const { return time_us - clock_offset_us; }
+
+  // Returns the time until the certificate or its CA expires, or nullopt without a certificate.
+  std::optional<std::int64_t> certificate_left_us() const;
 
   // Clears what only administrators may see.
   void withhold_names();
@@ -153,11 +218,16 @@ struct MemberReport {
 };
 
 // Serializes `report` as a JSON object in printable ASCII. Shortens long strings, and omits the
-// last failures and peers if the result would exceed about 8 KiB.
+// items of lists that would take the result beyond 12 KiB.
 std::string encode_report(const MemberReport& report);
 
 // Reads the output of encode_report() from untrusted JSON, which may have additional fields.
 // Returns nullopt if the ID or the time is missing. Other invalid fields keep their defaults.
 std::optional<MemberReport> parse_report(const boost::json::object& object);
+
+// Return the report in a `node.stat` event, or in the response to `GET /v1/status`, if there is
+// one. The previous release has the cluster, term and leader only outside of the report.
+std::optional<MemberReport> report_in_event(std::string_view line);
+std::optional<MemberReport> report_in_status(const boost::json::object& status);
 
 }  // namespace graftd::diagnosis

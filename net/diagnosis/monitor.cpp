@@ -67,50 +67,40 @@ void withdraw_if_paused(Finding& known, const Finding& pause) {
 
 }  // namespace
 
-bool Monitor::add_event(std::string_view line) {
-  // This test avoids parsing the other events, of which there can be millions.
-  if (line.find("\"running_us\"") == std::string_view::npos) {
-    return false;
+void Monitor::add_recorded(std::string_view line) {
+  if (std::optional<MemberReport> report = report_in_event(line)) {
+    const std::int64_t now_us = report->observed_us = report->cluster_time_us();
+    add(*std::move(report), now_us);
   }
-  const std::optional<boost::json::value> value = net::parse_json(line, {});
-  if (!value || !value->is_object()) {
-    return false;
-  }
-  const boost::json::object& event = value->get_object();
-  const boost::json::object* details = net::find_object(event, "d");
-  if (net::get_string(event, "type") != "node.stat" || details == nullptr) {
-    return false;
-  }
-  std::optional<MemberReport> report = parse_report(*details);
-  return report && report->id == net::get_string(event, "node") &&
-         add(std::string(net::get_string(event, "run")), *std::move(report));
 }
 
-bool Monitor::add(const std::string& cluster, MemberReport report) {
-  if (cluster != cluster_) {
-    if (!reports_.empty() && report.cluster_time_us() - now_us_ < threshold::report_age_us) {
-      return false;
-    }
-    cluster_ = cluster;
-    reports_.clear();
-    samples_.clear();
-  }
-  auto known = std::ranges::find(reports_, report.id, &MemberReport::id);
+// Members of different clusters can have the same name.
+void Monitor::add(MemberReport report, std::int64_t now_us) {
+  auto known = std::ranges::find_if(reports_, [&](const MemberReport& other) {
+    return other.id == report.id &&
+           (other.cluster == report.cluster || other.address == report.address);
+  });
   if (known == reports_.end()) {
     if (reports_.size() >= members_max) {
-      return false;
+      return;
     }
     known = reports_.emplace(known);
-  } else if (const std::int64_t age_us = known->time_us - report.time_us;
-             age_us >= 0 && age_us < threshold::report_age_us) {
-    return false;  // A larger step backward means that the member's clock was set.
+  } else if (report.time_us == known->time_us ||
+             (report.time_us < known->time_us && report.observed_us <= known->observed_us &&
+              known->observed_us <= now_us)) {
+    return;  // Either clock alone can be corrected backward.
   }
-  now_us_ = report.cluster_time_us();
+  now_us_ = now_us;
   *known = std::move(report);
   record_sample(*known);
-  drop_removed_members();
+  if (is_current(*known, now_us_)) {
+    drop_removed_members();
+  }
   merge_matches(tracked_, apply_rules(reports_, now_us_));
-  return true;
+}
+
+std::optional<Verdict> Monitor::verdict(std::int64_t now_us) const {
+  return reports_.empty() ? std::nullopt : std::optional(judge(reports_, now_us));
 }
 
 void Monitor::record_sample(const MemberReport& report) {
@@ -122,7 +112,7 @@ void Monitor::record_sample(const MemberReport& report) {
     }
   }
   std::deque<Sample>& samples = samples_[report.id];
-  samples.push_back({now_us_,
+  samples.push_back({report.observed_us,
                      report.fsync_p99_us,
                      report.rtt_us,
                      report.role == "leader" ? 0 : lag,
@@ -194,12 +184,9 @@ std::vector<Finding> Monitor::to_findings(const std::vector<TrackedFinding>& tra
   return findings;
 }
 
-std::vector<Finding> Monitor::live_findings(std::int64_t idle_us) const {
-  if (idle_us < threshold::report_age_us) {
-    return to_findings(tracked_);
-  }
+std::vector<Finding> Monitor::live_findings(std::int64_t now_us) const {
   std::vector<TrackedFinding> tracked = tracked_;
-  merge_matches(tracked, apply_rules(reports_, now_us_ + idle_us));
+  merge_matches(tracked, apply_rules(reports_, now_us));
   return to_findings(tracked);
 }
 
@@ -209,22 +196,49 @@ std::vector<Finding> Monitor::final_findings() const {
   return to_findings(tracked);
 }
 
-boost::json::object Monitor::members_json(std::int64_t idle_us) const {
+boost::json::object Monitor::members_json(std::optional<std::int64_t> now_us) const {
+  const std::int64_t at_us = now_us.value_or(now_us_);
+  std::map<std::string, Standing> standings = judge(reports_, at_us).members;
+  std::map<std::string, std::string> addresses;
+  std::map<std::string, MemberReport> current;
+  for (const MemberReport& report : reports_) {
+    const Standing standing = is_current(report, at_us) ? Standing::serving : Standing::unreported;
+    if (standings.emplace(report.id, standing).first->second != Standing::down &&
+        is_current(report, at_us)) {
+      current[report.id] = report;
+    }
+    addresses[report.id] = report.address;
+    for (const PeerMetrics& peer : report.peers) {
+      addresses.emplace(peer.id, peer.address);
+    }
+    for (const UnstartedPeer& peer : report.unstarted) {
+      addresses.emplace(peer.id, peer.peer_url);
+    }
+  }
+  const auto or_null = [](std::optional<std::int64_t> value) {
+    return value ? boost::json::value(*value) : boost::json::value();
+  };
   boost::json::array members;
-  for (const auto& [id, samples] : samples_) {
-    const MemberReport& report = *std::ranges::find(reports_, id, &MemberReport::id);
+  for (const auto& [id, standing] : standings) {
+    const MemberReport& report = current[id];  // Empty unless it is current.
     boost::json::object member{{"id", net::string_value(id)},
                                {"role", net::string_value(report.role)},
-                               {"current", is_current(report, now_us_ + idle_us)},
+                               {"current", !report.id.empty()},
+                               {"problem", describe(standing)},
+                               {"address", net::string_value(addresses[id])},
+                               {"version", net::string_value(report.version)},
+                               {"uptime_us", or_null(report.uptime_us)},
+                               {"certificate_left_us", or_null(report.certificate_left_us())},
                                {"quota_bytes", report.quota_bytes}};
+    const std::deque<Sample> samples =
+        samples_.contains(id) ? samples_.at(id) : std::deque<Sample>();
     for (std::size_t i = 0; i < series_names.size(); ++i) {
-      member[series_names[i]] = net::to_json_array(samples, [i](const Sample& sample) {
-        return sample[i] ? boost::json::value(*sample[i]) : boost::json::value();
-      });
+      member[series_names[i]] =
+          net::to_json_array(samples, [&](const Sample& sample) { return or_null(sample[i]); });
     }
     members.push_back(std::move(member));
   }
-  return {{"at", now_us_ + idle_us}, {"members", std::move(members)}};
+  return {{"at", at_us}, {"members", std::move(members)}};
 }
 
 }  // namespace graftd::diagnosis

@@ -3,6 +3,7 @@
 #include "net/diagnosis/finding.hpp"
 #include "net/diagnosis/member_report.hpp"
 #include "net/diagnosis/rules.hpp"
+#include "net/diagnosis/verdict.hpp"
 
 #include <boost/json/object.hpp>
 
@@ -20,33 +21,32 @@ namespace graftd::diagnosis {
 
 // Follows the health reports of one cluster over time. It applies the rules after each report,
 // merges their matches into findings with a beginning and an end, and keeps each member's recent
-// metrics. All times come from the reports, so a recording yields the same findings as the live
-// stream did. Not thread-safe.
+// metrics. All times are on the clock of MemberReport::observed_us. Not thread-safe.
 class Monitor {
  public:
   static constexpr std::size_t members_max = 32;   // Reports of further members are ignored.
   static constexpr std::size_t findings_max = 50;  // The findings that ended first are dropped.
   static constexpr std::size_t samples_max = 60;   // The length of each member's history.
 
-  // Adds the report in the JSON event `line`. Returns false if the line is not a `node.stat` event
-  // with a report, or if add() ignores the report.
-  bool add_event(std::string_view line);
+  // Adds a report at the time `now_us`, unless it repeats or precedes the member's latest one.
+  void add(MemberReport report, std::int64_t now_us);
+  // Adds the report in the JSON event `line` of a recording, if there is one, at its own time.
+  void add_recorded(std::string_view line);
 
-  // Adds a report from a member of `cluster`. Ignores the report and returns false if it repeats or
-  // slightly precedes the member's latest one, or if another cluster is still reporting.
-  bool add(const std::string& cluster, MemberReport report);
-
-  // Returns the findings of a running cluster, worst first, `idle_us` after the latest report.
-  std::vector<Finding> live_findings(std::int64_t idle_us) const;
+  // Returns the verdict at `now_us`, or nullopt before the first report.
+  std::optional<Verdict> verdict(std::int64_t now_us) const;
+  // Returns the past and present findings of a running cluster at `now_us`, worst first.
+  std::vector<Finding> live_findings(std::int64_t now_us) const;
   // Returns the findings of a recording, worst first. None of them is ongoing.
   std::vector<Finding> final_findings() const;
 
-  // Returns the body of `GET /api/members`, `idle_us` after the latest report. Each array has one
+  // Returns the body of `GET /api/members` at `now_us`, or at the latest report. Each array has one
   // element per report, oldest first, which is null if there was nothing to measure:
   //
   // {"at":µs,"members":[{"id":"node0","role":"leader","current":true,"quota_bytes":0,"at":[µs],
+  //  "problem":"","address":"","version":"","uptime_us":0|null,"certificate_left_us":0|null,
   //  "fsync_p99_us":[],"rtt_us":[],"lag":[],"requests":[],"request_p99_us":[],"db_bytes":[]}]}
-  boost::json::object members_json(std::int64_t idle_us) const;
+  boost::json::object members_json(std::optional<std::int64_t> now_us) const;
 
  private:
   static constexpr std::array<std::string_view, 7> series_names = {
@@ -63,8 +63,7 @@ class Monitor {
   void record_sample(const MemberReport& report);
   void drop_removed_members();
 
-  std::string cluster_;
-  std::int64_t now_us_ = 0;            // The cluster time of the latest report.
+  std::int64_t now_us_ = 0;            // When the latest report was added.
   std::vector<MemberReport> reports_;  // The latest report of each member.
   std::map<std::string, std::deque<Sample>> samples_;
   std::vector<TrackedFinding> tracked_;

@@ -1,6 +1,7 @@
 #include "net/diagnosis/rules.hpp"
 
 #include "core/time_format.hpp"
+#include "net/diagnosis/text.hpp"
 
 #include <fmt/core.h>
 
@@ -12,40 +13,12 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <sstream>
 #include <string>
 #include <utility>
 
 namespace graftd::diagnosis {
 namespace {
-
-using NameSet = std::set<std::string>;
-
-std::string duration_text(std::int64_t us) {
-  const double seconds = static_cast<double>(us) / 1e6;
-  return seconds < 1         ? fmt::format("{:.0f} ms", seconds * 1000)
-         : seconds < 10      ? fmt::format("{:.1f} s", seconds)
-         : seconds < 120     ? fmt::format("{:.0f} s", seconds)
-         : seconds < 7200    ? fmt::format("{:.0f} minutes", seconds / 60)
-         : seconds < 172'800 ? fmt::format("{:.0f} hours", seconds / 3600)
-                             : fmt::format("{:.0f} days", seconds / 86'400);
-}
-
-std::string size_text(std::int64_t bytes) {
-  const double mebibytes = static_cast<double>(bytes) / (1 << 20);
-  return mebibytes < 1024 ? fmt::format("{:.1f} MiB", mebibytes)
-                          : fmt::format("{:.1f} GiB", mebibytes / 1024);
-}
-
-// Returns a list such as "a, b and c".
-std::string list_text(const NameSet& names) {
-  std::string text;
-  std::size_t remaining = names.size();
-  for (const std::string& name : names) {
-    --remaining;
-    text += name + (remaining > 1 ? ", " : remaining == 1 ? " and " : "");
-  }
-  return text;
-}
 
 // Returns a text such as "The client 10.0.0.7", also if the name was withheld.
 std::string client_text(const std::string& name) {
@@ -110,9 +83,9 @@ std::int64_t silence_while_running_us(const MemberReport& receiver, const Member
   if (peer == nullptr) {
     return 0;
   }
-  return std::min(receiver.cluster_time_us(), sender.cluster_time_us()) -
-         std::max(receiver.cluster_time_us() - std::min(peer->silent_us, receiver.running_us),
-                  sender.cluster_time_us() - sender.running_us);
+  return std::min(receiver.observed_us, sender.observed_us) -
+         std::max(receiver.observed_us - std::min(peer->silent_us, receiver.running_us),
+                  sender.observed_us - sender.running_us);
 }
 
 // The links on which no messages arrive, each as its sender and its receiver.
@@ -161,6 +134,48 @@ std::string describe_partition(const BrokenLinks& links) {
                      describe_directions(links));
 }
 
+// The members that have each value of something on which all should agree.
+using MembersByValue = std::map<std::string, NameSet>;
+
+// Returns a text such as "1s on a and b; 5s on c".
+std::string describe_values(const MembersByValue& values) {
+  std::string text;
+  for (const auto& [value, members] : values) {
+    text += fmt::format("{}{} on {}", text.empty() ? "" : "; ", value, list_text(members));
+  }
+  return text;
+}
+
+// Returns the members that do not have the most common value.
+std::vector<std::string> dissenters(const MembersByValue& values) {
+  const auto common =
+      std::ranges::max_element(values, {}, [](const auto& entry) { return entry.second.size(); });
+  std::vector<std::string> names;
+  for (const auto& [value, members] : values) {
+    if (value != common->first) {
+      names.insert(names.end(), members.begin(), members.end());
+    }
+  }
+  return names;
+}
+
+std::string describe_limit(const LimitUse& use, const std::string& member) {
+  const auto amount = [&](std::int64_t value) {
+    return use.is_bytes ? size_text(value) : std::to_string(value);
+  };
+  std::string text =
+      fmt::format("{} is {} its limit on {}: it uses {} of {}",
+                  member,
+                  use.full_seconds >= threshold::full_seconds ? "near" : "approaching",
+                  use.what,
+                  amount(use.used),
+                  amount(use.limit));
+  if (use.growth_per_minute > 0) {
+    text += fmt::format(", and {} more each minute", amount(use.growth_per_minute));
+  }
+  return text + (use.consumer.empty() ? "." : ". The largest consumer is " + use.consumer + ".");
+}
+
 // One application of all rules. Causes are checked before their symptoms, so that a rule can skip a
 // member whose problem is already explained.
 class RuleEvaluation {
@@ -175,6 +190,9 @@ class RuleEvaluation {
   }
 
   std::vector<RuleMatch> run() && {
+    if (check_clusters()) {
+      return std::move(matches_);  // The other rules compare the members of one cluster.
+    }
     for (const MemberReport& report : reports_) {
       check_certificate(report);
     }
@@ -186,6 +204,7 @@ class RuleEvaluation {
       check_clock(*report);
       check_busy_client(*report);
       check_watcher(*report);
+      check_restarts(*report);
     }
     check_losses();
     check_links();
@@ -195,16 +214,23 @@ class RuleEvaluation {
     }
     for (const auto& [id, report] : current_) {
       check_round_trips(*report);
+      check_dialing(*report);
     }
     if (!current_.empty()) {
-      check_quota(highest([](const MemberReport& report) {
+      const MemberReport& best_informed = highest([](const MemberReport& report) {
         return std::pair(report.role == "leader", report.db_bytes);
-      }));
+      });
+      check_quota(best_informed);
+      check_corrupt_alarm(best_informed);
+      check_unstarted(best_informed);
       check_elections(highest([](const MemberReport& report) { return report.elections; }));
       check_versions();
       check_slow_requests();
       check_leases();
       check_failing_clients();
+      check_settings();
+      check_limits();
+      check_warnings();
     }
     return std::move(matches_);
   }
@@ -256,6 +282,38 @@ class RuleEvaluation {
     return names;
   }
 
+  // The items with one key in the lists of several members, and the worst of them.
+  template <class Item>
+  struct Group {
+    std::vector<std::string> members;
+    std::vector<const Item*> items;
+    const Item* worst = nullptr;
+    std::string worst_member;
+  };
+
+  // Groups the items in `list` of all current reports by `key`. Skips those whose `magnitude` is 0.
+  template <class Item, class Magnitude>
+  std::map<std::string, Group<Item>> group(std::vector<Item> MemberReport::* list,
+                                           std::string Item::* key,
+                                           Magnitude magnitude) const {
+    std::map<std::string, Group<Item>> groups;
+    for (const auto& [id, report] : current_) {
+      for (const Item& item : report->*list) {
+        if (magnitude(item) == 0) {
+          continue;
+        }
+        Group<Item>& same = groups[item.*key];
+        same.members.push_back(id);
+        same.items.push_back(&item);
+        if (same.worst == nullptr || magnitude(item) > magnitude(*same.worst)) {
+          same.worst = &item;
+          same.worst_member = id;
+        }
+      }
+    }
+    return groups;
+  }
+
   // A member whose certificate has expired may be unable to deliver further reports, so the expiry
   // is also derived from an old report.
   void check_certificate(const MemberReport& report) {
@@ -264,7 +322,7 @@ class RuleEvaluation {
     }
     const bool is_ca = report.ca_expires_us && *report.ca_expires_us <= *report.cert_expires_us;
     const std::int64_t expires_us = is_ca ? *report.ca_expires_us : *report.cert_expires_us;
-    const std::int64_t left_us = expires_us - now_us_;
+    const std::int64_t left_us = *report.certificate_left_us() - (now_us_ - report.observed_us);
     if (left_us > threshold::certificate_us) {
       return;
     }
@@ -405,7 +463,7 @@ class RuleEvaluation {
                             .sample = fmt::format("pause_us={}", report.pause_us)},
                            report.pause_us);
     finding.ongoing = false;
-    finding.last_us = report.cluster_time_us() - report.pause_age_us;
+    finding.last_us = report.observed_us - report.pause_age_us;
     finding.first_us = finding.last_us - report.pause_us;
   }
 
@@ -568,11 +626,6 @@ class RuleEvaluation {
         }
       }
     }
-    const bool lacks_quorum =
-        silences.size() >= current_.size() && std::ranges::all_of(current_, [&](const auto& entry) {
-          return entry.second->role != "leader" &&
-                 entry.second->peers.size() < current_.size() + silences.size();
-        });
     for (const auto& [id, silence] : silences) {
       if (silence.shut_down && silence.us < threshold::restart_us) {
         continue;
@@ -580,17 +633,15 @@ class RuleEvaluation {
       add({.cause = CauseCode::peer_unreachable,
            .severity = Severity::critical,
            .members = {id},
-           .explanation = fmt::format("{} is unreachable{}: {} received nothing from it for {}.",
-                                      id,
-                                      silence.shut_down ? " after a clean shutdown" : "",
-                                      list_text(silence.observers),
-                                      duration_text(silence.us)),
-           .consequence =
-               lacks_quorum
-                   ? "Writes are failing: the members that respond have no leader and are not a "
-                     "majority."
-                   : "The cluster tolerates fewer failures, and accepts writes only while a "
-                     "majority of the voters is connected.",
+           .explanation = fmt::format(
+               "{} is unreachable{}: {} received nothing from it for {}.{}",
+               id,
+               silence.shut_down ? " after a clean shutdown" : "",
+               list_text(silence.observers),
+               duration_text(silence.us),
+               silence.error.empty() ? "" : " Connecting fails: " + silence.error + "."),
+           .consequence = "The cluster tolerates fewer failures, and accepts writes only while a "
+                          "majority of the voters is connected.",
            .advice = silence.shut_down ? "Start the member again, or remove it from the cluster."
                                        : "Check the member's process and log. It may be stopped, "
                                          "paused or cut off from the network.",
@@ -777,25 +828,16 @@ class RuleEvaluation {
 
   // These findings are only warnings, because an unauthenticated client can cause them.
   void check_failing_clients() {
-    std::map<std::string, std::map<std::string, const ClientFailure*>> by_code_and_member;
-    for (const auto& [id, report] : current_) {
-      for (const ClientFailure& failure : report->failures) {
-        by_code_and_member[failure.code][id] = &failure;
-      }
-    }
-    for (const auto& [code, by_member] : by_code_and_member) {
-      const auto& [member, worst] = *std::ranges::max_element(
-          by_member, {}, [](const auto& entry) { return entry.second->count; });
-      std::vector<std::string> members;
-      bool has_others = false;
-      for (const auto& [id, failure] : by_member) {
-        members.push_back(id);
-        has_others = has_others || failure->other_clients > 0 || failure->client != worst->client;
-      }
+    const auto count = [](const ClientFailure& failure) { return failure.count; };
+    for (const auto& [code, same] : group(&MemberReport::failures, &ClientFailure::code, count)) {
+      const ClientFailure* worst = same.worst;
+      const bool has_others = std::ranges::any_of(same.items, [&](const ClientFailure* failure) {
+        return failure->other_clients > 0 || failure->client != worst->client;
+      });
       add({.cause = CauseCode::failing_client,
-           .members = std::move(members),
+           .members = same.members,
            .subject = code,
-           .explanation = describe_failure(*worst, member),
+           .explanation = describe_failure(*worst, same.worst_member),
            .consequence = has_others ? "Other clients keep failing with this code too."
                                      : "The application behind this client may not be working.",
            .advice =
@@ -810,7 +852,7 @@ class RuleEvaluation {
     const std::int64_t used_bytes = report.live_bytes + report.history_bytes;
     const std::int64_t percent = report.quota_bytes > 0 ? used_bytes * 100 / report.quota_bytes : 0;
     const bool has_alarm = !report.alarm.empty();
-    if (!has_alarm && percent < threshold::quota_percent) {
+    if (!has_alarm && percent < nearly_full_percent) {
       return;
     }
     const std::string& member = report.quota_member.empty() ? report.id : report.quota_member;
@@ -843,7 +885,7 @@ class RuleEvaluation {
       finding.members = current_members();
       finding.explanation = "An operator raised the NOSPACE alarm.";
       finding.advice = "Clear the alarm with `etcdctl alarm disarm`.";
-    } else if (report.alarm == "strict" && percent < threshold::quota_percent) {
+    } else if (report.alarm == "strict" && percent < nearly_full_percent) {
       finding.explanation =
           fmt::format("The NOSPACE alarm is active, although only {} of {} is in use.",
                       size_text(used_bytes),
@@ -868,18 +910,14 @@ class RuleEvaluation {
   }
 
   void check_versions() {
-    std::map<std::string, NameSet> members_by_version;
+    MembersByValue members_by_version;
     for (const auto& [id, report] : current_) {
       members_by_version[report->version].insert(id);
     }
     if (members_by_version.size() < 2) {
       return;
     }
-    std::string versions;
-    for (const auto& [version, members] : members_by_version) {
-      versions +=
-          fmt::format("{}{} on {}", versions.empty() ? "" : "; ", version, list_text(members));
-    }
+    const std::string versions = describe_values(members_by_version);
     add({.cause = CauseCode::version_skew,
          .severity = Severity::info,
          .members = current_members(),
@@ -888,6 +926,176 @@ class RuleEvaluation {
              "Features of the newer version may be unavailable until all members run it.",
          .advice = "Complete the rolling upgrade.",
          .sample = versions});
+  }
+
+  // Returns true if the reports come from more than one cluster.
+  bool check_clusters() {
+    MembersByValue clusters;
+    for (const MemberReport& report : reports_) {
+      if (is_current(report, now_us_)) {
+        clusters[report.cluster].insert(report.id);
+      }
+    }
+    if (clusters.size() < 2) {
+      return false;
+    }
+    add({.cause = CauseCode::cluster_id_mismatch,
+         .severity = Severity::critical,
+         .members = dissenters(clusters),
+         .explanation = fmt::format("These members belong to different clusters: {}.",
+                                    describe_values(clusters)),
+         .consequence = "The clusters do not share their keys, so a client that uses both sees "
+                        "data come and go.",
+         .advice = "Give each client, including this one, the addresses of only one cluster."});
+    return true;
+  }
+
+  void check_settings() {
+    std::map<std::string, MembersByValue> settings;
+    for (const auto& [id, report] : current_) {
+      std::istringstream text(report->settings);
+      for (std::string name, value; std::getline(text >> std::ws, name, '=') >> value;) {
+        settings[name][value].insert(id);
+      }
+    }
+    for (const auto& [name, values] : settings) {
+      if (values.size() > 1) {
+        add({.cause = CauseCode::settings_skew,
+             .members = dissenters(values),
+             .subject = name,
+             .explanation = fmt::format(
+                 "The members differ in the setting {}: {}.", name, describe_values(values)),
+             .consequence =
+                 "The cluster's behavior depends on which member leads or serves a request.",
+             .advice = "Give all members the same value, and restart them one at a time."});
+      }
+    }
+  }
+
+  void check_unstarted(const MemberReport& report) {
+    for (const UnstartedPeer& peer : report.unstarted) {
+      if (peer.waiting_us >= threshold::grace_us) {
+        add({.cause = CauseCode::member_unstarted,
+             .severity = peer.is_learner ? Severity::warning : Severity::critical,
+             .members = {peer.id},
+             .explanation =
+                 fmt::format("The {} {}{} was added, but has never started or cannot join.",
+                             peer.is_learner ? "learner" : "voter",
+                             peer.id,
+                             peer.peer_url.empty() ? "" : " at " + peer.peer_url),
+             .consequence =
+                 "The cluster has fewer members than intended, and may refuse to add another.",
+             .advice = "Start it with that peer address, and read its log. `etcdctl member list` "
+                       "shows its entry."},
+            0,
+            peer.waiting_us);
+      }
+    }
+  }
+
+  // A loop is over once the process has clearly outlived its predecessors.
+  void check_restarts(const MemberReport& report) {
+    const std::int64_t uptime_us = report.uptime_us.value_or(0);
+    const char* advice =
+        report.was_exit_clean
+            ? "Find out what stops it, such as a failing liveness probe or a changing manifest."
+            : "Read the end of its previous log, the service manager's events and `dmesg`.";
+    if (report.restarts >= threshold::restarts &&
+        uptime_us < std::max(2 * report.restart_gap_us, threshold::restart_us)) {
+      add({.cause = CauseCode::restart_loop,
+           .members = {report.id},
+           .explanation = fmt::format(
+               "{} has restarted {} times within {}. Its last process {}.{}",
+               report.id,
+               report.restarts,
+               duration_text(restart_window_us),
+               report.last_exit,
+               report.earlier_exit.empty() ? "" : " An earlier one " + report.earlier_exit + "."),
+           .consequence = "Each restart ends the requests and watches of its clients.",
+           .advice = advice},
+          report.restarts);
+    } else if (report.restarts > 0 && !report.was_exit_clean) {
+      Finding& finding =
+          add({.cause = CauseCode::process_stopped,
+               .severity = Severity::info,
+               .members = {report.id},
+               .explanation =
+                   fmt::format("{} restarted after its process {}.", report.id, report.last_exit),
+               .consequence = "Its clients had to reconnect.",
+               .advice = advice});
+      finding.ongoing = false;
+      finding.last_us = report.observed_us - uptime_us;
+      finding.first_us = finding.last_us - threshold::report_age_us;
+    }
+  }
+
+  void check_corrupt_alarm(const MemberReport& report) {
+    if (report.has_corrupt_alarm) {
+      add({.cause = CauseCode::data_corrupt,
+           .severity = Severity::critical,
+           .explanation = "The CORRUPT alarm is active.",
+           .consequence = "All members reject writes.",
+           .advice =
+               "`etcdctl alarm list` names the member, and the members' logs say what to do."});
+    }
+  }
+
+  void check_limits() {
+    const auto scarcity = [](const LimitUse& use) { return is_running_out(use) ? use.used : 0; };
+    for (const auto& [what, same] : group(&MemberReport::limits, &LimitUse::what, scarcity)) {
+      const LimitUse& use = *same.worst;
+      if (use.name == "quota" && 100 * use.used >= nearly_full_percent * use.limit) {
+        continue;  // check_quota() knows the cure.
+      }
+      add({.cause = CauseCode::saturation,
+           .members = same.members,
+           .subject = what,
+           .explanation = describe_limit(use, same.worst_member),
+           .consequence = "At the limit, clients are slowed, refused or disconnected.",
+           .advice =
+               fmt::format("Reduce the use{}. `graftd client top` shows the load of each client.",
+                           use.setting.empty() ? "" : ", or raise " + use.setting),
+           .sample = fmt::format("queue={} used={} limit={}", use.name, use.used, use.limit)},
+          use.used);
+    }
+  }
+
+  void check_warnings() {
+    const auto duration = [](const RepeatedWarning& warning) { return warning.duration_us; };
+    for (const auto& [message, same] :
+         group(&MemberReport::warnings, &RepeatedWarning::message, duration)) {
+      const RepeatedWarning& warning = *same.worst;
+      add({.cause = CauseCode::repeated_warning,
+           .members = same.members,
+           .subject = message,
+           .explanation = fmt::format("{} has been reporting \"{}\" for {}{}.",
+                                      same.worst_member,
+                                      message,
+                                      duration_text(warning.duration_us),
+                                      warning.fields.empty() ? "" : ": " + warning.fields),
+           .consequence = "The problem does not resolve itself.",
+           .advice = "Search the member's log for this message."},
+          warning.duration_us,
+          warning.duration_us);
+    }
+  }
+
+  // Members use a connection in both directions, which hides a wrong or blocked address.
+  void check_dialing(const MemberReport& report) {
+    for (const PeerMetrics& peer : report.peers) {
+      if (peer.error_us >= threshold::grace_us && !peer.lost &&
+          peer.silent_us < threshold::silence_us &&
+          !has_finding(peer.id, CauseCode::peer_unreachable, Severity::warning)) {
+        add({.cause = CauseCode::peer_unreachable,
+             .members = {peer.id},
+             .explanation = fmt::format(
+                 "{} keeps failing to connect to {}: {}.", report.id, peer.id, peer.error),
+             .consequence = "The two members depend on the connection in the other direction.",
+             .advice = "Check the advertised peer address, its certificate and the firewall."},
+            0,
+            peer.error_us);
+      }
+    }
   }
 
   const std::vector<MemberReport>& reports_;
@@ -900,23 +1108,18 @@ class RuleEvaluation {
 }  // namespace
 
 bool is_current(const MemberReport& report, std::int64_t now_us) {
-  return now_us - report.cluster_time_us() < threshold::report_age_us;
+  return now_us - report.observed_us < threshold::report_age_us;
+}
+
+bool is_running_out(const LimitUse& use) {
+  const std::int64_t minutes =
+      use.is_bytes ? threshold::size_full_in_minutes : threshold::count_full_in_minutes;
+  return use.full_seconds >= threshold::full_seconds ||
+         (use.growth_per_minute > 0 && use.used + minutes * use.growth_per_minute >= use.limit);
 }
 
 std::vector<RuleMatch> apply_rules(const std::vector<MemberReport>& reports, std::int64_t now_us) {
   return RuleEvaluation(reports, now_us).run();
-}
-
-std::vector<Finding> diagnose(const std::vector<MemberReport>& reports) {
-  std::vector<Finding> findings;
-  if (!reports.empty()) {
-    const auto oldest = std::ranges::min_element(reports, {}, &MemberReport::cluster_time_us);
-    for (RuleMatch& match : apply_rules(reports, oldest->cluster_time_us())) {
-      findings.push_back(std::move(match.finding));
-    }
-  }
-  sort_worst_first(findings);
-  return findings;
 }
 
 }  // namespace graftd::diagnosis

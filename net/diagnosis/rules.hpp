@@ -8,6 +8,10 @@
 
 // The rules that turn the health reports of a running graftd cluster into findings.
 //
+// Four rules start from symptoms, and need not know the cause: clients that keep failing, limits
+// that run out, differences between the intended and the actual cluster, and warnings that recur.
+// The others name the causes that the members can measure.
+//
 // The rules need only the latest report of each member, because each report summarizes the recent
 // past. `graftd client status` therefore reaches the same conclusions from one round of requests as
 // vizor does from the event stream. The rules never read the announcements of injected faults.
@@ -32,7 +36,6 @@ inline constexpr std::int64_t stalled_fsync_us = 5'000'000;
 inline constexpr std::int64_t pause_us = 2'000'000;
 inline constexpr std::int64_t lag_us = 10'000'000;
 inline constexpr std::int64_t round_trip_us = 250'000;
-inline constexpr std::int64_t quota_percent = 80;
 inline constexpr std::int64_t certificate_us = std::int64_t{30} * 86'400 * 1'000'000;
 inline constexpr std::int64_t elections = 3;
 inline constexpr std::int64_t clock_offset_us = 1'000'000;
@@ -49,6 +52,16 @@ inline constexpr std::int64_t lease_growth = 5000;
 inline constexpr std::int64_t disk_headroom_bytes = 32 << 20;
 // or lasts for less than this at the current rate.
 inline constexpr std::int64_t disk_full_in_seconds = 600;
+// A member may take this long to join or recover, and an attempt may fail for this long.
+inline constexpr std::int64_t grace_us = 10'000'000;
+// A member that applies no entry for this long lets requests time out.
+inline constexpr std::int64_t stalled_us = 5'000'000;
+inline constexpr std::int64_t restarts = 3;
+inline constexpr std::int64_t full_seconds = 5;
+// A limit is steadily approached if it is this many minutes away. Sizes have less time than counts,
+// because they normally grow between compactions.
+inline constexpr std::int64_t size_full_in_minutes = 10;
+inline constexpr std::int64_t count_full_in_minutes = 60;
 
 }  // namespace threshold
 
@@ -59,15 +72,15 @@ struct RuleMatch {
   std::int64_t magnitude = 0;
 };
 
-// Returns true if `report` is recent enough to describe its member at the cluster time `now_us`.
+// Returns true if `report` is recent enough to describe its member at the observer's time `now_us`.
 bool is_current(const MemberReport& report, std::int64_t now_us);
 
-// Applies all rules at the cluster time `now_us` (see MemberReport::cluster_time_us()). `reports`
-// has at most one report for each member of one cluster. Of a report that is not current, only the
-// certificate dates are used. All findings except pauses are ongoing.
-std::vector<RuleMatch> apply_rules(const std::vector<MemberReport>& reports, std::int64_t now_us);
+// Returns true if the limit is nearly reached or steadily approached.
+bool is_running_out(const LimitUse& use);
 
-// Returns the findings, worst first, for reports that were just fetched from the members.
-std::vector<Finding> diagnose(const std::vector<MemberReport>& reports);
+// Applies all rules at the observer's time `now_us` (see MemberReport::observed_us). `reports`
+// has at most one report for each member. Of a report that is not current, only the
+// certificate dates are used. All findings except pauses and exits are ongoing.
+std::vector<RuleMatch> apply_rules(const std::vector<MemberReport>& reports, std::int64_t now_us);
 
 }  // namespace graftd::diagnosis

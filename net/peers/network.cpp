@@ -466,6 +466,9 @@ void Network::Impl::on_probe(const NodeId& peer, const Probe& probe) {
 
 void Network::Impl::set_dial_error(const NodeId& peer, bool rejected, const std::string& error) {
   if (const auto link = link_health.find(peer); link != link_health.end()) {
+    if (link->second.error.empty()) {
+      link->second.failing_since = steady_now();
+    }
     link->second.rejected = rejected;
     link->second.error = error;
   }

@@ -394,7 +394,7 @@ struct Certificates::Impl {
       }
       logged_error.clear();
     } catch (const std::runtime_error& error) {
-      if (std::exchange(logged_error, error.what()) != error.what()) {
+      if (std::exchange(logged_error, error.what()) != error.what() || options.is_server) {
         options.log_warning(
             with_prefix(logged_error + "; the previous certificates remain in use"));
       }

@@ -75,7 +75,8 @@ struct CertificatesOptions {
   bool checks_peer_address = true;
   // Logs a successful reload. May be called on any thread.
   std::function<void(const std::string& message)> log_info = [](const std::string&) {};
-  // Logs a failed reload or a certificate that expires soon. May be called on any thread.
+  // Logs a failed reload or a certificate that expires soon. A server reports each failed attempt.
+  // May be called on any thread.
   std::function<void(const std::string& message)> log_warning = [](const std::string&) {};
 };
 

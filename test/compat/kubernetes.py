@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Runs a real kube-apiserver on three graftd nodes.
 
-Deletes a namespace's ConfigMaps and reverts that. Kills the graftd leader twice under load. Then stores
+Deletes a namespace's ConfigMaps and reverts that. Requires a healthy verdict before and after a rolling restart.
+Kills the graftd leader twice under load. Then stores
 500 MiB of Secrets, restarts the API server, and checks its lists and watches.
 
 Usage: test/compat/kubernetes.py [--objects N] [--secrets-mib N] [--tls]
@@ -283,8 +284,20 @@ def check_revert(cluster):
             print(client("revert", prefix, *source, "-yes"), end="")
             wait_until("the return of the ConfigMaps", lambda: config_maps() == before, 30, 0.2)
         server.kubectl("-n", "shop", "label", "configmap", "map-0", "still=writable")
-        findings = [finding for entry in json.loads(client("status", "-o", "json")) for finding in entry["findings"]]
-        assert not findings, findings
+        check_no_finding(cluster)
+        for node in cluster.nodes:
+            node.terminate()
+            node.start()
+            wait_until(f"the return of {node}", lambda: cluster.client("status").returncode == 0)
+        check_no_finding(cluster)
+
+
+def check_no_finding(cluster):
+    """Requires a healthy verdict for longer than any finding needs to appear."""
+    for _ in range(40):
+        for entry in json.loads(cluster.client("status", "-o", "json").stdout):
+            assert entry["verdict"]["level"] == "ok" and not entry["findings"], (entry["verdict"], entry["findings"])
+        time.sleep(1)
 
 
 def secret_data(name):

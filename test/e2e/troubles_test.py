@@ -291,6 +291,62 @@ class Healthy(TroubleCase):
                 time.sleep(0.5)
 
 
+class GeneralSignals(TroubleCase):
+    def test_a_restart_loop_says_how_the_processes_ended(self):
+        self.start(Cluster(1))
+        for number, cause, text in ((signal.SIGKILL, "process-stopped", "was killed"),
+                                    (signal.SIGABRT, "process-stopped", "aborted"),
+                                    (signal.SIGTERM, "restart-loop", "stopped by SIGTERM. An earlier one aborted")):
+            self.leader.process.send_signal(number)
+            self.leader.process.wait()
+            self.expect(cause, self.leader.start(), text)
+
+    def test_different_settings_until_the_member_is_restarted_with_the_same(self):
+        self.start()
+        self.follower.terminate()
+        self.expect("settings-skew", self.follower.start("-request-bytes-max", "4MiB"), "max-request-bytes", "4194304")
+        self.follower.terminate()
+        self.follower.start()
+        wait_until("the return of the member", lambda: self.cluster.client("status").returncode == 0)
+        self.assertNotIn("settings-skew", self.findings())
+
+    def test_a_learner_that_never_started_until_it_is_removed(self):
+        member = self.enterContext(EtcdCluster(1)).start().members[0]
+        member.output("member", "add", "new", "--learner", "--peer-urls=http://127.0.0.1:1")
+
+        def status():
+            return run_client("-endpoints", member.client_url, "status").stdout.decode()
+        found = wait_until("the finding", lambda: re.search(r"The learner (\w+) at http://127.0.0.1:1 ", status()),
+                           DETECTION_S, 0.5)
+        self.assertRegex(status(), f"(?m)^- +{found[1]} .* never started$")
+        self.assertIn(found[1], member.output("member", "list"))
+        member.output("member", "remove", found[1])
+        self.assertNotIn("never started", status())
+
+    def test_a_nearly_reached_limit_names_the_largest_consumer(self):
+        cluster = Cluster(1)
+        node = cluster.nodes[0]
+        command = node.command
+        node.command = lambda *extra: ["prlimit", "--nofile=512", *command(*extra)]
+        self.start(cluster)
+        limit = re.search(rb'items_max{queue="http_connections"} (\d+)', node.request("GET", "/metrics").body)
+        for _ in range(int(limit[1]) * 9 // 10):
+            connection = self.enterContext(contextlib.closing(harness.http_connection(node.http_port, 8, None)))
+            connection.request("GET", "/v1/kv/a", headers=AGENT)
+        findings = self.expect("saturation", node, "near its limit on connections", CULPRIT)
+        self.assertIn("raise the open file limit", findings["saturation"]["advice"])
+
+    def test_a_background_operation_that_keeps_failing(self):
+        self.start(Cluster(1, secure=True))
+        key = pathlib.Path(self.cluster.certs(self.leader.id), "tls.key")
+        intact = key.read_bytes()
+        key.write_bytes(b"")
+        self.expect("repeated-warning", self.leader, "TLS certificate problem")
+        self.assertEqual(self.leader.stderr().count("TLS certificate problem"), 1)
+        key.write_bytes(intact)
+        wait_until("the end of the finding", lambda: "repeated-warning" not in self.findings(), DETECTION_S, 0.5)
+
+
 class RequestLogs(unittest.TestCase):
     def test_the_access_log_has_every_request_and_no_value(self):
         with EtcdCluster(1) as cluster:

@@ -51,6 +51,8 @@ endforeach()
 
 file(GLOB sources CONFIGURE_DEPENDS timeline/*_test.cpp)
 graftd_add_test(sim_timeline_test ${sources} LIBRARIES graftd_sim_timeline)
+graftd_add_test(sim_verdict_test verdict/verdict_test.cpp LIBRARIES graftd_sim_timeline graftd_cmd_node
+                graftd_viz_eventlog)
 file(GLOB sources CONFIGURE_DEPENDS *_test.cpp store/*_test.cpp)
 graftd_add_test(sim_test ${sources} LIBRARIES graftd_sim_storage)
 

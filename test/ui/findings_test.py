@@ -172,5 +172,5 @@ class Findings(unittest.TestCase):
         self.expect("peer-certificate", [node], "expires in")
         wait_until("the expiry in the home view", lambda: [True] == [
             f"certificate of {node.id} expired" in card["text"] for card in self.view()["findings"]], DETECTION_S, 0.2)
-        wait_until("the expiry in the client", lambda: b"certificate expired" in self.cluster.client("status").stdout)
+        wait_until("the expiry in the client", lambda: b"has expired." in self.cluster.client("status").stdout)
         self.assertEqual(self.client_findings(), [("peer-certificate", node.id)])

@@ -15,12 +15,37 @@ namespace graftd::viz::eventlog {
 EventLog::EventLog(JournalLimits limits) : journal_(limits) {}
 
 void EventLog::add(std::vector<ingest::StoredEvent> events, std::int64_t now_us) {
+  for (const ingest::StoredEvent& event : events) {
+    clocks_.observe(event, now_us);
+  }
+  add_reports(events, now_us);
   for (ingest::StoredEvent& event : events) {
+    if (event.observation && last_report_us_ != 0) {
+      const std::int64_t correction_us = clocks_.correction_us(event, now_us);
+      event.observation->when.from_us += correction_us;
+      event.observation->when.to_us += correction_us;
+    }
     gap_detector_.record_reported_drop(event);
     if (event.check_event) {
       checker_.add(std::move(*std::exchange(event.check_event, std::nullopt)), now_us);
     }
     reorder_buffer_.add(std::move(event), now_us);
+  }
+}
+
+// Reports bypass the reorder buffer, which holds back the events of a member whose clock is ahead.
+void EventLog::add_reports(const std::vector<ingest::StoredEvent>& events, std::int64_t now_us) {
+  std::vector<diagnosis::MemberReport> reports;
+  for (const ingest::StoredEvent& event : events) {
+    if (auto report =
+            event.type == "node.stat" ? diagnosis::report_in_event(event.json) : std::nullopt) {
+      reports.emplace_back(*std::move(report)).observed_us = clocks_.date(event, now_us);
+    }
+  }
+  std::ranges::stable_sort(reports, {}, &diagnosis::MemberReport::observed_us);
+  for (diagnosis::MemberReport& report : reports) {
+    last_report_us_ = std::max(last_report_us_, report.observed_us);
+    monitor_.add(std::move(report), last_report_us_);
   }
 }
 
@@ -45,6 +70,7 @@ bool EventLog::flush_ordered(std::int64_t now_us) {
 void EventLog::replay(ingest::StoredEvent event) {
   event.arrived_us = std::max(last_arrival_us_, event.wall_us);
   const std::int64_t now_us = event.arrived_us;
+  monitor_.add_recorded(event.json);
   gap_detector_.record_reported_drop(event);
   if (event.check_event) {
     checker_.add(std::move(*std::exchange(event.check_event, std::nullopt)), now_us);
@@ -90,9 +116,6 @@ void EventLog::append(ingest::StoredEvent event) {
   }
   last_arrival_us_ = std::max(last_arrival_us_, event.arrived_us);
   update_timeline(event);
-  if (event.type == "node.stat" && monitor_.add_event(event.json)) {
-    last_report_us_ = event.arrived_us;
-  }
   const std::size_t previous_violation_count = view_.violations().size();
   view_.apply(event);
   if (event.inferred && view_.violations().size() > previous_violation_count) {
@@ -139,17 +162,20 @@ void EventLog::add_violation_to_timeline(const ingest::StoredEvent& event) {
 }
 
 timeline::Timeline EventLog::timeline(std::int64_t now_us) const {
-  std::vector<diagnosis::Finding> findings = replay_finished_
-                                                 ? monitor_.final_findings()
-                                                 : monitor_.live_findings(now_us - last_report_us_);
+  std::vector<diagnosis::Finding> findings =
+      replay_finished_ ? monitor_.final_findings() : monitor_.live_findings(now_us);
   followed_logs_.append_findings(now_us, findings);
-  return replay_finished_ ? timeline_builder_.build_final(std::move(findings))
-                          : timeline_builder_.build_live(now_us + view_.median_clock_offset_us(),
-                                                         std::move(findings));
+  if (replay_finished_) {
+    return timeline_builder_.build_final(std::move(findings));
+  }
+  // Only the events of members that send reports have been corrected to vizor's clock.
+  const std::optional<diagnosis::Verdict> verdict = monitor_.verdict(now_us);
+  return timeline_builder_.build_live(
+      now_us + (verdict ? 0 : view_.median_clock_offset_us()), std::move(findings), verdict);
 }
 
 boost::json::object EventLog::members_json_at(std::int64_t now_us) const {
-  return monitor_.members_json(replay_finished_ ? 0 : now_us - last_report_us_);
+  return monitor_.members_json(replay_finished_ ? std::nullopt : std::optional(now_us));
 }
 
 std::string EventLog::health_json_at(std::int64_t now_us) const {

@@ -4,6 +4,7 @@
 #include "viz/check/checker.hpp"
 #include "viz/eventlog/cluster_view.hpp"
 #include "viz/eventlog/journal.hpp"
+#include "viz/eventlog/member_clocks.hpp"
 #include "viz/eventlog/order.hpp"
 #include "viz/eventlog/recent_stats.hpp"
 #include "viz/eventlog/synthetic_events.hpp"
@@ -23,12 +24,13 @@
 // viz/ingest parses the input and removes duplicates. EventLog then routes each event:
 //
 //   add() --+--> ReorderBuffer --> GapDetector --+--> timeline::Builder (incidents)
-//           |                                    +--> diagnosis::Monitor (findings)
 //           |                                    +--> ClusterView
 //           |                                    +--> Journal
+//           +--> diagnosis::Monitor (the verdict and the findings)
 //           +--> check::Checker (Raft safety properties; its findings are appended as events)
 //
 //   order.hpp             ReorderBuffer: merges the events of all nodes by hybrid logical clock
+//   member_clocks.hpp     MemberClocks: dates events on vizor's clock
 //   synthetic_events.hpp  events that vizor creates: gaps, findings, reports about peers
 //   log_observations.hpp  timeline input inferred from the log lines of other programs
 //   cluster_view.hpp      ClusterView: the current state of each node
@@ -109,6 +111,7 @@ class EventLog {
   std::size_t reorder_buffer_size() const { return reorder_buffer_.pending(); }
 
  private:
+  void add_reports(const std::vector<ingest::StoredEvent>& events, std::int64_t now_us);
   void append(ingest::StoredEvent event);
   void update_timeline(ingest::StoredEvent& event);
   void add_violation_to_timeline(const ingest::StoredEvent& event);
@@ -122,7 +125,8 @@ class EventLog {
   check::Checker checker_;
   timeline::Builder timeline_builder_;
   diagnosis::Monitor monitor_;
-  std::int64_t last_report_us_ = 0;  // When the latest health report arrived.
+  MemberClocks clocks_;
+  std::int64_t last_report_us_ = 0;  // When the newest health report was made.
   bool replay_finished_ = false;
   std::int64_t last_check_us_ = 0;
   std::uint64_t finding_count_ = 0;  // Also the sequence number of the latest finding event.

@@ -162,9 +162,8 @@ json::object health_object(const ClusterView& view,
                            std::int64_t now_us,
                            const timeline::Timeline* timeline) {
   const HealthSummary summary(view, timeline, now_us);
-  json::object health{
-      {"level", timeline == nullptr ? "warn" : timeline::name_of(timeline->now.level)},
-      {"text", string_value(timeline == nullptr ? "" : summary.text())}};
+  json::object health{{"level", timeline == nullptr ? "warn" : name_of(timeline->now.level)},
+                      {"text", string_value(timeline == nullptr ? "" : summary.text())}};
   json::object nodes;
   for (const auto& [name, node] : view.nodes()) {
     nodes[to_valid_utf8(name)] = node_json(node, summary.liveness(name, node));

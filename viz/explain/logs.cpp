@@ -119,7 +119,7 @@ void LogAnalyzer::diagnose_health_reports() {
   diagnosis::Monitor monitor;
   const auto on_record = [&](const LogRecord& record) {
     if (record.kind == RecordKind::native) {
-      monitor.add_event(record.text);
+      monitor.add_recorded(record.text);
     }
   };
   for_each_record(on_record, [] {});

@@ -94,15 +94,16 @@ struct StoredEvent {
   std::int64_t time_ns = 0;
   std::uint32_t hlc_counter = 0;  // Breaks ties in `time_ns`. For a log line, its file offset.
   std::int64_t wall_us = 0;       // The emitter's wall-clock time, since the Unix epoch.
-  std::int64_t arrived_us = 0;    // The arrival time by vizor's clock.
-  std::string type;               // For example "role.change"; "log" for an unrecognized log line.
-  std::uint64_t term = 0;         // The node's Raft term; 0 if unknown.
-  std::string level;              // "trace", "debug", "info", "warn", "error" or "unknown".
-  std::string module;             // The component that emitted the event, for example "raft".
-  std::string caller;             // The source location, "file:line".
-  std::string message;            // The message of a log line; empty for a native event.
-  std::string description;        // A human-readable summary in one line.
-  std::string json;               // The event as a serialized JSON object.
+  std::optional<std::int64_t> mono_us;  // The emitter's monotonic time.
+  std::int64_t arrived_us = 0;          // The arrival time by vizor's clock.
+  std::string type;         // For example "role.change"; "log" for an unrecognized log line.
+  std::uint64_t term = 0;   // The node's Raft term; 0 if unknown.
+  std::string level;        // "trace", "debug", "info", "warn", "error" or "unknown".
+  std::string module;       // The component that emitted the event, for example "raft".
+  std::string caller;       // The source location, "file:line".
+  std::string message;      // The message of a log line; empty for a native event.
+  std::string description;  // A human-readable summary in one line.
+  std::string json;         // The event as a serialized JSON object.
   // True if the event shows that its source is a Raft member and not, for example, a client.
   bool from_member = false;
   // True if the event arrived after later ones had already been released in order. Set by the event

@@ -174,6 +174,7 @@ StoredEvent to_stored_event(Event event) {
                      .hlc_counter = static_cast<std::uint32_t>(
                          std::min<std::uint64_t>(event.hlc.counter, 0xffffffffU)),
                      .wall_us = event.recorded_us.value_or(event.wall_us.value_or(0)),
+                     .mono_us = event.mono_us,
                      .type = event.type,
                      .term = event.term,
                      .level = event.level,

@@ -20,14 +20,12 @@ constexpr double ordinary_gap_us_max = 100 * ms;
 }  // namespace
 
 void ActivityTracker::observe(const Observation& obs) {
-  latest_us_ = std::max(latest_us_, obs.when.from_us);
   const auto found = members_.find(obs.member);
   if (found == members_.end() && members_.size() >= names_per_member * members_max_) {
     return;
   }
   MemberActivity& activity = found == members_.end() ? members_[obs.member] : found->second;
   activity.regular = activity.regular || !obs.inferred;
-  activity.cluster_time_us = latest_us_;
   const std::int64_t at_us = obs.when.from_us;
   if (activity.last_active_us == 0 || at_us <= activity.last_active_us) {
     split_silence(activity, at_us);
@@ -44,12 +42,7 @@ void ActivityTracker::observe(const Observation& obs) {
     // A leader traces every heartbeat, however quiet it was before.
     reset_baseline(activity, at_us);
   } else if (const auto* alive = std::get_if<Alive>(&obs.body)) {
-    activity.has_heartbeats = activity.has_heartbeats || activity.regular;
     activity.full_trace = activity.full_trace || alive->full_trace;
-  } else if (const auto* following = std::get_if<Following>(&obs.body);
-             following != nullptr && following->duration_us > 0) {
-    // Only node.stat, which a node emits every second, carries a duration.
-    activity.has_heartbeats = activity.has_heartbeats || activity.regular;
   }
 }
 
@@ -113,11 +106,6 @@ bool ActivityTracker::emits_regularly(const std::string& member) const {
   return found != members_.end() && found->second.regular;
 }
 
-bool ActivityTracker::emits_heartbeats(const std::string& member) const {
-  const auto found = members_.find(member);
-  return found != members_.end() && found->second.has_heartbeats;
-}
-
 bool ActivityTracker::any_emits_regularly() const {
   return std::any_of(
       members_.begin(), members_.end(), [](const auto& item) { return item.second.regular; });
@@ -137,12 +125,6 @@ bool ActivityTracker::would_detect_silence(const std::string& member,
       });
   return to_us - from_us > (baseline == activity.baselines.end() ? silence_threshold_us(activity)
                                                                  : baseline->threshold_us);
-}
-
-bool ActivityTracker::is_silent(const std::string& member) const {
-  const auto found = members_.find(member);
-  return found != members_.end() && found->second.regular && found->second.is_complete &&
-         latest_us_ - found->second.cluster_time_us > default_threshold_us;
 }
 
 std::optional<std::int64_t> ActivityTracker::last_active_us(const std::string& member) const {

@@ -41,20 +41,12 @@ class ActivityTracker {
   bool emits_regularly(const std::string& member) const;
   // Returns true if at least one member has emitted graftd events, as opposed to text logs only.
   bool any_emits_regularly() const;
-  // Returns true if `member` has shown that it emits graftd events periodically, such as the
-  // statistics that a node reports once per second. These events are the "heartbeats" of the name;
-  // Raft heartbeats are not meant.
-  bool emits_heartbeats(const std::string& member) const;
   // Returns true if a gap in the events of `member` from `from_us` to `to_us` would count as a
   // Silence, that is, if it is longer than the gaps that were normal for the member at `from_us`.
   // Returns false for an unknown member.
   bool would_detect_silence(const std::string& member,
                             std::int64_t from_us,
                             std::int64_t to_us) const;
-  // Returns true if `member` has stopped emitting graftd events: since its last event arrived, the
-  // newest timestamp from any member has advanced by more than default_threshold_us. A constant
-  // clock skew does not affect the result. Returns false for a member known only from text logs.
-  bool is_silent(const std::string& member) const;
   // Returns the time of the newest observation from `member`, in microseconds since the Unix epoch,
   // or nullopt if there has been none.
   std::optional<std::int64_t> last_active_us(const std::string& member) const;
@@ -85,13 +77,11 @@ class ActivityTracker {
   };
 
   struct MemberActivity {
-    bool regular = false;     // Has emitted graftd events, not only text logs.
-    bool full_trace = false;  // Has traced individual messages since its last start.
-    bool has_heartbeats = false;
+    bool regular = false;      // Has emitted graftd events, not only text logs.
+    bool full_trace = false;   // Has traced individual messages since its last start.
     bool is_complete = false;  // From here on, a gap means that the member emitted nothing.
     std::int64_t last_active_us = 0;
-    std::int64_t cluster_time_us = 0;  // The value of latest_us_ when the member was last observed.
-    double typical_gap_us = 0;         // The longest recent gap, decaying over time.
+    double typical_gap_us = 0;  // The longest recent gap, decaying over time.
     std::deque<Silence> silences;
     std::deque<Baseline> baselines;  // Past thresholds, oldest first.
   };
@@ -104,7 +94,6 @@ class ActivityTracker {
 
   std::size_t members_max_;
   std::map<std::string, MemberActivity> members_;
-  std::int64_t latest_us_ = 0;  // The newest time observed from any member.
 };
 
 }  // namespace graftd::viz::timeline

@@ -47,7 +47,7 @@ struct MemberInfo {
   // Kept running after a peer's connection to it was refused or reset, so that such errors do not
   // show an exit. Cleared when its peers reach it again.
   bool outlived_loss = false;
-  bool silent = false;    // Has unexpectedly stopped emitting events.
+  bool silent = false;    // Emits no events, and a member has confirmed its absence.
   bool isolated = false;  // Has had no leader for over 1.5 s although the cluster has one.
   MemberState::Role role = MemberState::Role::unknown;
   std::uint64_t term = 0;

@@ -622,6 +622,7 @@ void IncidentDetector::close_recovered(const TimeRange& when) {
     if (raw.category == RawIncident::Category::leader && !raw.leader_after &&
         cluster_.has_leader()) {
       raw.leader_after = cluster_.known_leader();  // The same leader continues.
+      raw.leader_resumed_at = when;
       periods_.back().to_us = 0;
       reclassify(raw);
     }
@@ -721,9 +722,10 @@ bool IncidentDetector::is_leader_only_discovered(const Observation& obs) const {
   return !cluster_.has_enough_logs() && std::holds_alternative<Following>(obs.body);
 }
 
-// Returns true if few logs are available and none of them shows a part in the election.
+// Returns true if the input may be incomplete and shows no part in the election.
 bool IncidentDetector::is_election_unobserved(const Observation& obs) const {
-  if (!is_leader_only_discovered(obs)) {
+  if (!std::holds_alternative<Following>(obs.body) ||
+      (obs.inferred && cluster_.has_enough_logs())) {
     return false;
   }
   return std::none_of(recent_.begin(), recent_.end(), [&](const ObservationRecord& record) {

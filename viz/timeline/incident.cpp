@@ -38,8 +38,9 @@ bool is_spurious(const IncidentAnalysis& analysis) {
 
 Level incident_level(const IncidentAnalysis& analysis) {
   const RawIncident& raw = analysis.raw;
-  if (analysis.ongoing && ((analysis.is_leader_incident() && !raw.leader_after) ||
-                           (raw.quorum_lost_at && !raw.quorum_restored_at))) {
+  if (analysis.ongoing && !is_outage_unconfirmed(analysis) &&
+      ((analysis.is_leader_incident() && !raw.leader_after) ||
+       (raw.quorum_lost_at && !raw.quorum_restored_at))) {
     return Level::bad;
   }
   return analysis.cause.kind == CauseCode::transferred ||

@@ -12,7 +12,6 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::array<std::string_view, 3> level_names = {"ok", "warn", "bad"};
 constexpr std::array<std::string_view, 8> role_names = {
     "down", "follower", "learner", "candidate", "leader", "unknown", "absent", "unreachable"};
 constexpr std::array<std::string_view, 8> icon_names = {
@@ -107,6 +106,9 @@ json::object health_json(const Health& health) {
   json::object object{{"at", health.at_us},
                       {"level", name_of(health.level)},
                       {"title", to_json_array(health.title, text_json)}};
+  if (health.writes) {
+    object["writes"] = name_of(*health.writes);
+  }
   set_unless_empty(object, "facts", health.details);
   object["states"] = to_json_array(health.states, member_state_json);
   return object;
@@ -126,8 +128,6 @@ json::object healthy_period_json(const HealthyPeriod& period) {
 }
 
 }  // namespace
-
-std::string_view name_of(Level level) { return enum_name(level_names, level); }
 
 json::object to_json_object(const Timeline& timeline) {
   return {{"members", to_json_array(timeline.members, string_value)},

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "viz/event.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -132,8 +134,8 @@ struct VoteReplyReceived {
 };
 
 // Observation body: the member's connection to `peer` was established (`up`) or lost. Builder also
-// creates these with an empty Observation::member, to mark when `peer` stopped and resumed emitting
-// events.
+// creates these with an empty Observation::member, to mark a silence of `peer` that a member has
+// confirmed.
 struct Connection {
   // How a connection was lost, which hints at the state of the peer.
   enum class Loss : std::uint8_t {
@@ -301,6 +303,7 @@ struct Observation {
   // The event was pulled and is not a `node.stat`. A member remembers such events for longer than
   // its periodic reports, so a gap between them does not show that it was silent.
   bool outlasts_reports = false;
+  std::vector<PeerContact> contacts{};  // From the member's health report.
 };
 
 // Parses a role name from a graftd event, such as "leader" or "pre-candidate". Returns nullopt for

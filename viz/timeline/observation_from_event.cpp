@@ -50,6 +50,7 @@ std::optional<Body> interpret(const Gap& gap, Observation&) {
 // node.stat reports the slowest disk write of the last second and the current leader.
 std::optional<Body> interpret(const Stat& stat, Observation& obs) {
   if (stat.sync_us_max < slow_disk_us_min) {
+    obs.contacts = stat.peers;
     return stat.leader.empty()
                ? Body(Alive{})
                : Following{

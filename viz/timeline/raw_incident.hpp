@@ -54,6 +54,7 @@ struct RawIncident {
   bool start_unknown = false;        // The leader was lost at an unknown time before `from`.
   // Only followers reported the loss of the leader, whose own log had not appeared in the input.
   bool reported_by_followers = false;
+  std::optional<TimeRange> leader_resumed_at{};  // Set if the same leader continued in its term.
 };
 
 // Appends `record` to the incident `raw`. If the incident already holds RawIncident::records_max

@@ -30,6 +30,7 @@ struct RenderContext {
   bool live = false;           // The input is still arriving; open incidents use the present tense.
   std::int64_t now_us = 0;     // The current time, or the end of the input if not live.
   std::size_t steps_max = 40;  // The maximum number of steps per incident.
+  const diagnosis::Verdict* verdict = nullptr;  // Null unless the members report their health.
 };
 
 // A leader or follower incident together with its diagnosed cause. This is the common argument of
@@ -173,15 +174,18 @@ Step make_step(const ObservationRecord& record, Icon icon, Text text);
 // were omitted. Does nothing if the steps already fit or `limit` is less than 3.
 void elide_steps(std::vector<Step>& steps, std::size_t limit);
 
-// Summarizes the health and leadership of `cluster` at `at_us`, in the present tense if `live` and
-// in the past tense otherwise. `incidents` is the timeline's list, newest first. If it contains an
+// Returns the verdict of `ctx` or, if there is none, summarizes the health and leadership of its
+// cluster. `incidents` is the timeline's list, newest first. If it contains an
 // invariant violation or an open quota alarm, that incident's title becomes the headline and the
 // level is Level::bad. The cluster is not called healthy while one of `findings` (worst first) is
 // an ongoing warning, or if input that has ended shows any failure or warning.
-Health render_health(const Cluster& cluster,
+Health render_health(const RenderContext& ctx,
                      const std::vector<Incident>& incidents,
-                     const std::vector<diagnosis::Finding>& findings,
-                     bool live,
-                     std::int64_t at_us);
+                     const std::vector<diagnosis::Finding>& findings);
+
+// Returns true if the incident shows no end of its outage, although neither the verdict nor the
+// exits of a majority confirm one. Members that the observer cannot reach may have elected a
+// leader.
+bool is_outage_unconfirmed(const IncidentAnalysis& analysis);
 
 }  // namespace graftd::viz::timeline

@@ -295,13 +295,23 @@ std::optional<TimeRange> leader_restored_at(const IncidentAnalysis& analysis) {
   if (analysis.term_changed()) {
     return analysis.raw.leader_after->since;
   }
-  return analysis.raw.leader_after ? analysis.raw.to : std::nullopt;
+  return analysis.raw.leader_resumed_at;
+}
+
+bool is_outage_unconfirmed(const IncidentAnalysis& analysis) {
+  const RawIncident& raw = analysis.raw;
+  const diagnosis::Verdict* verdict = analysis.ctx.verdict;
+  const bool has_ended = analysis.is_leader_incident() ? leader_restored_at(analysis).has_value()
+                                                       : raw.quorum_restored_at.has_value();
+  return verdict != nullptr && !has_ended && verdict->writes != diagnosis::Writes::unavailable &&
+         !(verdict->writes == diagnosis::Writes::unknown && raw.quorum_lost_at &&
+           raw.missing.all_down);
 }
 
 std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis) {
   const RawIncident& raw = analysis.raw;
   const TimeRange now{analysis.ctx.now_us, analysis.ctx.now_us};
-  if (analysis.is_initialization() ||
+  if (analysis.is_initialization() || is_outage_unconfirmed(analysis) ||
       (analysis.is_leader_incident() && !is_outage_end_known(analysis))) {
     return std::nullopt;
   }

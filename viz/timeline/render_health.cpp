@@ -2,12 +2,51 @@
 #include "viz/timeline/render.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 namespace graftd::viz::timeline {
 
 namespace {
+
+Text render_tenure(const KnownLeader& known_leader, bool live, std::int64_t at_us) {
+  const std::int64_t length_us = at_us - known_leader.since.from_us;
+  constexpr std::int64_t just_now_us = 1'000'000;
+  if (length_us < just_now_us) {
+    return format_text(live ? "It took over just now, in {}." : "It had just taken over, in {}.",
+                       {term_span(known_leader.term)});
+  }
+  return format_text("Leader for {}, in {}.",
+                     {strong(format_duration(length_us)), term_span(known_leader.term)});
+}
+
+Health render_verdict(const diagnosis::Verdict& verdict,
+                      const Cluster& cluster,
+                      std::int64_t at_us) {
+  Health health{
+      .at_us = at_us, .level = verdict.level, .states = cluster.states(), .writes = verdict.writes};
+  for (const std::string& sentence : verdict.headline) {
+    health.title.push_back({plain(sentence)});
+  }
+  if (cluster.has_leader() && cluster.known_leader()->leader == verdict.leader) {
+    health.details = render_tenure(*cluster.known_leader(), true, at_us);
+  }
+  if (!verdict.details.empty()) {
+    add_sentence(health.details, {plain(verdict.details)});
+  }
+  for (std::size_t slot = 0; slot < health.states.size(); ++slot) {
+    const auto found = verdict.members.find(cluster.members()[slot].name);
+    MemberState& state = health.states[slot];
+    if (state.role == MemberState::Role::absent || is_unavailable(state)) {
+      continue;
+    }
+    if (found == verdict.members.end() || found->second == diagnosis::Standing::unreported) {
+      state.role = MemberState::Role::unknown;
+    } else if (found->second <= diagnosis::Standing::unreachable) {
+      state.role = MemberState::Role::unreachable;
+    }
+  }
+  return health;
+}
 
 // Groups the unavailable members by their state and renders the Health summary.
 class HealthRenderer {
@@ -125,18 +164,6 @@ class HealthRenderer {
 
   // ---- Details: tenure, term and fault tolerance ----
 
-  Text render_tenure() const {
-    const KnownLeader& known_leader = *cluster_.known_leader();
-    const std::int64_t length_us = at_us_ - known_leader.since.from_us;
-    constexpr std::int64_t just_now_us = 1'000'000;
-    if (length_us < just_now_us) {
-      return format_text(live_ ? "It took over just now, in {}." : "It had just taken over, in {}.",
-                         {term_span(known_leader.term)});
-    }
-    return format_text("Leader for {}, in {}.",
-                       {strong(format_duration(length_us)), term_span(known_leader.term)});
-  }
-
   Text render_fault_tolerance() const {
     const std::size_t voters = cluster_.voter_count();
     const std::size_t tolerated = voters == 0 ? 0 : (voters - 1) / 2;
@@ -180,7 +207,7 @@ class HealthRenderer {
     if (!cluster_.has_leader() || !cluster_.has_quorum()) {
       return {};
     }
-    Text text = render_tenure();
+    Text text = render_tenure(*cluster_.known_leader(), live_, at_us_);
     if (!live_) {
       return text;
     }
@@ -207,26 +234,6 @@ class HealthRenderer {
   std::vector<std::string> candidates_;
 };
 
-// Returns a headline for `worst` that also names the members of ongoing findings with its cause.
-Text render_ongoing_problem(const diagnosis::Finding& worst,
-                            const std::vector<diagnosis::Finding>& findings) {
-  if (worst.cause == diagnosis::CauseCode::quota_exceeded &&
-      worst.severity == diagnosis::Severity::critical) {
-    return format_text("Writes that add data are rejected.");
-  }
-  std::set<std::string> names;
-  for (const diagnosis::Finding& finding : findings) {
-    if (finding.ongoing && finding.cause == worst.cause) {
-      names.insert(finding.members.begin(), finding.members.end());
-    }
-  }
-  return format_text(
-      names.size() > 1 ? "{} have {}." : "{} has {}.",
-      {plain(names.empty() ? "The cluster"
-                           : format_list(std::vector<std::string>(names.begin(), names.end()))),
-       plain(std::string(describe_problem(worst.cause)))});
-}
-
 // Returns a headline such as "The logs show two incidents and one finding.", or an empty text if
 // there were only planned events.
 Text render_past_problems(const std::vector<Incident>& incidents,
@@ -247,13 +254,12 @@ Text render_past_problems(const std::vector<Incident>& incidents,
   return counts.empty() ? Text{} : format_text("The logs show {}.", {plain(format_list(counts))});
 }
 
-}  // namespace
-
-Health render_health(const Cluster& cluster,
-                     const std::vector<Incident>& incidents,
-                     const std::vector<diagnosis::Finding>& findings,
-                     bool live,
-                     std::int64_t at_us) {
+// Derives the health from logs or a recording, which have no current reports.
+Health infer_health(const Cluster& cluster,
+                    const std::vector<Incident>& incidents,
+                    const std::vector<diagnosis::Finding>& findings,
+                    bool live,
+                    std::int64_t at_us) {
   const bool impaired = std::ranges::any_of(findings, [](const diagnosis::Finding& finding) {
     return finding.ongoing && (finding.cause == diagnosis::CauseCode::slow_disk ||
                                (finding.severity == diagnosis::Severity::critical &&
@@ -264,7 +270,7 @@ Health render_health(const Cluster& cluster,
   const bool counts =
       worst != nullptr && worst->severity != diagnosis::Severity::info && (worst->ongoing || !live);
   const Text problem = !live    ? render_past_problems(incidents, findings)
-                       : counts ? render_ongoing_problem(*worst, findings)
+                       : counts ? Text{plain(diagnosis::describe_worst(findings))}
                                 : Text{};
   if (!problem.empty()) {
     // A missing leader or member remains the headline.
@@ -277,6 +283,17 @@ Health render_health(const Cluster& cluster,
                                 worst->cause != diagnosis::CauseCode::process_stopped;
     health.level = std::max(health.level, fails_requests ? Level::bad : Level::warn);
   }
+  return health;
+}
+
+}  // namespace
+
+Health render_health(const RenderContext& ctx,
+                     const std::vector<Incident>& incidents,
+                     const std::vector<diagnosis::Finding>& findings) {
+  Health health = ctx.verdict != nullptr
+                      ? render_verdict(*ctx.verdict, ctx.cluster, ctx.now_us)
+                      : infer_health(ctx.cluster, incidents, findings, ctx.live, ctx.now_us);
   const auto critical =
       std::find_if(incidents.begin(), incidents.end(), [](const Incident& incident) {
         return incident.kind == "invariant-violated" ||

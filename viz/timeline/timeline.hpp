@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/diagnosis/finding.hpp"
+#include "net/diagnosis/verdict.hpp"
 #include "viz/timeline/observation.hpp"
 
 #include <cstddef>
@@ -57,13 +57,7 @@ struct TextSpan {
 // separators.
 using Text = std::vector<TextSpan>;
 
-// The severity of an incident or of the cluster's health: `ok` is healthy or planned, `warn` is
-// degraded or a past failure, and `bad` means that writes are unavailable or an invariant was
-// violated.
-enum class Level : std::uint8_t { ok, warn, bad };
-
-// Returns "ok", "warn" or "bad".
-std::string_view name_of(Level level);
+using diagnosis::Level;
 
 // The role, term and availability of one member at one point in time. The web UI draws the member's
 // lane in the timeline from these states.
@@ -185,6 +179,7 @@ struct Health {
   std::vector<Text> title;  // One or two sentences.
   Text details;             // The leader's tenure and how many more nodes may fail; may be empty.
   MemberStates states;
+  std::optional<diagnosis::Writes> writes{};  // Only if the members send health reports.
 };
 
 // The complete result of the analysis: the current health of the cluster and its history of leaders

@@ -13,7 +13,6 @@
 #include <algorithm>
 #include <deque>
 #include <map>
-#include <set>
 #include <utility>
 
 namespace graftd::viz::timeline {
@@ -71,6 +70,12 @@ Observation make_silence_observation(const std::string& member, std::int64_t at_
 }  // namespace
 
 struct Builder::Impl {
+  struct Server {
+    std::string cluster_id;
+    std::int64_t alive_us = 0;  // Its latest event, or its latest contact with a peer.
+    bool is_silent = false;
+  };
+
   explicit Impl(Limits config)
       : limits(config),
         activity(config.members),
@@ -80,14 +85,15 @@ struct Builder::Impl {
   void add(const Observation& obs);
   void insert(Observation obs);
   void flush_ordered(bool all);
-  void detect_silence(const Observation& obs, std::int64_t previous_us);
-  std::int64_t silent_since(const std::string& member,
-                            std::int64_t last_event_us,
-                            std::int64_t until_us) const;
+  void track_silences(const Observation& obs);
+  void confirm_silence(const std::string& name, std::int64_t at_us);
+  void record_sign_of_life(const std::string& name, std::int64_t at_us);
   bool is_significant(const Observation& obs);
   void evict_removed_member();
-  std::deque<Observation> with_silences(std::int64_t now_us) const;
-  Timeline build(bool live, std::int64_t now_us, std::vector<diagnosis::Finding> findings) const;
+  Timeline build(bool live,
+                 std::int64_t now_us,
+                 std::vector<diagnosis::Finding> findings,
+                 const std::optional<diagnosis::Verdict>& verdict) const;
   Text render_healthy_period(std::int64_t from_us, std::int64_t to_us) const;
   void add_healthy_periods(Timeline& timeline, std::int64_t now_us) const;
   std::optional<Incident> finalize(const RawIncident& raw) const;
@@ -100,9 +106,7 @@ struct Builder::Impl {
   LeaderlessDetector leaderless;
   std::deque<Observation> reorder_buffer;  // Sorted by start time.
   std::deque<Incident> finalized;          // Oldest first.
-  std::set<std::string> servers;           // Sources that have reported Raft activity.
-  // The time at which each began to count as silent.
-  std::map<std::string, std::int64_t> silent_members;
+  std::map<std::string, Server> servers;   // The graftd nodes that have reported Raft activity.
   // The leader and term that each member last reported, used to drop repeated reports.
   std::map<std::string, std::pair<std::string, std::uint64_t>> last_following;
   // The members to which a peer has lost its connection, with the time of the loss.
@@ -115,11 +119,11 @@ struct Builder::Impl {
 // ---- Adding observations ----
 
 void Builder::Impl::add(const Observation& obs) {
-  const std::int64_t previous_us = std::exchange(latest_us, std::max(latest_us, obs.when.from_us));
+  latest_us = std::max(latest_us, obs.when.from_us);
   if (!obs.member.empty()) {
     activity.observe(obs);
+    track_silences(obs);
   }
-  detect_silence(obs, previous_us);
   leaderless.observe(obs);
   if (const auto* write = std::get_if<ClientWrite>(&obs.body)) {
     writes.observe(obs, *write);
@@ -172,37 +176,60 @@ void Builder::Impl::insert(Observation obs) {
   insert_sorted(reorder_buffer, std::move(obs));
 }
 
-// Returns the time from which `member` counts as silent. If other members kept emitting events,
-// that is when the threshold expired. If all were silent from `last_event_us` to `until_us`, it is
-// the time of the cluster's last event, but no later than the threshold.
-std::int64_t Builder::Impl::silent_since(const std::string& member,
-                                         std::int64_t last_event_us,
-                                         std::int64_t until_us) const {
-  const std::int64_t last_us = activity.last_active_us(member).value_or(last_event_us);
-  const std::int64_t threshold_us = last_us + ActivityTracker::default_threshold_us;
-  return until_us - last_event_us > ActivityTracker::default_threshold_us
-             ? std::clamp(last_event_us, last_us, threshold_us)
-             : threshold_us;
+// A gap in a member's events may be a fault of the observer's link. It counts only if a member
+// confirms it: the process has restarted or refuses connections, the leader has lost it, or another
+// cluster has taken over. The gap then shows when the trouble began.
+void Builder::Impl::track_silences(const Observation& obs) {
+  if (obs.inferred) {
+    return;
+  }
+  const std::int64_t at_us = obs.when.from_us;
+  const auto* following = std::get_if<Following>(&obs.body);
+  const auto* connection = std::get_if<Connection>(&obs.body);
+  const bool has_started = std::holds_alternative<Started>(obs.body);
+  for (auto& [name, server] : servers) {
+    if (has_started && name == obs.member) {
+      confirm_silence(name, at_us);
+      server.is_silent = false;  // The old process does not return.
+    } else if (!obs.cluster_id.empty() && server.cluster_id != obs.cluster_id) {
+      confirm_silence(name, at_us);
+    }
+  }
+  if (connection != nullptr && connection->loss == Connection::Loss::refused) {
+    confirm_silence(connection->peer, at_us);
+  }
+  for (const PeerContact& contact : obs.contacts) {
+    record_sign_of_life(contact.peer, contact.lost ? 0 : at_us - contact.silent_us);
+    if (contact.lost && following != nullptr && following->leader == obs.member) {
+      confirm_silence(contact.peer, at_us);
+    }
+  }
+  if (!obs.outlasts_reports && (has_started || following != nullptr) &&
+      servers.size() < 4 * limits.members) {
+    servers[obs.member].cluster_id = obs.cluster_id;
+  }
+  record_sign_of_life(obs.member, end_time_us(obs));
 }
 
-// Inserts observations for members that went silent or resumed. Silence is measured against the
-// event times of the other members, not against a clock.
-void Builder::Impl::detect_silence(const Observation& obs, std::int64_t previous_us) {
-  if (const auto previous = silent_members.extract(obs.member); !previous.empty()) {
-    insert(
-        make_silence_observation(obs.member, std::max(obs.when.from_us, previous.mapped()), true));
+void Builder::Impl::confirm_silence(const std::string& name, std::int64_t at_us) {
+  const auto found = servers.find(name);
+  if (found == servers.end()) {
+    return;
   }
-  const bool is_server = std::holds_alternative<Started>(obs.body) ||
-                         std::holds_alternative<RoleChanged>(obs.body) ||
-                         std::holds_alternative<Following>(obs.body);
-  if (is_server && servers.size() < 4 * limits.members) {
-    servers.insert(obs.member);
+  Server& server = found->second;
+  if (at_us - server.alive_us > ActivityTracker::default_threshold_us &&
+      !std::exchange(server.is_silent, true)) {
+    server.alive_us += second;  // Its next report was due then.
+    insert(make_silence_observation(name, server.alive_us, false));
   }
-  for (const std::string& name : servers) {
-    if (!silent_members.contains(name) && activity.is_silent(name)) {
-      const std::int64_t since_us = silent_since(name, previous_us, latest_us);
-      silent_members.emplace(name, since_us);
-      insert(make_silence_observation(name, since_us, false));
+}
+
+void Builder::Impl::record_sign_of_life(const std::string& name, std::int64_t at_us) {
+  if (const auto found = servers.find(name);
+      found != servers.end() && at_us > found->second.alive_us) {
+    found->second.alive_us = at_us;
+    if (std::exchange(found->second.is_silent, false)) {
+      insert(make_silence_observation(name, at_us, true));
     }
   }
 }
@@ -268,33 +295,13 @@ void Builder::Impl::evict_removed_member() {
 
 // ---- Building the timeline ----
 
-// Returns the reorder buffer plus a silence for each member whose events are overdue at `now_us`.
-// This covers the case that all members are silent, which detect_silence() cannot notice.
-std::deque<Observation> Builder::Impl::with_silences(std::int64_t now_us) const {
-  std::deque<Observation> observations = reorder_buffer;
-  for (const std::string& name : servers) {
-    const std::int64_t threshold_us =
-        activity.last_active_us(name).value_or(now_us) + ActivityTracker::default_threshold_us;
-    if (!silent_members.contains(name) && activity.emits_heartbeats(name) &&
-        threshold_us < now_us) {
-      insert_sorted(observations,
-                    make_silence_observation(name, silent_since(name, latest_us, now_us), false));
-    }
-  }
-  return observations;
-}
-
 Timeline Builder::Impl::build(bool live,
                               std::int64_t now_us,
-                              std::vector<diagnosis::Finding> findings) const {
+                              std::vector<diagnosis::Finding> findings,
+                              const std::optional<diagnosis::Verdict>& verdict) const {
   IncidentDetector provisional = detector;
-  for (const Observation& obs : live ? with_silences(now_us) : reorder_buffer) {
-    const auto* connection = std::get_if<Connection>(&obs.body);
-    const bool is_trailing_silence = !live && obs.member.empty() && connection != nullptr &&
-                                     !connection->up && silent_members.contains(connection->peer);
-    if (!is_trailing_silence) {
-      provisional.observe(obs);
-    }
+  for (const Observation& obs : reorder_buffer) {
+    provisional.observe(obs);
   }
   if (live) {
     provisional.advance(now_us);
@@ -309,7 +316,8 @@ Timeline Builder::Impl::build(bool live,
                           .writes = writes,
                           .live = live,
                           .now_us = now_us,
-                          .steps_max = limits.steps};
+                          .steps_max = limits.steps,
+                          .verdict = verdict ? &*verdict : nullptr};
   timeline.incidents.assign(finalized.begin(), finalized.end());
   for (const RawIncident& raw : provisional.incidents()) {
     if (std::optional<Incident> incident = render_incident(raw, ctx)) {
@@ -342,9 +350,9 @@ Timeline Builder::Impl::build(bool live,
     }
   }
   timeline.leaders = fill_leaderless_gaps(provisional.leadership_periods(), now_us);
-  timeline.now =
-      render_health(provisional.cluster(), timeline.incidents, timeline.findings, live, now_us);
-  if (live && now_us - latest_us > no_events_warning_us && activity.any_emits_regularly()) {
+  timeline.now = render_health(ctx, timeline.incidents, timeline.findings);
+  if (live && !verdict && now_us - latest_us > no_events_warning_us &&
+      activity.any_emits_regularly()) {
     timeline.now.level = Level::warn;
     timeline.now.title = {
         format_text("No events received for {}.",
@@ -410,12 +418,14 @@ Builder& Builder::operator=(Builder&&) noexcept = default;
 
 void Builder::add(const Observation& obs) { impl_->add(obs); }
 
-Timeline Builder::build_live(std::int64_t now_us, std::vector<diagnosis::Finding> findings) const {
-  return impl_->build(true, std::max(now_us, impl_->latest_us), std::move(findings));
+Timeline Builder::build_live(std::int64_t now_us,
+                             std::vector<diagnosis::Finding> findings,
+                             const std::optional<diagnosis::Verdict>& verdict) const {
+  return impl_->build(true, std::max(now_us, impl_->latest_us), std::move(findings), verdict);
 }
 
 Timeline Builder::build_final(std::vector<diagnosis::Finding> findings) const {
-  return impl_->build(false, impl_->latest_us, std::move(findings));
+  return impl_->build(false, impl_->latest_us, std::move(findings), std::nullopt);
 }
 
 std::uint64_t Builder::version() const { return impl_->version; }

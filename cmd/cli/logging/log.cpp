@@ -1,6 +1,8 @@
 #include "cmd/cli/logging/log.hpp"
 
 #include "cmd/cli/logging/log_sink.hpp"
+#include "cmd/cli/logging/recurring_warnings.hpp"
+#include "net/clock.hpp"
 
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
@@ -94,6 +96,9 @@ bool is_machine_readable() {
 
 // The body is not passed as a format string, because it may contain braces.
 void log_at(Level level, const Message& message) {
+  if (level >= Level::warn) {
+    recurring_warnings().add(message, net::instant_now());
+  }
   const std::string body = format_message(message, active_format.load());
   spdlog::default_logger_raw()->log(static_cast<spdlog::level::level_enum>(level),
                                     spdlog::string_view_t(body.data(), body.size()));
@@ -123,6 +128,8 @@ void log_persistent_warning(const std::string& text, const Fields& fields) {
   const std::lock_guard lock(mutex);
   if (deduplicator.is_new(format_message(Message{text, fields}))) {
     log_warning(text, fields);
+  } else {
+    recurring_warnings().add(Message{text, fields}, net::instant_now());
   }
 }
 

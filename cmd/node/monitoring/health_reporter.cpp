@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cmath>
 #include <cstddef>
@@ -21,6 +22,19 @@ namespace {
 // A round-trip time is reported for this long after the reply that measured it.
 constexpr Duration rtt_validity = std::chrono::seconds(3);
 constexpr std::size_t backlog_samples_max = 3600;
+// A leader that was just elected or resumed has this long to collect responses.
+constexpr Duration first_responses_time = std::chrono::milliseconds(500);
+
+// The beginnings of the warnings that need no finding of their own: another finding measures the
+// same problem, or they describe what the operator chose.
+constexpr std::array explained_warnings = {"audit: ",
+                                           "authentication ",
+                                           "disk write is stalled",
+                                           "fault ",
+                                           "no leader; ",
+                                           "slow disk writes",
+                                           "slow request",
+                                           "stepped down as leader"};
 
 // Returns the part of `total` that falls into the latency window, and advances the window.
 LatencyCounts advance_window(std::deque<LatencyCounts>& earlier, const LatencyCounts& total) {
@@ -92,6 +106,18 @@ void add_failures(const net::Activity::Outliers& outliers, diagnosis::MemberRepo
   }
 }
 
+void add_warnings(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
+  for (const auto& [latest, duration] : inputs.warnings) {
+    const std::string& text = latest.text;
+    if (std::ranges::none_of(explained_warnings,
+                             [&](auto start) { return text.starts_with(start); }) &&
+        std::ranges::count(report.warnings, text, &diagnosis::RepeatedWarning::message) == 0) {
+      report.warnings.push_back(
+          {text, duration.count(), logging::format_message(latest).erase(0, text.size() + 1)});
+    }
+  }
+}
+
 void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
   const kv::QuotaStatus& quota = inputs.status.quota;
   report.db_bytes = to_metric(quota.used_bytes());
@@ -107,6 +133,8 @@ void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& re
     report.history_bytes = quota.is_strict ? to_metric(quota.history_bytes) : 0;
   }
   report.quota_member = inputs.status.quota_member.text;
+  report.has_corrupt_alarm = quota.alarms.has(kv::AlarmType::corrupt);
+  report.alarm.clear();
   if (quota.alarms.has(kv::AlarmType::no_space)) {
     report.alarm = quota.is_strict                          ? "strict"
                    : quota.alarms.has_persistent_no_space() ? "manual"
@@ -173,30 +201,98 @@ void HealthReporter::on_message(const raft::Message& message) {
 diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
   const kv::StatusResponse& status = inputs.status;
   const Instant now = inputs.now.mono;
-  is_disk_full_ = status.disk_space == DiskSpace::none;
-  diagnosis::MemberReport result{
-      .id = status.id.text,
-      .role = std::string(status.is_member && !status.is_voter ? "learner"
-                                                               : graftd::name_of(status.role)),
-      .time_us = inputs.now.wall.time_since_epoch().count(),
-      .running_us = (now - running_since_).count(),
-      .elections = count_elections(status, now),
-      .leases = to_metric(status.leases),
-      .empty_leases = to_metric(status.empty_leases),
-      .disk_full = status.disk_space != DiskSpace::enough};
-  if (const Duration age = now - pause_ended_at_;
-      pause_ > Duration::zero() && age.count() < diagnosis::pause_window_us) {
-    result.pause_us = pause_.count();
-    result.pause_age_us = age.count();
-  }
-  add_quota(inputs, result);
+  diagnosis::MemberReport result{.id = status.id.text,
+                                 .cluster = status.cluster.text,
+                                 .address = status.http_address,
+                                 .leases = to_metric(status.leases),
+                                 .empty_leases = to_metric(status.empty_leases)};
+  add_warnings(inputs, result);
   add_outliers(inputs.outliers, result);
   add_failures(inputs.outliers, result);
   add_trends(inputs, result);
   add_latencies(inputs, result);
-  add_peers(inputs, result);
+  update_state(inputs, result);
+  add_limits(inputs, result);
   reported_at_ = now;
   return result;
+}
+
+void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport& report) {
+  const kv::StatusResponse& status = inputs.status;
+  const Instant now = inputs.now.mono;
+  is_disk_full_ = status.disk_space == DiskSpace::none;
+  report.disk_full = status.disk_space != DiskSpace::enough;
+  report.role = status.is_member && !status.is_voter ? "learner" : graftd::name_of(status.role);
+  report.term = to_metric(status.term.value);
+  report.leader = status.leader.value_or(NodeId{}).text;
+  report.is_outside = !status.is_member;
+  report.is_recovering = status.is_recovering;
+  report.time_us = inputs.now.wall.time_since_epoch().count();
+  report.uptime_us = (now - started_at_).count();
+  report.running_us = (now - running_since_).count();
+  report.elections = count_elections(status, now);
+  if (const Duration age = now - pause_ended_at_;
+      pause_ > Duration::zero() && age.count() < diagnosis::pause_window_us) {
+    report.pause_us = pause_.count();
+    report.pause_age_us = age.count();
+  }
+  const bool has_applied =
+      std::exchange(applied_index_, status.applied_index) != status.applied_index;
+  if (!status.leader || (status.last_index <= status.applied_index && status.delayed_writes == 0)) {
+    stalled_since_.reset();
+  } else if (has_applied || !stalled_since_) {
+    stalled_since_ = now;
+  }
+  report.stalled_us = (now - std::max(stalled_since_.value_or(now), running_since_)).count();
+  add_quota(inputs, report);
+  add_peers(inputs, report);
+  add_unstarted(inputs, report);
+}
+
+void HealthReporter::add_unstarted(const Inputs& inputs, diagnosis::MemberReport& report) {
+  const Instant now = inputs.now.mono;
+  std::erase_if(unstarted_since_,
+                [&](const auto& entry) { return !inputs.members.unstarted.contains(entry.first); });
+  report.unstarted.clear();
+  for (const auto& [id, member] : inputs.members.unstarted) {
+    const Instant since = unstarted_since_.try_emplace(id, now).first->second;
+    report.unstarted.push_back(
+        {.id = member.name.empty() ? fmt::format("{:x}", id) : member.name,
+         .peer_url = member.peer_urls.empty() ? "" : member.peer_urls.front(),
+         .is_learner = member.is_learner,
+         .waiting_us = (now - since).count()});
+  }
+}
+
+// Growth is steady if it holds in each of three steps. A member that catches up shows no trend.
+void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& report) {
+  constexpr std::size_t step = 10;
+  std::vector<diagnosis::LimitUse> uses = inputs.limits;
+  uses.push_back({.name = "quota",
+                  .is_bytes = true,
+                  .used = report.live_bytes + report.history_bytes,
+                  .limit = report.quota_bytes,
+                  .what = "stored data",
+                  .setting = "the quota",
+                  .consumer = report.names.largest_prefix});
+  const bool has_trend = samples_.size() > 3 * step && sample(3 * step).leases;
+  for (std::size_t i = 0; i < uses.size(); ++i) {
+    diagnosis::LimitUse& use = uses[i];
+    samples_.front().limits_used.push_back(use.used);
+    const auto used = [&](std::size_t age) { return sample(age).limits_used[i]; };
+    for (std::size_t age = 0; age < std::min(step, samples_.size()); ++age) {
+      use.full_seconds += 100 * used(age) >= diagnosis::nearly_full_percent * use.limit ? 1 : 0;
+    }
+    const std::int64_t growth = std::min(
+        {used(0) - used(step), used(step) - used(2 * step), used(2 * step) - used(3 * step)});
+    use.growth_per_minute = has_trend && growth > 0 ? growth * 60 / std::int64_t{step} : 0;
+    if (use.name == "leases") {
+      use.consumer = report.names.lease_client;
+    }
+    if (use.limit > 0 && (use.full_seconds > 0 || diagnosis::is_running_out(use))) {
+      report.limits.push_back(std::move(use));
+    }
+  }
 }
 
 void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& report) {
@@ -261,17 +357,28 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
   const Instant now = inputs.now.mono;
   std::vector<std::int64_t> round_trips;
   std::vector<std::int64_t> clock_offsets = {0};
+  const bool expects_responses =
+      inputs.status.role == RaftRole::leader &&
+      now - std::max(leader_since_, running_since_) >= first_responses_time;
+  report.peers.clear();
   for (const kv::MemberStatus& member : inputs.members.members) {
-    const auto found = inputs.links.find(member.id);
-    if (found == inputs.links.end()) {
+    if (member.id == inputs.status.id) {
       continue;
     }
-    const peers::LinkHealth& link = found->second;
-    diagnosis::PeerMetrics peer{.id = member.id.text,
-                                .silent_us = std::max(now - link.last_contact, Duration(0)).count(),
-                                .shut_down = link.shut_down,
-                                .rejected = link.rejected,
-                                .error = link.error};
+    const peers::LinkHealth link =
+        inputs.links.contains(member.id) ? inputs.links.at(member.id) : peers::LinkHealth{now};
+    const bool cannot_connect = !link.error.empty();
+    diagnosis::PeerMetrics peer{
+        .id = member.id.text,
+        .silent_us = std::max(now - link.last_contact, Duration(0)).count(),
+        .shut_down = link.shut_down,
+        .rejected = link.rejected,
+        .error = link.error,
+        .error_us = cannot_connect ? (now - link.failing_since).count() : 0,
+        .lost = (cannot_connect && link.last_contact <= link.failing_since) ||
+                (expects_responses && !member.reachable),
+        .is_learner = member.member.role == MemberRole::learner,
+        .address = member.member.http_address};
     const auto& earlier = sample(diagnosis::loss_window_seconds).losses;
     const peers::LinkLosses before =
         earlier.contains(member.id) ? earlier.at(member.id) : peers::LinkLosses{};
@@ -324,6 +431,7 @@ std::int64_t HealthReporter::count_elections(const kv::StatusResponse& status, I
       elections_.push_back(now);
     }
     leader_term_ = status.term;
+    leader_since_ = now;
   }
   while (!elections_.empty() &&
          (now - elections_.front()).count() > diagnosis::election_window_us) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "cmd/cli/logging/recurring_warnings.hpp"
 #include "cmd/node/monitoring/largest_prefix.hpp"
 #include "cmd/node/monitoring/latency_counts.hpp"
 #include "core/event/event.hpp"
@@ -20,6 +21,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 // Produces the node's health report (net/diagnosis/member_report.hpp). The node only measures;
 // vizor and `graftd client status` derive the findings.
@@ -40,10 +42,12 @@ class HealthReporter {
     std::optional<std::uint64_t> disk_free_bytes{};
     net::Activity::Outliers outliers{};
     std::optional<LargestPrefix::Result> largest_prefix{};
+    std::vector<diagnosis::LimitUse> limits{};  // The same limits each time.
+    std::vector<logging::RecurringWarnings::Warning> warnings{};
   };
 
   explicit HealthReporter(Instant started_at)
-      : running_since_(started_at), reported_at_(started_at) {}
+      : started_at_(started_at), running_since_(started_at), reported_at_(started_at) {}
 
   void on_log_write_started(Instant now) { writing_since_ = now; }
 
@@ -57,9 +61,13 @@ class HealthReporter {
   // Inspects a received message for a leadership transfer, which does not count as an election.
   void on_message(const raft::Message& message);
 
-  // Returns the report without the version, the settings and the certificate dates. Call it
-  // once per second.
+  // Returns the report without the version, the settings, the restarts and the certificate dates.
+  // Call it once per second.
   diagnosis::MemberReport report(const Inputs& inputs);
+
+  // Brings the role, the peers and the alarms in an earlier report() up to date. Of `inputs`, it
+  // uses only the time, the status, the members, the links and the largest prefix.
+  void update_state(const Inputs& inputs, diagnosis::MemberReport& report);
 
  private:
   // The times at which the leader had committed indexes that a follower still lacks, oldest first.
@@ -72,6 +80,7 @@ class HealthReporter {
     std::optional<std::uint64_t> disk_free_bytes;
     std::optional<std::uint64_t> leases;  // nullopt while the member is catching up.
     std::map<NodeId, peers::LinkLosses> losses{};
+    std::vector<std::int64_t> limits_used{};
   };
 
   // Returns the sample of `age` reports ago, or the oldest one.
@@ -80,11 +89,14 @@ class HealthReporter {
   }
 
   void add_trends(const Inputs& inputs, diagnosis::MemberReport& report);
+  void add_limits(const Inputs& inputs, diagnosis::MemberReport& report);
+  void add_unstarted(const Inputs& inputs, diagnosis::MemberReport& report);
   void add_latencies(const Inputs& inputs, diagnosis::MemberReport& report);
   void add_peers(const Inputs& inputs, diagnosis::MemberReport& report);
   void add_lag(const Inputs& inputs, const kv::MemberStatus& member, diagnosis::PeerMetrics& peer);
   std::int64_t count_elections(const kv::StatusResponse& status, Instant now);
 
+  const Instant started_at_;
   Instant running_since_;
   Instant reported_at_;
   Duration pause_{};
@@ -95,7 +107,11 @@ class HealthReporter {
   // Copies of the counts at the previous reports, oldest first.
   std::deque<LatencyCounts> earlier_writes_{LatencyCounts()};
   std::deque<LatencyCounts> earlier_requests_{LatencyCounts()};
-  Term leader_term_;    // The latest term in which this node knew a leader.
+  Term leader_term_;  // The latest term in which this node knew a leader.
+  Instant leader_since_;
+  Index applied_index_;
+  std::optional<Instant> stalled_since_;
+  std::map<std::uint64_t, Instant> unstarted_since_;
   Term transfer_term_;  // The term that the latest leadership transfer started.
   std::deque<Instant> elections_;
   std::deque<Sample> samples_;               // Of the last minute, the newest first.

@@ -20,8 +20,8 @@ constexpr std::ptrdiff_t prefix_depth_max = 4;
 
 }  // namespace
 
-void LargestPrefix::on_tick(Instant now) {
-  constexpr auto warning_percent = static_cast<std::uint64_t>(diagnosis::threshold::quota_percent);
+void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
+  constexpr auto warning_percent = static_cast<std::uint64_t>(diagnosis::nearly_full_percent);
   const kv::QuotaStatus& quota = replica_.store().quota().status();
   Fullness fullness = Fullness::has_room;
   if (quota.alarms.has(kv::AlarmType::no_space)) {
@@ -30,13 +30,14 @@ void LargestPrefix::on_tick(Instant now) {
     const bool counts =
         quota.is_strict || quota.live_bytes * 100 >= warning_percent * quota.limit_bytes;
     fullness = counts ? Fullness::would_reject : Fullness::would_compact;
-  } else {
+  } else if (!is_filling_fast) {
     read_.reset();
     result_.reset();
   }
   const bool has_risen = fullness > std::exchange(fullness_, fullness);
   const bool is_due = now >= next_search_ && !read_;
-  if (fullness >= Fullness::would_reject ? has_risen || is_due : has_risen && is_due) {
+  if (fullness >= Fullness::would_reject ? has_risen || is_due
+                                         : (has_risen || is_filling_fast) && is_due) {
     next_search_ = now + prefix_search_interval;
     counts_history_ = quota.is_strict || fullness == Fullness::would_compact;
     logs_result_ = has_risen;

@@ -15,7 +15,7 @@ namespace graftd::node {
 // Finds the prefix that fills the store, for the quota's warning and alarm. From the largest first
 // path segment, it descends for as long as a segment holds a quarter of the data, because
 // "/registry/" would tell a Kubernetes operator nothing. The search runs in short slices, and only
-// while the store is nearly full. Use it only on the loop's thread.
+// while the store is nearly full or filling fast. Use it only on the loop's thread.
 class LargestPrefix {
  public:
   struct Result {
@@ -29,7 +29,7 @@ class LargestPrefix {
 
   // Starts a search if one is due, and logs its result if the store has become fuller. Call it once
   // a second. A small store has its result when this call returns.
-  void on_tick(Instant now);
+  void on_tick(Instant now, bool is_filling_fast);
 
   // Returns the result of the latest search, or nullopt while the store has room.
   const std::optional<Result>& result() const { return result_; }

@@ -1,6 +1,5 @@
 #include "cmd/node/monitoring/metrics.hpp"
 
-#include "core/replica/write_throttle.hpp"
 #include "net/rest/routes.hpp"
 #include "store/heap.hpp"
 
@@ -198,41 +197,22 @@ void add_client_budget(metrics::TextWriter& out, const net::ClientBudget& budget
 
 // docs/operations/monitoring.md describes each queue and what happens when it is full.
 void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
-  struct Queue {
-    std::string_view name;
-    std::uint64_t size;
-    std::uint64_t limit;
-  };
-
-  const replica::Options& replica = input.options.replica;
-  const kv::StatusResponse& status = input.status;
-  const net::ResourceAmounts& clients = input.budget.options().limits;
-  const std::array items = {
-      Queue{"requests", status.pending_requests, replica.pending_requests_max},
-      Queue{"watches", input.budget.stats().used.watches, clients.watches},
-      Queue{"http_connections", input.http.connections, clients.connections},
-      Queue{"http_requests", input.http.in_flight_requests, clients.requests},
-      Queue{"peer_messages", input.peers.queue_messages, input.peers.queue_messages_max},
-      Queue{"events", input.events.queued, input.queued_events_max}};
-  const std::array bytes = {
-      Queue{"requests", status.pending_bytes, replica.pending_bytes_max},
-      Queue{"http_requests", input.http.in_flight_bytes, clients.request_bytes},
-      Queue{"peer_messages", input.peers.queue_bytes, input.peers.queue_bytes_max},
-      Queue{"uncommitted", status.uncommitted_bytes, replica.uncommitted_bytes_max},
-      Queue{"unsaved", status.unsaved_bytes, replica::SnapshotPacer::backlog_bytes_max(replica)}};
-  const auto add = [&out](const auto& queues, std::uint64_t Queue::* value) {
-    for (const Queue& queue : queues) {
-      out.sample({{"queue", queue.name}}, queue.*value);
+  using diagnosis::LimitUse;
+  const auto add = [&](bool is_bytes, std::int64_t LimitUse::* value) {
+    for (const LimitUse& use : input.limits) {
+      if (use.is_bytes == is_bytes) {
+        out.sample({{"queue", use.name}}, static_cast<std::uint64_t>(use.*value));
+      }
     }
   };
   out.gauge("graftd_queue_items", "Items that are pending or open, by queue.");
-  add(items, &Queue::size);
+  add(false, &LimitUse::used);
   out.gauge("graftd_queue_items_max", "Limit of graftd_queue_items.");
-  add(items, &Queue::limit);
+  add(false, &LimitUse::limit);
   out.gauge("graftd_queue_bytes", "Bytes that are pending or retained, by queue.");
-  add(bytes, &Queue::size);
+  add(true, &LimitUse::used);
   out.gauge("graftd_queue_bytes_max", "Limit of graftd_queue_bytes.");
-  add(bytes, &Queue::limit);
+  add(true, &LimitUse::limit);
   out.counter("graftd_events_lost_total",
               "Events dropped before they reached the event file or vizor.",
               input.events.dropped);

@@ -223,7 +223,9 @@ void load_certificates(Options& options) {
       .protocol = options.tls_protocol,
       .checks_peer_address = options.checks_peer_address,
       .log_info = logging::detail_logger(logging::Level::info, "TLS certificate status"),
-      .log_warning = logging::detail_logger(logging::Level::warn, "TLS certificate problem")};
+      .log_warning = [](const std::string& detail) {
+        logging::log_persistent_warning("TLS certificate problem", {{"detail", detail}});
+      }};
   if (!options.certs_directory.empty()) {
     common.directory = options.certs_directory;
     common.member_id = options.id.text;

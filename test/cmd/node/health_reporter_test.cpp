@@ -13,7 +13,13 @@ namespace {
 struct ReportingNode {
   diagnosis::MemberReport tick() {
     now += std::chrono::seconds(1);
-    return reporter.report({{now, {}}, status, members, links, requests});
+    return reporter.report({.now = {now, {}},
+                            .status = status,
+                            .members = members,
+                            .links = links,
+                            .requests = requests,
+                            .limits = limits,
+                            .warnings = warnings.list(now)});
   }
 
   Instant now;
@@ -22,6 +28,8 @@ struct ReportingNode {
   kv::MembersResponse members;
   std::map<NodeId, peers::LinkHealth> links;
   LatencyCounts requests;
+  std::vector<diagnosis::LimitUse> limits;
+  logging::RecurringWarnings warnings;
 };
 
 }  // namespace
@@ -75,6 +83,34 @@ TEST_CASE_FIXTURE(ReportingNode, "lag grows only while the follower is reachable
   members.members[0].match_index = {9};
   members.members[0].lag = 0;
   CHECK(tick().peers.at(0).lag_us == 0);
+}
+
+TEST_CASE_FIXTURE(ReportingNode,
+                  "a limit runs out through steady growth, but not through one burst") {
+  status.caught_up = true;
+  limits = {{.name = "watches", .limit = 100'000}};
+  for (int second = 0; second < 60; ++second) {
+    limits[0].used += second == 35 ? 50'000 : 1;
+    CHECK(tick().limits.empty());
+  }
+  for (int second = 0; second < 30; ++second) {
+    limits[0].used += 100;
+    tick();
+  }
+  CHECK(tick().limits.at(0).growth_per_minute == 5400);
+}
+
+TEST_CASE_FIXTURE(ReportingNode, "any warning is reported while it recurs, but a burst is not") {
+  for (int minute = 0; minute < 3; ++minute) {
+    CHECK(tick().warnings.empty());
+    for (int line = 0; line < 100; ++line) {
+      warnings.add({"never seen before", {{"error", "EIO"}}}, now);
+    }
+    now += std::chrono::minutes(1);
+  }
+  CHECK(tick().warnings.at(0).fields == "error=EIO");
+  now += std::chrono::minutes(2);
+  CHECK(tick().warnings.empty());
 }
 
 }  // namespace graftd::node

@@ -47,7 +47,8 @@ std::string leader_metrics() {
       .budget = budget,
       .requests = requests,
       .log_write_latencies = syncs,
-      .events = {}};
+      .events = {},
+      .limits = {{.name = "requests", .limit = 8192}, {.name = "unsaved", .is_bytes = true}}};
   stats.client_errors = {{"no_quorum", 1}, {"outcome_unknown", 1}};
   metrics::TextWriter text;
   add_metrics(text, stats);

@@ -28,12 +28,32 @@ std::string causes_of(const std::vector<Finding>& findings) {
   return text;
 }
 
+Verdict verdict_of(std::vector<MemberReport> reports) {
+  const std::int64_t now_us = reports.front().cluster_time_us();
+  for (MemberReport& report : reports) {
+    report.observed_us += now_us;
+  }
+  return judge(reports, now_us);
+}
+
+std::vector<Finding> diagnose(const std::vector<MemberReport>& reports) {
+  return verdict_of(reports).findings;
+}
+
+std::string headline_of(const std::vector<MemberReport>& reports) {
+  const Verdict verdict = verdict_of(reports);
+  return verdict.headline.at(0) + " " + verdict.headline.at(1);
+}
+
 MemberReport healthy_report(const char* id, const char* peer, const char* other_peer) {
   return {.id = id,
           .role = "follower",
           .version = "1",
           .time_us = 1'800'000'000 * one_second,
           .running_us = 600 * one_second,
+          .term = 2,
+          .leader = "a",
+          .uptime_us = 600 * one_second,
           .peers = {{.id = peer}, {.id = other_peer}}};
 }
 
@@ -53,7 +73,9 @@ struct ThreeReports {
         report->time_us += one_second;
         report->pause_age_us += one_second;
         if (c_reports || report != &c) {
-          REQUIRE(monitor.add("cluster", *report));
+          MemberReport copy = *report;
+          copy.observed_us = a.time_us;
+          monitor.add(copy, a.time_us);
         }
       }
     }
@@ -70,12 +92,15 @@ struct ThreeReports {
 TEST_CASE_FIXTURE(ThreeReports, "a report survives encoding, and invalid fields are ignored") {
   a.clock_offset_us = -5;
   a.fsync_p99_us = 7;
+  a.limits = {{.name = "watches", .used = 3, .consumer = "x"}};
+  a.warnings = {{"m", 1, "f"}};
+  a.unstarted = {{"d", "http://d:1", true, 5}};
   a.peers[0] = {.id = "b", .lag = 0, .rejected = true, .error = "\"no\"\n"};
   CHECK((parse_report(boost::json::parse(encode_report(a)).as_object()) == a));
-  CHECK_FALSE(monitor.add_event(R"({"type":"node.stat","node":"a","d":{"running_us":1}})"));
-  CHECK(monitor.add_event(R"({"type":"node.stat","node":"a","d":{"id":"a","time_us":1,)"
-                          R"("running_us":"x","peers":[3,{}],)"
-                          R"("clock_offset_us":-9223372036854775807}})"));
+  CHECK_FALSE(report_in_event(R"({"type":"node.stat","node":"a","d":{"running_us":1}})"));
+  monitor.add_recorded(R"({"term":1,"type":"node.stat","node":"a","d":{"id":"a","time_us":1,)"
+                       R"("running_us":"x","peers":[3,{}],)"
+                       R"("clock_offset_us":-9223372036854775807}})");
   CHECK(causes_of(monitor.final_findings()) == "clock-skew a");
 }
 
@@ -152,24 +177,24 @@ TEST_CASE_FIXTURE(ThreeReports, "lag, churn and skew are found, also with a cloc
   b.version = "2";
   CHECK(causes() == "clock-skew c; replication-lag b; leader-churn a b c; version-skew a b c");
   advance(2);
-  CHECK(causes_of(monitor.live_findings(0)) == causes());
+  CHECK(causes_of(monitor.live_findings(a.time_us)) == causes());
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "a finding that has ended keeps its worst metrics and episodes") {
   for (const int seconds : {4, 3}) {
     a.fsync_pending_us = seconds * one_second;
     advance(2);
-    CHECK(monitor.live_findings(0).at(0).ongoing);
+    CHECK(monitor.live_findings(a.time_us).at(0).ongoing);
     a.fsync_pending_us = 0;
     advance(40);
   }
-  const std::vector<Finding> findings = monitor.live_findings(0);
+  const std::vector<Finding> findings = monitor.live_findings(a.time_us);
   REQUIRE(causes_of(findings) == "slow-disk a");
   CHECK_FALSE(findings[0].ongoing);
   CHECK(findings[0].count == 4);
   CHECK(findings[0].episodes.size() == 2);
   CHECK(findings[0].worst_us == 4 * one_second);
-  CHECK(monitor.members_json(0).at("members").at(0).at("at").as_array().size() ==
+  CHECK(monitor.members_json(a.time_us).at("members").at(0).at("at").as_array().size() ==
         Monitor::samples_max);
 }
 
@@ -179,20 +204,20 @@ TEST_CASE_FIXTURE(ThreeReports, "a pause replaces the finding that the member wa
     silence_c(seconds);
     advance(1, false);
   }
-  CHECK(causes_of(monitor.live_findings(0)) == "peer-unreachable c");
+  CHECK(causes_of(monitor.live_findings(a.time_us)) == "peer-unreachable c");
   silence_c(0);
   c.pause_us = 6 * one_second;
   c.pause_age_us = 0;
   advance(5);
-  CHECK(causes_of(monitor.live_findings(0)) == "process-paused c");
-  CHECK(monitor.live_findings(0).at(0).count == 1);
+  CHECK(causes_of(monitor.live_findings(a.time_us)) == "process-paused c");
+  CHECK(monitor.live_findings(a.time_us).at(0).count == 1);
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "a certificate expires even if no further report arrives") {
   a.cert_expires_us = a.time_us + 5 * one_second;
   advance(1);
-  CHECK(monitor.live_findings(0).at(0).severity == Severity::warning);
-  CHECK(monitor.live_findings(10 * one_second).at(0).severity == Severity::critical);
+  CHECK(monitor.live_findings(a.time_us).at(0).severity == Severity::warning);
+  CHECK(monitor.live_findings(a.time_us + 10 * one_second).at(0).severity == Severity::critical);
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "slow links are a finding if both ends measure them") {
@@ -200,13 +225,6 @@ TEST_CASE_FIXTURE(ThreeReports, "slow links are a finding if both ends measure t
   CHECK(causes() == "");
   a.peers[1].rtt_us = b.peers[1].rtt_us = 300'000;
   CHECK(causes() == "replication-lag c");
-}
-
-TEST_CASE_FIXTURE(ThreeReports, "writes are failing only if a majority is unreachable") {
-  silence_c(5);
-  CHECK(diagnose({a}).at(0).consequence.starts_with("The cluster tolerates"));
-  a.peers[0].silent_us = 5 * one_second;
-  CHECK(diagnose({a}).at(0).consequence.starts_with("Writes are failing"));
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "a starved member is not blamed on its disk or its network") {
@@ -249,6 +267,112 @@ TEST_CASE_FIXTURE(ThreeReports, "a disk that fills steadily is reported long bef
   CHECK(causes().empty());
   b.disk_fill_bytes_per_second = 50 << 20;
   CHECK(causes() == "disk-filling b");
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "missing reports prove neither an outage nor health") {
+  CHECK(headline_of({a, b, c}) == "All is well. a is the leader.");
+  CHECK(headline_of({a}) == "b and c are not reachable from here. a is the leader.");
+  CHECK(verdict_of({a}).writes == Writes::available);
+  a.observed_us = -threshold::report_age_us;
+  for (const Verdict& verdict : {verdict_of({a, b, c}), verdict_of({a})}) {
+    CHECK(verdict.writes == Writes::unknown);
+    CHECK(verdict.level == Level::warn);
+    CHECK(verdict.needs_action);
+  }
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "only the voters' own reports rule writes out") {
+  c.leader = "";
+  c.peers[0].lost = c.peers[1].lost = true;
+  CHECK(headline_of({c}) == "a and b are unreachable. c has no leader.");
+  CHECK(verdict_of({c}).writes == Writes::unknown);
+  b.leader = "";
+  CHECK(verdict_of({b, c}).writes == Writes::unavailable);
+  CHECK(verdict_of({a, b, c}).writes == Writes::unavailable);
+  a.term = 3;
+  CHECK(verdict_of({a, b, c}).writes == Writes::available);
+  b.role = "learner";
+  c.peers[1].is_learner = true;
+  b.peers.push_back({.id = "d"});
+  c.peers.push_back({.id = "d"});
+  CHECK(verdict_of({b, c}).writes == Writes::unknown);
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a leader must have the highest term, have a quorum and commit") {
+  SUBCASE("a newer term") {
+    b.term = 3;
+    b.leader = "c";
+    CHECK(verdict_of({a, b}).writes == Writes::unknown);
+  }
+  SUBCASE("no quorum") {
+    a.peers[0].lost = a.peers[1].lost = true;
+    CHECK(verdict_of({a}).writes == Writes::unknown);
+  }
+  SUBCASE("no commits") {
+    a.stalled_us = threshold::stalled_us;
+    CHECK(headline_of({a, b, c}) == "Writes are unavailable. a is not applying writes.");
+  }
+  SUBCASE("an alarm") {
+    a.has_corrupt_alarm = true;
+    CHECK(verdict_of({a, b, c}).level == Level::bad);
+  }
+}
+
+TEST_CASE_FIXTURE(ThreeReports,
+                  "refused connections mean an exit unless the member has run since") {
+  a.peers[1] = {.id = "c", .silent_us = 100'000, .error = "c:1: Connection refused", .lost = true};
+  c.observed_us = -500'000;
+  CHECK(headline_of({a, b, c}) == "c is down. a is the leader.");
+  a.peers[1].silent_us = 3 * one_second;
+  CHECK(headline_of({a, b, c}) == "c is unreachable. a is the leader.");
+  b.peers[1].rtt_us = 100;
+  CHECK(headline_of({a, b}) == "c is unreachable. a is the leader.");
+}
+
+TEST_CASE_FIXTURE(ThreeReports,
+                  "two clusters are noticed even if their members have the same name") {
+  b = a;
+  b.cluster = b.address = "other";
+  advance(2);
+  CHECK(monitor.verdict(a.time_us)->level == Level::bad);
+  CHECK(causes() == "cluster-id-mismatch a");
+}
+
+TEST_CASE_FIXTURE(ThreeReports,
+                  "what a client can cause is a warning, whose names can be withheld") {
+  a.limits = {{.name = "watches",
+               .used = 9,
+               .limit = 10,
+               .what = "watches",
+               .full_seconds = 9,
+               .consumer = "secret"}};
+  a.warnings = {{"something new", one_second, "user=secret"}};
+  a.failures = {{.code = "new", .count = 9, .client = "secret"}};
+  CHECK(causes() == "saturation a; failing-client a; repeated-warning a");
+  CHECK(verdict_of({a, b, c}).level == Level::warn);
+  CHECK_FALSE(verdict_of({a, b, c}).needs_action);
+  a.withhold_names();
+  CHECK(encode_report(a).find("secret") == std::string::npos);
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a restart loop ends once the process outlives its predecessors") {
+  b.restarts = 3;
+  b.was_exit_clean = true;
+  b.restart_gap_us = 301 * one_second;
+  CHECK(causes() == "restart-loop b");
+  b.restart_gap_us = 100 * one_second;
+  CHECK(causes() == "");
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "the member table has no values from an expired report") {
+  c.address = "c:1";
+  advance(1);
+  advance(3, false);
+  const boost::json::value member = monitor.members_json(a.time_us).at("members").at(2);
+  CHECK(member.at("problem") == "not reachable from here");
+  CHECK(member.at("address") == "c:1");
+  CHECK(member.at("uptime_us").is_null());
+  CHECK(member.at("role") == "");
 }
 
 }  // namespace graftd::diagnosis

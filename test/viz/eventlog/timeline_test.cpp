@@ -16,10 +16,9 @@ namespace {
 
 constexpr std::int64_t ms = 1000;
 
-// Three nodes that emit events into an EventLog, with node0 as the leader. The nodes' clocks are
-// `skew_us` ahead of vizor's.
+// Three nodes that emit events into an EventLog, with node0 as the leader.
 struct ReportingCluster {
-  explicit ReportingCluster(std::int64_t clock_skew_us = 0) : skew_us(clock_skew_us) {
+  ReportingCluster() {
     for (const char* node : {"node0", "node1", "node2"}) {
       emit(node, "node.start", R"("config":{"voters":["node0","node1","node2"]})");
     }
@@ -32,22 +31,20 @@ struct ReportingCluster {
     now_us += ms;
     event_log.add({stored_event({.node = node,
                                  .seq = ++seqs[node],
-                                 .hlc_us = now_us + skew_us,
+                                 .hlc_us = now_us,
                                  .type = type,
                                  .term = 2,
                                  .details = details})},
                   now_us);
   }
 
-  // Advances time by at least `us`. Every node except `down_node` emits node.stat about once per
+  // Advances time by at least `us`. Every node emits node.stat about once per
   // second.
-  void advance(std::int64_t us, const std::string& down_node = "") {
+  void advance(std::int64_t us) {
     for (const std::int64_t until_us = now_us + us; now_us < until_us;) {
       now_us += 1000 * ms - 3 * ms;
       for (const char* node : {"node0", "node1", "node2"}) {
-        if (node != down_node) {
-          emit(node, "node.stat", R"("commit":3,"last":3,"applied":3)");
-        }
+        emit(node, "node.stat", R"("commit":3,"last":3,"applied":3)");
       }
       event_log.flush_ordered(now_us);
     }
@@ -62,7 +59,6 @@ struct ReportingCluster {
     return text;
   }
 
-  std::int64_t skew_us;
   std::int64_t now_us = start_us;
   std::map<std::string, std::uint64_t> seqs;
   EventLog event_log;
@@ -85,17 +81,6 @@ TEST_CASE("a killed node is shown as down as soon as its peers report refused co
   const auto state = parse(cluster.event_log.health_json_at(cluster.now_us)).as_object();
   CHECK(state.at("nodes").at("node0").at("alive") == "silent");
   CHECK(state.at("leader").is_null());
-}
-
-TEST_CASE("silence is measured with the nodes' clocks, regardless of vizor's clock") {
-  for (const std::int64_t skew_us : {std::int64_t{0}, 3'600'000 * ms, -3'600'000 * ms}) {
-    CAPTURE(skew_us);
-    ReportingCluster cluster(skew_us);
-    cluster.advance(3000 * ms);
-    CHECK(cluster.title() == "All is well. node0 is the leader.");
-    cluster.advance(3000 * ms, "node2");
-    CHECK(cluster.title() == "node2 is unreachable. node0 is the leader.");
-  }
 }
 
 TEST_CASE("nodes are not reported as silent after a replay has finished") {

@@ -113,7 +113,13 @@ TEST_CASE("Silent followers are unreachable, neither down nor partitioned") {
   cluster.observe(
       10'600, "node0", 2, role_change(Role::follower, RoleChanged::Reason::quorum_lost));
   CHECK(cluster.build_live(10'700).incidents.at(0).cause == CauseCode::peer_unreachable);
-  cluster.advance_to(14'000, {"node0"});
+}
+
+TEST_CASE("A gap in the followers' events is no incident until the leader confirms it") {
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(10'000).advance_to(14'000, {"node0"});
+  CHECK(cluster.build_live(14'000).incidents.front().kind == "first-election");
+  cluster.report_lost(14'000, "node1");
   CHECK(cluster.build_live(14'000).now.states.at(1).role == MemberState::Role::unreachable);
 }
 

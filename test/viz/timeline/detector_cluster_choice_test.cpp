@@ -70,7 +70,7 @@ TEST_CASE("After all members crash, the new cluster is followed once the old one
   report_alive_until(cluster, 13'000, {{"node0", "new"}});
   const Timeline timeline = cluster.build_live(13'000);
   CHECK(ObservationBuilder::title(timeline.now) == "All is well. node0 is the leader.");
-  CHECK(to_text(timeline.incidents.at(0).title) == "node0 was restarted.");
+  CHECK(to_text(timeline.incidents.at(0).title).starts_with("Two of three nodes were"));
   CHECK(to_text(timeline.incidents.at(1).title) == "node0 bootstrapped the cluster.");
 }
 

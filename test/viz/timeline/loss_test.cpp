@@ -313,12 +313,12 @@ TEST_CASE("A majority paused at the same time is one incident with the correct d
 }
 
 // kill -9 of all three members: two of them still report the loss of the first before they die.
-TEST_CASE("The simultaneous crash of all members is one incident from the first lost connection") {
+TEST_CASE("The simultaneous crash of all members is one incident once they restart") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.lose_connection(10'004, "node1", "node2").lose_connection(10'004, "node0", "node2");
   for (const Timeline& timeline : {cluster.build_live(12'000), cluster.build_live(16'000)}) {
-    CHECK(to_text(timeline.incidents.front().title) == "All three nodes are unavailable.");
+    CHECK_FALSE(timeline.incidents.front().no_writes_us);  // Only the restarts will prove it.
     CHECK(timeline.incidents.front().from.from_us / 1000 % 100'000 == 10'004);
     CHECK(timeline.incidents.at(1).kind == "first-election");
   }
@@ -329,8 +329,9 @@ TEST_CASE("The simultaneous crash of all members is one incident from the first 
   cluster.observe(17'010, "node0", 3, Following{"node2"})
       .observe(17'010, "node1", 3, Following{"node2"});
   const Incident resolved = cluster.build_live(17'500).incidents.front();
-  CHECK(resolved.from.from_us / 1000 % 100'000 == 10'004);
-  CHECK(resolved.no_writes_us == 7'000'000);
+  CHECK(resolved.from.from_us / 1000 % 100'000 == 11'004);
+  CHECK(resolved.no_writes_us == 6'000'000);  // From the leader's first missing report.
+  CHECK(to_text(resolved.title).starts_with("All three nodes were"));
 }
 
 TEST_CASE("One status report per member is enough to show the leader and its time in office") {
@@ -384,7 +385,10 @@ TEST_CASE("A member that has just been reconnected and votes does not make a cra
 
 TEST_CASE("A partition that has ended does not explain a later outage") {
   ObservationBuilder cluster;
-  cluster.start_three_nodes().advance_to(20'000).advance_to(30'000, {"node0", "node1"});
+  cluster.start_three_nodes()
+      .advance_to(20'000)
+      .advance_to(30'000, {"node0", "node1"})
+      .report_lost(30'000, "node2");
   const auto cause = [&](std::int64_t partition_end_s) {
     const diagnosis::Finding partition{
         .cause = diagnosis::CauseCode::network_partition,

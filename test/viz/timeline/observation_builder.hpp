@@ -32,8 +32,10 @@ class ObservationBuilder {
   ObservationBuilder& observe(std::int64_t at_ms,
                               const std::string& member,
                               std::uint64_t term,
-                              Body body) {
+                              Body body,
+                              std::vector<PeerContact> contacts = {}) {
     Observation observation;
+    observation.contacts = std::move(contacts);
     observation.when = {midnight_us + at_ms * 1000, midnight_us + at_ms * 1000};
     observation.member = member;
     observation.cluster_id = cluster_id;
@@ -111,6 +113,11 @@ class ObservationBuilder {
                                       const std::string& peer,
                                       Connection::Loss loss = Connection::Loss::refused) {
     return observe(at_ms, member, 0, Connection{.peer = peer, .up = false, .loss = loss});
+  }
+
+  // Adds a health report in which node0, the leader of term 2, has lost `peer`.
+  ObservationBuilder& report_lost(std::int64_t at_ms, const std::string& peer) {
+    return observe(at_ms, "node0", 2, Following{"node0"}, {{.peer = peer, .lost = true}});
   }
 
   Timeline build_live(std::int64_t at_ms) const {

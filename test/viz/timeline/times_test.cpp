@@ -19,7 +19,7 @@ TEST_CASE("A leader's pause lasts from the loss of contact until its next event"
 TEST_CASE("The start of a follower's pause is known to within one second") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(9'000);
-  cluster.advance_to(12'000, {"node0", "node1"});
+  cluster.advance_to(12'000, {"node0", "node1"}).report_lost(12'000, "node2");
   cluster.observe(12'700, "node2", 2, Alive{}).observe(12'701, "node2", 2, Following{"node0"});
   cluster.advance_to(20'000);
   CHECK(cluster.last_incident_text().find(

@@ -7,8 +7,9 @@ import { clamp, formatCount, formatSize } from "../core/time.js";
 
 /** @typedef {"fsync_p99_us"|"rtt_us"|"lag"|"requests"|"request_p99_us"|"db_bytes"} Series */
 /**
- * @typedef {{id: string, role: string, current: boolean, quota_bytes: number, at: number[]} &
- *   Record<Series, (number|null)[]>} Member
+ * @typedef {{id: string, role: string, current: boolean, quota_bytes: number, at: number[],
+ *   problem: string, address: string, version: string, uptime_us: number|null,
+ *   certificate_left_us: number|null} & Record<Series, (number|null)[]>} Member
  */
 /**
  * @typedef {object} Column
@@ -67,17 +68,26 @@ function sparkline(member, series, top, span, now) {
     svg("path", { d: path }));
 }
 
+/** @param {number} us */
+function formatPeriod(us) {
+  const s = Math.floor(us / 1e6);
+  return s < 120 ? `${s} s` : s < 7200 ? `${Math.floor(s / 60)} min`
+    : s < 172_800 ? `${Math.floor(s / 3600)} h` : `${Math.floor(s / 86_400)} days`;
+}
+
+/** @param {Member} member */
+const displayedRole = (member) => sanitize(member.problem || member.role);
+
 /**
- * Returns the role to display. The timeline learns of an election or an exit at once, whereas the
- * member's own report may be seconds old.
+ * Returns the line below a member's name. Only the address is known without a current report.
  * @param {Member} member
- * @param {import("../core/timeline.js").Timeline} timeline
  */
-function displayedRole(member, timeline) {
-  const role = timeline.now?.states?.[timeline.members.indexOf(member.id)]?.role;
-  if (role === "down") return role;
-  if (!member.current) return "not reporting";
-  return role === "leader" || role === "follower" ? role : sanitize(member.role);
+function describeProcess({ address, version, uptime_us: uptime, certificate_left_us: left }) {
+  const expiry = left === null ? "" : left <= 0 ? "certificate expired"
+    : `certificate expires in ${formatPeriod(left)}`;
+  const parts = [address, version && `version ${version}`,
+    uptime === null ? "" : `up ${formatPeriod(uptime)}`, expiry];
+  return sanitize(parts.filter(Boolean).join(" · "));
 }
 
 export class MembersView extends HTMLElement {
@@ -108,7 +118,7 @@ export class MembersView extends HTMLElement {
     const { at, members } = this.metrics;
     this.hidden = timeline.source !== "" || members.length === 0;
     const findings = timeline.findings.filter(({ ongoing }) => ongoing);
-    const roles = members.map((member) => displayedRole(member, timeline));
+    const roles = members.map(displayedRole);
     this.followers = members.filter((_, i) => roles[i] === "follower").map(({ id }) => id);
     this.transfer.hidden = !timeline.allowsWrites || this.followers.length === 0;
     const key = `${at} ${findings.length} ${roles.join()}`;
@@ -116,7 +126,8 @@ export class MembersView extends HTMLElement {
     this.key = key;
     this.rows.replaceChildren(...members.map((member) => el("tr", {},
       el("th", { scope: "row" }, bdi(member.id),
-        el("small", {}, displayedRole(member, timeline))),
+        el("small", {}, displayedRole(member)),
+        el("span", { class: "process" }, describeProcess(member))),
       ...COLUMNS.map((column) => this.#cell(member, column, findings)))));
   }
 

@@ -1,0 +1,312 @@
+#include "net/diagnosis/verdict.hpp"
+
+#include "net/diagnosis/rules.hpp"
+#include "net/diagnosis/text.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <tuple>
+#include <utility>
+
+namespace graftd::diagnosis {
+namespace {
+
+// A member's last signs of life reach different receivers within this time, because it sends probes
+// and reports once per second.
+constexpr std::int64_t last_signs_us = 1'300'000;
+constexpr const char* writes_rejected = "Writes that add data are rejected.";
+
+bool is_lost(const PeerMetrics& peer, const MemberReport& by) {
+  return peer.lost || std::min(peer.silent_us, by.running_us) >= threshold::silence_us;
+}
+
+// Returns a sentence such as "a and b are down."
+std::string state_sentence(const NameSet& names, Standing standing) {
+  const bool has = standing == Standing::leaderless || standing == Standing::unstarted;
+  const char* verb = names.size() > 1 ? (has ? "have" : "are") : (has ? "has" : "is");
+  return fmt::format("{} {} {}.", list_text(names), verb, describe(standing));
+}
+
+// The current reports of one cluster, and what follows from them.
+class Testimony {
+ public:
+  Testimony(const std::vector<MemberReport>& reports, std::int64_t now_us) {
+    for (const MemberReport& report : reports) {
+      if (is_current(report, now_us)) {
+        current_.emplace(report.id, &report);
+      }
+    }
+    for (const auto& [id, report] : current_) {
+      for (const PeerMetrics& peer : report->peers) {
+        if (has_exited(peer, *report)) {
+          down_.insert(peer.id);
+        }
+      }
+    }
+    std::erase_if(current_, [this](const auto& entry) { return down_.contains(entry.first); });
+    const auto rank = [](const MemberReport* report) {
+      return std::tuple(!report->is_outside,
+                        !report->leader.empty(),
+                        report->term,
+                        report->leader == report->id,
+                        report->observed_us);
+    };
+    for (const auto& [id, report] : current_) {
+      witness_ = witness_ == nullptr || rank(report) > rank(witness_) ? report : witness_;
+    }
+  }
+
+  bool empty() const { return current_.empty(); }
+
+  // Sets `writes`, `leader` and `members`. This and the following functions require a report.
+  void assess(Verdict& verdict) const {
+    const NameSet voting = voters();
+    std::size_t in_contact = 0;
+    std::size_t not_ruled_out = 0;
+    for (const std::string& id : voting) {
+      const PeerMetrics* peer = witness_->find_peer(id);
+      in_contact += peer == nullptr || !is_lost(*peer, *witness_) ? 1U : 0U;
+      not_ruled_out += denies_leader(id) ? 0U : 1U;
+    }
+    if (!voting.empty() && 2 * not_ruled_out <= voting.size()) {
+      verdict.writes = Writes::unavailable;
+    } else if (witness_->leader == witness_->id && 2 * in_contact > voting.size()) {
+      const bool rejects =
+          !witness_->alarm.empty() || witness_->has_corrupt_alarm || witness_->disk_full;
+      verdict.leader = witness_->id;
+      verdict.writes = witness_->stalled_us >= threshold::stalled_us ? Writes::unavailable
+                       : rejects                                     ? Writes::rejected
+                                                                     : Writes::available;
+    }
+    for (const UnstartedPeer& peer : witness_->unstarted) {
+      verdict.members[peer.id] = Standing::unstarted;
+    }
+    for (const PeerMetrics& peer : witness_->peers) {
+      verdict.members[peer.id] = standing_of(peer.id, !verdict.leader.empty());
+    }
+    for (const auto& [id, report] : current_) {
+      verdict.members[id] = standing_of(id, !verdict.leader.empty());
+    }
+  }
+
+  NameSet voters() const {
+    NameSet names;
+    if (witness_->role != "learner" && !witness_->is_outside) {
+      names.insert(witness_->id);
+    }
+    for (const PeerMetrics& peer : witness_->peers) {
+      if (!peer.is_learner) {
+        names.insert(peer.id);
+      }
+    }
+    return names;
+  }
+
+  const MemberReport& witness() const { return *witness_; }
+
+ private:
+  const MemberReport* find(const std::string& id) const {
+    const auto found = current_.find(id);
+    return found == current_.end() ? nullptr : found->second;
+  }
+
+  // A firewall refuses connections too, but then the peer shows later signs of life.
+  bool has_exited(const PeerMetrics& peer, const MemberReport& by) const {
+    if (!is_lost(peer, by) || !peer.error.ends_with("refused")) {
+      return false;
+    }
+    const std::int64_t contact_us = by.observed_us - peer.silent_us;
+    return std::ranges::none_of(current_, [&](const auto& entry) {
+      const MemberReport& other = *entry.second;
+      const std::int64_t later_us = other.observed_us - contact_us;
+      if (other.id == peer.id) {
+        return later_us > std::min(last_signs_us, other.running_us);
+      }
+      const PeerMetrics* link = other.find_peer(peer.id);
+      return link != nullptr && link->rtt_us && later_us - link->silent_us > last_signs_us;
+    });
+  }
+
+  // Returns true if `id` reports having no leader, unless the witness has found one since.
+  bool denies_leader(const std::string& id) const {
+    const MemberReport* report = find(id);
+    return report != nullptr && report->leader.empty() &&
+           (witness_->leader.empty() || std::tie(report->term, report->observed_us) >=
+                                            std::tie(witness_->term, witness_->observed_us));
+  }
+
+  Standing standing_of(const std::string& id, bool witness_leads) const {
+    const PeerMetrics* link = witness_->find_peer(id);
+    const bool is_out_of_contact = link != nullptr && is_lost(*link, *witness_);
+    const MemberReport* report = find(id);
+    if (report == nullptr) {
+      return down_.contains(id)  ? Standing::down
+             : is_out_of_contact ? Standing::unreachable
+                                 : Standing::unreported;
+    }
+    if (report->is_outside || (witness_leads && link == nullptr && report != witness_)) {
+      return Standing::outside;
+    }
+    if (witness_leads && (is_out_of_contact || (report->leader == id && report != witness_))) {
+      return Standing::unreachable;
+    }
+    return report->leader.empty()                        ? Standing::leaderless
+           : report->stalled_us >= threshold::stalled_us ? Standing::stalled
+           : report->is_recovering                       ? Standing::recovering
+                                                         : Standing::serving;
+  }
+
+  std::map<std::string, const MemberReport*> current_;  // By ID, without the members that are down.
+  NameSet down_;
+  // The best-informed report: that of the leader of the highest term, or else of a follower of it.
+  const MemberReport* witness_ = nullptr;
+};
+
+// A voter with a slow or full disk may be unable to stand in for one that fails.
+std::string describe_tolerance(const Verdict& verdict, const NameSet& voters) {
+  const auto working = std::ranges::count_if(voters, [&](const std::string& id) {
+    return verdict.members.at(id) > Standing::stalled &&
+           std::ranges::none_of(verdict.findings, [&](const Finding& finding) {
+             return (finding.cause == CauseCode::slow_disk ||
+                     finding.cause == CauseCode::disk_full) &&
+                    std::ranges::count(finding.members, id) > 0;
+           });
+  });
+  const auto spare = working - std::ssize(voters) / 2 - 1;
+  return voters.size() == 1 ? "It is the only voter."
+                            : fmt::format("{} of {} voters work normally, and {} may fail.",
+                                          working,
+                                          voters.size(),
+                                          spare > 0 ? std::to_string(spare) : "none");
+}
+
+// Returns the sentences of the verdict, the most important first. There are at least two.
+std::vector<std::string> explain_verdict(const Verdict& verdict, const Testimony& testimony) {
+  std::vector<std::string> sentences;
+  if (verdict.writes == Writes::unavailable) {
+    sentences.emplace_back("Writes are unavailable.");
+  } else if (verdict.writes == Writes::rejected) {
+    sentences.emplace_back(writes_rejected);
+  }
+  std::map<Standing, NameSet> impaired;
+  for (const auto& [id, standing] : verdict.members) {
+    impaired[standing].insert(id);
+  }
+  impaired.erase(Standing::serving);
+  for (const auto& [standing, names] : impaired) {
+    sentences.push_back(state_sentence(names, standing));
+  }
+  const MemberReport& witness = testimony.witness();
+  if (verdict.writes == Writes::unknown) {
+    if (!witness.leader.empty()) {
+      sentences.push_back(witness.leader == witness.id
+                              ? witness.id + " leads without a quorum."
+                              : fmt::format("{} follows {}.", witness.id, witness.leader));
+    }
+    sentences.emplace_back("It is unknown whether writes are available.");
+  } else if (verdict.writes != Writes::unavailable) {
+    if (sentences.empty()) {
+      const std::string problem = describe_worst(verdict.findings);
+      sentences.push_back(problem.empty() ? "All is well." : problem);
+    }
+    sentences.insert(sentences.begin() + 1, verdict.leader + " is the leader.");
+    sentences.push_back(describe_tolerance(verdict, testimony.voters()));
+  }
+  return sentences;
+}
+
+}  // namespace
+
+Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
+  Verdict verdict;
+  for (RuleMatch& match : apply_rules(reports, now_us)) {
+    verdict.findings.push_back(std::move(match.finding));
+  }
+  sort_worst_first(verdict.findings);
+  const Testimony testimony(reports, now_us);
+  if (testimony.empty()) {
+    verdict.headline = {"The state of the cluster is unknown.",
+                        "No member is reachable from here."};
+    return verdict;
+  }
+  if (std::ranges::count(verdict.findings, CauseCode::cluster_id_mismatch, &Finding::cause) > 0) {
+    verdict.level = Level::bad;
+    verdict.headline = {"These members belong to different clusters.",
+                        "They do not share their keys."};
+    return verdict;
+  }
+  testimony.assess(verdict);
+  for (std::string& sentence : explain_verdict(verdict, testimony)) {
+    if (verdict.headline.size() < 2) {
+      verdict.headline.push_back(std::move(sentence));
+    } else {
+      verdict.details += (verdict.details.empty() ? "" : " ") + sentence;
+    }
+  }
+  Standing worst = Standing::serving;
+  for (const auto& [id, standing] : verdict.members) {
+    worst = std::min(worst, standing);
+  }
+  if (verdict.writes == Writes::available) {
+    const bool is_well = worst == Standing::serving && describe_worst(verdict.findings).empty();
+    verdict.level = is_well ? Level::ok : Level::warn;
+    const bool is_recovery_overdue = std::ranges::any_of(reports, [&](const MemberReport& report) {
+      return is_current(report, now_us) && report.is_recovering &&
+             report.running_us >= threshold::grace_us;
+    });
+    verdict.needs_action =
+        worst <= Standing::stalled || is_recovery_overdue ||
+        std::ranges::count(verdict.findings, Severity::critical, &Finding::severity) > 0;
+  } else if (verdict.writes != Writes::unknown) {
+    verdict.level = Level::bad;
+  }
+  return verdict;
+}
+
+std::string_view name_of(Writes writes) {
+  return std::array{"available", "rejected", "unavailable", "unknown"}.at(
+      static_cast<std::size_t>(writes));
+}
+
+std::string_view name_of(Level level) {
+  return std::array{"ok", "warn", "bad"}.at(static_cast<std::size_t>(level));
+}
+
+std::string_view describe(Standing standing) {
+  constexpr std::array labels = {"down",
+                                 "unreachable",
+                                 "not in the cluster",
+                                 "no leader",
+                                 "not applying writes",
+                                 "not reachable from here",
+                                 "never started",
+                                 "catching up",
+                                 ""};
+  return labels.at(static_cast<std::size_t>(standing));
+}
+
+std::string describe_worst(const std::vector<Finding>& findings) {
+  if (findings.empty() || !findings.front().ongoing ||
+      findings.front().severity == Severity::info) {
+    return "";
+  }
+  const CauseCode cause = findings.front().cause;
+  if (cause == CauseCode::quota_exceeded && findings.front().severity == Severity::critical) {
+    return writes_rejected;
+  }
+  NameSet names;
+  for (const Finding& finding : findings) {
+    if (finding.ongoing && finding.cause == cause) {
+      names.insert(finding.members.begin(), finding.members.end());
+    }
+  }
+  return fmt::format("{} {} {}.",
+                     names.empty() ? "The cluster" : list_text(names),
+                     names.size() > 1 ? "have" : "has",
+                     describe_problem(cause));
+}
+
+}  // namespace graftd::diagnosis

@@ -1,0 +1,70 @@
+#pragma once
+
+#include "net/diagnosis/finding.hpp"
+#include "net/diagnosis/member_report.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// The verdict: the state of a running cluster, as `graftd client status` and vizor both show it.
+//
+// Every statement rests on a current report. That the observer receives nothing from a member says
+// something about the observer's link, and nothing about the cluster. Likewise, a member that
+// cannot reach the others may be the one that is cut off, so only a voter's own report can take it
+// out of the quorum.
+
+namespace graftd::diagnosis {
+
+enum class Writes : std::uint8_t {
+  available,    // The leader of the highest term reports a quorum, and commits.
+  rejected,     // It does, but an alarm or its full disk rejects writes that add data.
+  unavailable,  // Too many voters have no leader, or the leader does not commit.
+  unknown,      // The reports show none of this.
+};
+
+// The state of one member, from the worst to the best.
+enum class Standing : std::uint8_t {
+  down,         // Its host refuses connections, and no member has received anything from it since.
+  unreachable,  // The other members have lost contact with it.
+  outside,      // It runs, but is not in the configuration.
+  leaderless,
+  stalled,     // It has a leader, but applies no entries.
+  unreported,  // The observer has no current report, and no member has lost contact with it.
+  unstarted,
+  recovering,
+  serving,
+};
+
+// The color of a verdict or an incident: `ok` is healthy or planned, `warn` is degraded, unknown or
+// a past failure, and `bad` means that writes fail or that the data cannot be trusted.
+enum class Level : std::uint8_t { ok, warn, bad };
+
+struct Verdict {
+  Writes writes = Writes::unknown;
+  Level level = Level::warn;
+  // True if writes are not known to be available, a member cannot serve, or a finding is critical.
+  bool needs_action = true;
+  std::string leader{};  // Empty unless a leader reports a quorum.
+  std::map<std::string, Standing> members{};
+  std::vector<std::string> headline{};  // Two sentences.
+  std::string details{};                // Further sentences; may be empty.
+  std::vector<Finding> findings{};      // Worst first.
+};
+
+// Returns the verdict at the observer's time `now_us`; see apply_rules() for `reports`.
+Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us);
+
+// Return the name of the enumerator.
+std::string_view name_of(Writes writes);
+std::string_view name_of(Level level);
+// Returns a label for a table, such as "not reachable from here"; it is empty for `serving`.
+std::string_view describe(Standing standing);
+
+// Returns a sentence such as "node1 has a slow disk." for the first of `findings`, which are sorted
+// worst first, or an empty string unless that is an ongoing warning or worse.
+std::string describe_worst(const std::vector<Finding>& findings);
+
+}  // namespace graftd::diagnosis

@@ -1,0 +1,249 @@
+#include "cmd/node/monitoring/health_reporter.hpp"
+#include "test/sim/search/nemesis.hpp"
+#include "test/sim/timeline/links.hpp"
+#include "test/sim/timeline/timeline_run.hpp"
+#include "viz/eventlog/event_log.hpp"
+#include "viz/ingest/ingest.hpp"
+
+#include <doctest/doctest.h>
+
+#include <cstdlib>
+#include <map>
+#include <set>
+
+// Compares what vizor says about a simulated cluster with what a writer and a reader on each member
+// experience. Random faults hit the cluster, the links to vizor and all clocks. GRAFTD_SEEDS sets
+// the number of runs.
+
+namespace graftd::sim {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+class ObservedCluster {
+ public:
+  explicit ObservedCluster(const Plan& plan)
+      : cluster_(plan), rng_(plan.seed), members_(cluster_.nodes.size()) {}
+
+  // Returns how often each verdict occurred.
+  std::map<diagnosis::Writes, int> run() {
+    Administrator administrator(cluster_);
+    Nemesis nemesis(cluster_, administrator);
+    LinkMonitor links(cluster_);
+    EventEmitter emitter(cluster_.scheduler, [this](const EventLine& line) {
+      ObservedMember& member = members_[node_index_of(NodeId{line.source})];
+      std::string text = line.text;
+      if (text.find("\"node.stat\"") != std::string::npos) {
+        text.replace(text.size() - 2, 1, "," + member.report.for_events().substr(1));
+      }
+      member.unsent += text + "\n";
+    });
+    cluster_.set_event_emitter(emitter, false);
+    cluster_.boot();
+    links.start();
+    nemesis.start();
+    for (int step = 0; now() < cluster_.plan.duration + seconds(20); ++step) {
+      cluster_.scheduler.run_until(step * milliseconds(250));
+      if (now() == cluster_.plan.duration) {
+        nemesis.stop();
+      }
+      for (std::size_t i = 0; i < members_.size(); ++i) {
+        if (now() < cluster_.plan.duration) {
+          disturb_observation(i);
+        }
+        run_member(i, step % 4 == static_cast<int>(i % 4));
+      }
+      log_.flush_ordered(observer_us());
+      if (step % 4 == 3) {
+        compare(log_.timeline(observer_us()));
+      }
+    }
+    CHECK(log_.timeline(observer_us()).now.writes == diagnosis::Writes::available);
+    return verdicts_;
+  }
+
+ private:
+  struct ObservedMember {
+    std::uint64_t generation = 0;
+    std::optional<node::HealthReporter> reporter;
+    std::map<NodeId, peers::LinkHealth> links;
+    node::PublishedReport report;
+    std::string unsent;
+    Duration unobserved_until{};
+    Duration last_write{};
+    Duration last_read{};
+  };
+
+  Duration now() const { return cluster_.scheduler.now(); }
+
+  std::int64_t observer_us() const { return (default_wall_start + observer_skew_ + now()).count(); }
+
+  void disturb_observation(std::size_t i) {
+    if (rng_.chance(5'000)) {
+      members_[i].unobserved_until = now() + rng_.duration(seconds(1), seconds(15));
+    }
+    if (rng_.chance(1'000)) {
+      const Duration jump = rng_.pick(skews_);
+      cluster_.nodes[i]->jump_wall(jump);
+      cluster_.scheduler.after(seconds(8),
+                               [this, i, jump] { cluster_.nodes[i]->jump_wall(-jump); });
+    }
+  }
+
+  void run_member(std::size_t i, bool is_report_due) {
+    Node& node = *cluster_.nodes[i];
+    ObservedMember& member = members_[i];
+    if (node.running() && !node.paused()) {
+      if (std::exchange(member.generation, node.generation()) != node.generation()) {
+        member.reporter.emplace(node.now().mono);
+        member.links.clear();
+      }
+      probe_peers(i);
+      if (is_report_due) {
+        report(node, member);
+      }
+      if (node.running()) {
+        use(node, member);
+      }
+    }
+    if (now() >= member.unobserved_until) {
+      log_.add(
+          ingester_.ingest_body(std::exchange(member.unsent, {}), "", "", observer_us()).events,
+          observer_us());
+    } else if (!node.running()) {
+      member.unsent.clear();
+    }
+  }
+
+  // Stands in for net/peers.
+  void probe_peers(std::size_t i) {
+    const Instant time = cluster_.nodes[i]->now().mono;
+    for (std::size_t j = 0; j < members_.size(); ++j) {
+      const Node& peer = *cluster_.nodes[j];
+      peers::LinkHealth& link =
+          members_[i].links.try_emplace(peer.id(), peers::LinkHealth{time}).first->second;
+      if (cluster_.network.is_cut(i, j) || cluster_.network.is_cut(j, i) || peer.paused()) {
+        continue;
+      }
+      if (peer.running()) {
+        link = {.last_contact = time, .last_reply = time};
+      } else if (std::exchange(link.error, "Connection refused").empty()) {
+        link.failing_since = time;
+      }
+    }
+  }
+
+  static void report(Node& node, ObservedMember& member) {
+    const Timestamps time = node.now();
+    const kv::StatusResponse status = node.replica().status(time.mono);
+    member.report.set(member.reporter->report(
+                          {time, status, node.replica().members(time.mono), member.links, {}}),
+                      true);
+    if (node.pending_write_time() < milliseconds(200)) {
+      return node.step(replica::ExternalEvent{event::NodeStat{}});
+    }
+    node::append_event_with_report({.node = node.id(),
+                                    .incarnation = status.incarnation,
+                                    .hlc = {time.wall.time_since_epoch().count(), 0},
+                                    .time = time,
+                                    .body = event::NodeStat{}},
+                                   status.cluster.text,
+                                   member.report,
+                                   member.unsent);
+  }
+
+  void use(Node& node, ObservedMember& member) {
+    cluster_.requests.submit(
+        node,
+        kv::PutRequest{{{"key", "value"}}},
+        seconds(1),
+        [this, &member](const auto& response) {
+          if (response && std::holds_alternative<kv::AppliedResponse>(*response)) {
+            writes_.insert(member.last_write = now());
+          }
+        });
+    if (node.running()) {
+      cluster_.requests.submit(
+          node, kv::GetRequest{"key"}, seconds(1), [this, &member](const auto& response) {
+            if (response && !std::holds_alternative<kv::Error>(*response)) {
+              member.last_read = now();
+            }
+          });
+    }
+  }
+
+  // Returns the longest time without a successful write since `from`.
+  Duration longest_gap(Duration from) const {
+    Duration longest{};
+    for (auto write = writes_.lower_bound(from); write != writes_.end(); ++write) {
+      longest = std::max(longest, *write - std::exchange(from, *write));
+    }
+    return std::max(longest, now() - from);
+  }
+
+  void compare(const viz::timeline::Timeline& timeline) {
+    const viz::timeline::Health& health = timeline.now;
+    INFO(now().count(),
+         " us: ",
+         to_text(health.title.front()),
+         " ",
+         to_text(health.title.back()),
+         " ",
+         to_text(health.details));
+    ++verdicts_[health.writes.value_or(diagnosis::Writes::unknown)];
+    // A report describes the present for 3 s.
+    if (health.writes == diagnosis::Writes::unavailable) {
+      REQUIRE(longest_gap(now() - seconds(4)) > milliseconds(300));
+    }
+    if (health.writes == diagnosis::Writes::available) {
+      REQUIRE(longest_gap(now() - seconds(15)) < seconds(15));
+    }
+    for (std::size_t i = 0; i < cluster_.plan.voters && health.level == diagnosis::Level::ok; ++i) {
+      REQUIRE(now() - std::min(members_[i].last_write, members_[i].last_read) < seconds(15));
+    }
+    for (const viz::timeline::Incident& incident : timeline.incidents) {
+      const Duration from = now() - Duration(observer_us() - incident.from.from_us);
+      const Duration to = from + Duration(incident.no_writes_us.value_or(0));
+      const auto write = writes_.lower_bound(from + seconds(5));
+      INFO("from ", from.count(), ": ", to_text(incident));
+      REQUIRE((write == writes_.end() || *write >= to - seconds(5)));
+    }
+  }
+
+  Cluster cluster_;
+  Rng rng_;
+  const std::vector<Duration> skews_ = {
+      {}, seconds(12), seconds(-12), seconds(3600), seconds(-3600)};
+  const Duration observer_skew_ = rng_.pick(skews_);
+  std::vector<ObservedMember> members_;
+  viz::ingest::Ingester ingester_;
+  viz::eventlog::EventLog log_;
+  std::set<Duration> writes_{Duration{}};
+  std::map<diagnosis::Writes, int> verdicts_;
+};
+
+}  // namespace
+
+TEST_CASE("the verdict and the timeline agree with what clients experience") {
+  const char* count = std::getenv("GRAFTD_SEEDS");  // NOLINT(concurrency-mt-unsafe)
+  std::map<diagnosis::Writes, int> verdicts;
+  for (std::uint64_t seed = 1; seed <= std::stoull(count != nullptr ? count : "30"); ++seed) {
+    CAPTURE(seed);
+    Plan plan = random_timeline_plan(seed, seconds(120)).plan;
+    plan.options.trace = event::TraceLevel::core;
+    plan.fault_weights[static_cast<std::size_t>(FaultKind::remove_member)] = 0;
+    plan.fault_duration_max = seconds(25);
+    plan.fault_interval_max = seconds(25);
+    try {
+      for (const auto& [writes, samples] : ObservedCluster(plan).run()) {
+        verdicts[writes] += samples;
+      }
+    } catch (const doctest::detail::TestFailureException&) {
+    }
+  }
+  CHECK(verdicts[diagnosis::Writes::unavailable] > 0);
+  CHECK(verdicts[diagnosis::Writes::available] > verdicts[diagnosis::Writes::unknown]);
+}
+
+}  // namespace graftd::sim

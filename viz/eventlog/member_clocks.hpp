@@ -1,0 +1,57 @@
+#pragma once
+
+#include "viz/ingest/event.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace graftd::viz::eventlog {
+
+// Dates events on vizor's monotonic clock. The time of arrival cannot do that, because members and
+// log shippers deliver backlogs. The members' wall clocks cannot either, because they may be wrong.
+//
+// The event that traveled fastest gives the offset between a member's monotonic clock and vizor's.
+// That offset is trusted once the member's events have kept pace with vizor's clock for a second,
+// which a replayed log does not. Not thread-safe.
+class MemberClocks {
+ public:
+  // Records the arrival of `event`. Call it for all events of a delivery before dating any of them.
+  void observe(const ingest::StoredEvent& event, std::int64_t now_us);
+
+  // Returns when `event`, which arrived at `now_us`, happened. In doubt, the result is too early.
+  std::int64_t date(const ingest::StoredEvent& event, std::int64_t now_us) const;
+
+  // Returns what to add to the hybrid logical clock of `event` so that a wrong clock does not
+  // distort the timeline. Errors of a few seconds are kept, because that clock orders events
+  // exactly.
+  std::int64_t correction_us(const ingest::StoredEvent& event, std::int64_t now_us);
+
+ private:
+  // The offsets are arrival times minus monotonic times.
+  struct Clock {
+    // The smallest offsets of two windows. They expire, because a suspended machine loses time.
+    std::int64_t offset_us = 0;
+    std::int64_t previous_offset_us = 0;
+    std::int64_t window_start_us = 0;
+    std::int64_t steady_offset_us = 0;  // No offset has been much smaller since `steady_since_us`.
+    std::int64_t steady_since_us = 0;
+    bool is_trusted = false;
+    bool has_successor = false;
+
+    std::int64_t latest_date(const ingest::StoredEvent& event) const {
+      return *event.mono_us + std::min(offset_us, previous_offset_us);
+    }
+  };
+
+  // Returns null unless `event` comes from a member and has a monotonic time.
+  const Clock* find(const ingest::StoredEvent& event) const;
+
+  std::map<std::pair<std::string, std::uint64_t>, Clock> clocks_;  // By member and incarnation.
+  std::int64_t correction_us_ = 0;  // The latest one, which members with equal clocks share.
+  bool is_live_ = false;            // Some offset has been trusted, so the input is no replay.
+};
+
+}  // namespace graftd::viz::eventlog
