@@ -114,6 +114,7 @@ Body parse_start(const Details& details) {
   }
   if (const Details* params = find_object(details, "params")) {
     start.previous_incarnation = get_count(*params, "previous_start");
+    start.has_converted = get_count(*params, "converted") != 0;
   }
   if (const Details* restored = find_object(details, "restored")) {
     start.has_restored = true;

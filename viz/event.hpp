@@ -56,7 +56,8 @@ struct Start {
   std::uint64_t config_index = 0;        // The log index of that configuration.
   std::string http_address;
   std::string raft_address;
-  bool has_restored = false;  // True if the event reports the fields below.
+  bool has_converted = false;  // The node has just created its cluster from etcd's data.
+  bool has_restored = false;   // True if the event reports the fields below.
   std::uint64_t term = 0;
   std::string voted_for;  // Empty if the node has not voted in `term`.
   EntryId last_entry;

@@ -133,7 +133,8 @@ event::NodeStart make_start_event(const Options& options) {
           .params = {{"el_min", to_microseconds(options.replica.election_timeout)},
                      {"el_max", 2 * to_microseconds(options.replica.election_timeout)},
                      {"hb", to_microseconds(options.replica.heartbeat_interval)},
-                     {"batch", static_cast<std::int64_t>(options.replica.append_entries_max)}}};
+                     {"batch", static_cast<std::int64_t>(options.replica.append_entries_max)},
+                     {"converted", options.has_converted ? 1 : 0}}};
 }
 
 sinks::Options make_event_stream_options(const Options& options) {

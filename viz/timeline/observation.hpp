@@ -37,6 +37,7 @@ struct Alive {
 struct Started {
   bool had_data = false;            // The member restored state from an earlier run.
   std::vector<std::string> voters;  // The voters in its configuration; empty if not reported.
+  bool has_converted = false;       // The member has just created its cluster from etcd's data.
 };
 
 // Observation body: the member's process exited. A killed process logs no exit, so its exit can

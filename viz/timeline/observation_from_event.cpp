@@ -31,7 +31,8 @@ std::optional<Body> interpret(const auto&, Observation&) { return Alive{}; }
 std::optional<Body> interpret(const Start& start, Observation& obs) {
   // A node that bootstraps a cluster starts with one entry, its own configuration.
   return Started{.had_data = start.has_restored && (start.last_entry.index > 1 || obs.term > 1),
-                 .voters = start.voter_names};
+                 .voters = start.voter_names,
+                 .has_converted = start.has_converted};
 }
 
 std::optional<Body> interpret(const Stop& stop, Observation&) {
@@ -173,7 +174,10 @@ std::optional<Body> interpret(const Truncate& truncate, Observation&) {
 }
 
 std::optional<Body> interpret(const Snapshot& snapshot, Observation&) {
-  return snapshot.installed ? Body(SnapshotInstalled{.from = snapshot.from}) : Alive{};
+  // The snapshot at index 1 has the data with which a migrated or restored cluster begins.
+  return snapshot.installed && snapshot.last_entry.index != 1
+             ? Body(SnapshotInstalled{.from = snapshot.from})
+             : Alive{};
 }
 
 // A successful write has a log index and, unlike a read, no value. A forwarded request is skipped,

@@ -20,12 +20,13 @@ MemberStates pad_states(MemberStates states, const RenderContext& ctx) {
 
 // ---- Bootstrap, first election and membership changes ----
 
-// Returns the start of a member without data that is its own only voter, or null.
+// Returns the start of the member that created the cluster, or null.
 const Observation* find_bootstrap(const RawIncident& raw) {
   for (const ObservationRecord& record : raw.records) {
     const auto* started = std::get_if<Started>(&record.obs.body);
     if (started != nullptr && !started->had_data &&
-        started->voters == std::vector<std::string>{record.obs.member}) {
+        (started->has_converted ||
+         started->voters == std::vector<std::string>{record.obs.member})) {
       return &record.obs;
     }
   }
@@ -296,7 +297,9 @@ Incident render_first_leader(const RawIncident& raw, const RenderContext& ctx) {
     incident.explanation = format_text("These logs do not cover earlier events.");
     incident.impact_known = false;
   } else if (bootstrap != nullptr) {
-    incident.title = format_text("{} bootstrapped the cluster.",
+    incident.title = format_text(std::get<Started>(bootstrap->body).has_converted
+                                     ? "{} migrated the cluster from etcd."
+                                     : "{} bootstrapped the cluster.",
                                  {with_evidence(bootstrap->member, {bootstrap->evidence})});
     add_sentence(incident.title, render_joins(raw, *bootstrap));
   } else {

@@ -263,6 +263,7 @@ class Opener {
           directory_, options_.id, first, std::move(etcd_.store), etcd_.alarms);
     });
     stored_->mode = "bootstrap";
+    stored_->has_converted = true;
     update_view();
     logging::log_info("converted etcd's data", {{"revision", revision.value}});
   }

@@ -72,6 +72,7 @@ struct OpenedStore {
   // The members of the cluster that the node has just joined; empty otherwise.
   Configuration known_members{};
   const char* mode = "restart";  // Or "bootstrap" or "join", for the log.
+  bool has_converted = false;    // This process has created the store from etcd's data.
 };
 
 // Opens the node's store after creating, converting, joining or forcing a cluster as `formation`

@@ -8,7 +8,7 @@ import signal
 import subprocess
 import unittest
 
-from harness import Cluster, Ports, run_graftd, wait_until
+from harness import Cluster, Ports, Vizor, run_graftd, wait_until
 from migration.swap_cluster import ETCD, GRAFTD, SwapCluster, Writers, fingerprint
 
 
@@ -43,6 +43,17 @@ class ThreeMembers(unittest.TestCase):
             self.assertNotEqual(member.start_as(ETCD).wait_exit(), 0)
         self.cluster.run(GRAFTD, self.second, self.third)
         self.cluster.assert_one_cluster(contents["keys"], self.second, self.third)
+
+    def test_the_timeline_reports_the_migration_and_no_member_as_far_behind(self):
+        self.cluster.stop()
+        self.cluster.run(GRAFTD)
+        with Vizor(self.cluster.directory, "serve", "-nodes",
+                   ",".join(member.client_url for member in self.cluster.members)) as vizor:
+            def incidents():
+                return json.dumps(vizor.get_json("/api/story")["incidents"])
+            wait_until("both snapshots", lambda: len(vizor.get_json("/api/search?q=snap.install")["numbers"]) >= 2)
+            wait_until("the migration", lambda: "migrated the cluster from etcd" in incidents())
+            self.assertNotIn("far behind", incidents())
 
     def test_a_rolling_swap_under_load_can_be_undone_after_the_first_member_and_loses_no_write(self):
         with Writers(self.cluster) as writers:
