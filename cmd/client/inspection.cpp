@@ -32,17 +32,6 @@ json::object parse_object(const http::Response* response) {
   return body.is_object() ? std::move(body.get_object()) : json::object();
 }
 
-// Returns the objects in the array `name` of `body`.
-std::vector<json::object> objects_in(const json::object& body, std::string_view name) {
-  std::vector<json::object> objects;
-  if (const json::value* array = body.if_contains(name); array != nullptr && array->is_array()) {
-    for (const json::value& element : array->get_array()) {
-      objects.push_back(element.is_object() ? element.get_object() : json::object());
-    }
-  }
-  return objects;
-}
-
 std::string size_cell(const json::object& object, std::string_view name) {
   return cli::format_bytes(number_field(object, name));
 }
@@ -239,6 +228,16 @@ void print_top(Context& context,
 
 }  // namespace
 
+std::vector<json::object> objects_in(const json::object& body, std::string_view name) {
+  std::vector<json::object> objects;
+  if (const json::value* array = body.if_contains(name); array != nullptr && array->is_array()) {
+    for (const json::value& element : array->get_array()) {
+      objects.push_back(element.is_object() ? element.get_object() : json::object());
+    }
+  }
+  return objects;
+}
+
 int run_history(Context& context) {
   constexpr std::uint64_t page_changes = 1000;
   const Options& options = context.options;
@@ -304,7 +303,7 @@ int run_du(Context& context) {
                           std::move(name)});
         };
         for (const json::object& segment : objects_in(total, "segments")) {
-          add_row(segment, bytes_field(segment, "prefix"));
+          add_row(segment, bytes_field(segment, "prefix") + (segment.contains("group") ? "*" : ""));
         }
         const std::uint64_t segments = number_field(total, "segment_count");
         add_row(total,

@@ -144,7 +144,7 @@ std::string read_query(const Options& options) {
 std::string lease_query(const Options& options) {
   return options.ttl             ? fmt::format("ttl={}ms", options.ttl->count() / 1000)
          : options.lease.empty() ? ""
-                                 : "lease=" + http::percent_encode(options.lease);
+                                 : "lease=" + std::to_string(parse_lease_id(options.lease));
 }
 
 // Sends a single-key request and reports it to vizor. `kind` is "put", "get" or "del".

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <charconv>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,7 @@ std::string format_ms_field(const boost::json::value& lease, std::string_view na
 }
 
 std::string format_grant(const boost::json::value& body) {
-  return cli::field_text(body, "lease") + "\n";
+  return format_lease_id(number_field(body.as_object(), "lease")) + "\n";
 }
 
 std::string format_leases(const boost::json::value& body) {
@@ -33,7 +34,7 @@ std::string format_leases(const boost::json::value& body) {
   const boost::json::value* leases = body.as_object().if_contains("leases");
   for (const boost::json::value& lease :
        leases == nullptr ? boost::json::array() : leases->as_array()) {
-    rows.push_back({cli::field_text(lease, "lease"),
+    rows.push_back({format_lease_id(number_field(lease.as_object(), "lease")),
                     format_ms_field(lease, "ttl_ms"),
                     format_ms_field(lease, "left_ms"),
                     cli::field_text(lease, "keys")});
@@ -53,6 +54,21 @@ std::string format_lease(const boost::json::value& body) {
 }
 
 }  // namespace
+
+std::string format_lease_id(std::uint64_t id) { return fmt::format("{:016x}", id); }
+
+std::uint64_t parse_lease_id(std::string_view text) {
+  std::uint64_t id = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
+  const bool is_ambiguous = id > 9 && text.size() != 16 && std::ranges::all_of(text, is_digit);
+  if (error != std::errc() || end != text.data() + text.size() || is_ambiguous) {
+    throw cli::UsageError(
+        fmt::format("\"{}\" is not a lease ID; use the 16 hexadecimal digits that `lease grant "
+                    "30s` prints, or convert a decimal ID with printf %016x",
+                    text));
+  }
+  return id;
+}
 
 int run_lease(Context& context) {
   const std::string action = context.operands.empty() ? "list" : context.operands.front();
@@ -74,11 +90,7 @@ int run_lease(Context& context) {
         context.cluster.call("POST", "/v1/leases", query, "", cli::RequestKind::idempotent_write),
         format_grant);
   }
-  if (!std::ranges::all_of(operand, is_digit)) {
-    throw cli::UsageError(fmt::format(
-        "\"{}\" is not a lease ID; use the number that `lease grant 30s` prints", operand));
-  }
-  const std::string path = "/v1/leases/" + operand;
+  const std::string path = fmt::format("/v1/leases/{}", parse_lease_id(operand));
   if (action == "show") {
     return report_read(
         context, context.cluster.call("GET", path, "", "", cli::RequestKind::read), format_lease);

@@ -290,7 +290,7 @@ class LockClient {
     SupervisedProcess program(command_,
                               {{"GRAFTD_FENCE", std::to_string(position.fencing_token)},
                                {"GRAFTD_KEY", key_},
-                               {"GRAFTD_LEASE", std::to_string(position.lease)}},
+                               {"GRAFTD_LEASE", format_lease_id(position.lease)}},
                               ttl_,
                               lease_expiry_);
     for (;;) {

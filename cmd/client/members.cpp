@@ -32,6 +32,11 @@ std::string format_members(const boost::json::value& body) {
     }
     rows.push_back(std::move(row));
   }
+  for (const boost::json::object& member :
+       objects_in(body.is_object() ? body.get_object() : boost::json::object(), "unstarted")) {
+    const auto field = [&](const char* name) { return cli::field_text(member, name); };
+    rows.push_back({field("id"), "unstarted", "-", "-", field("peer_url"), "-", "-", "-"});
+  }
   return cli::format_table(rows);
 }
 

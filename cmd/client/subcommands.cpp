@@ -135,8 +135,8 @@ cli::CommandSpec lease_spec() {
           "expires or is revoked.",
       .examples =
           "graftd client lease grant 30s\n"
-          "graftd client put -lease 17 alive/worker1 yes\n"
-          "graftd client lease renew 17",
+          "graftd client put -lease 000000000000002a alive/worker1 yes\n"
+          "graftd client lease renew 000000000000002a",
       .commands = {
           {.name = "list", .summary = "list the leases (default)"},
           {.name = "grant",

@@ -136,6 +136,14 @@ std::string bytes_field(const boost::json::object& object, std::string_view name
 // Returns the field `name` of a JSON response, or 0 if it is not a whole number of 0 or more.
 std::uint64_t number_field(const boost::json::object& object, std::string_view name);
 
+// Returns the objects in the array `name` of `body`.
+std::vector<boost::json::object> objects_in(const boost::json::object& body, std::string_view name);
+
+// Convert a lease ID to and from etcdctl's hexadecimal form. Parsing throws cli::UsageError, also
+// for a number that could be a decimal ID from the JSON API.
+std::string format_lease_id(std::uint64_t id);
+std::uint64_t parse_lease_id(std::string_view text);
+
 // Returns the IDs of the cluster's members, for shell completion. `typed` has the words after
 // `graftd client`, whose flags select the endpoints and credentials. Returns an empty list on any
 // error, or if no node responds within 500 ms.

@@ -146,17 +146,20 @@ void UsageRead::start_key(const StateMachine& store,
                           const VersionedValue* current) {
   const std::size_t start = result_.total.prefix.size();
   std::string_view prefix = key.substr(0, start + segment_bytes_max);
+  std::string_view group = prefix;
   if (const std::size_t slash = prefix.find('/', start + 1); slash != std::string_view::npos) {
-    prefix = prefix.substr(0, slash + 1);
-  } else if (options_.groups_names) {
-    const std::size_t end = prefix.find_first_of("-_:.0123456789", start + 1);
-    prefix = end == std::string_view::npos
-                 ? prefix
-                 : prefix.substr(0, is_digit(prefix[end]) ? end : end + 1);
+    group = prefix = prefix.substr(0, slash + 1);
+  } else if (const std::size_t end = prefix.find_first_of("-_:.0123456789", start + 1);
+             options_.groups_names && end != std::string_view::npos) {
+    group = prefix.substr(0, is_digit(prefix[end]) ? end : end + 1);
   }
-  if (prefix != segment_.prefix) {
+  if (group != group_) {
     end_segment();
-    segment_.prefix = prefix;
+    group_ = group;
+    segment_ = {.prefix = std::string(prefix)};
+  } else if (prefix != segment_.prefix) {
+    segment_.prefix = group;
+    segment_.is_group = true;
   }
   if (current != nullptr) {
     ++segment_.keys;

@@ -56,7 +56,7 @@ class UsageRead {
     std::uint64_t limit = 1;  // The result has this many of the largest segments.
     bool counts_history = true;
     // A last segment ends after its first separator or before its first digit, so that keys such
-    // as "session-7" add up.
+    // as "session-7" add up. A key that is alone in its group keeps its name.
     bool groups_names = false;
     // If set, the result has the segments that follow this many in key order. The read ends within
     // the segment after them, and so do the totals.
@@ -89,6 +89,7 @@ class UsageRead {
   std::optional<SharedBytes> started_key_;  // Only its changes remain to be counted.
   Revision next_change_;
   PrefixUsage segment_;
+  std::string group_;  // What the keys of segment_ share.
   Usage result_;
 };
 

@@ -314,6 +314,7 @@ struct PrefixUsage {
   std::uint64_t keys = 0;
   std::uint64_t live_bytes = 0;
   std::uint64_t history_bytes = 0;
+  bool is_group = false;  // Several names begin with `prefix`; see UsageRead::Options.
 
   std::uint64_t bytes() const { return live_bytes + history_bytes; }
 };
@@ -400,7 +401,7 @@ struct MemberStatus {
 // The response to a MembersRequest: all voters and learners, in order of ID.
 struct MembersResponse {
   std::vector<MemberStatus> members;
-  std::map<std::uint64_t, UnstartedMember> unstarted{};  // Only in the response to a local read.
+  std::map<std::uint64_t, UnstartedMember> unstarted{};  // As the member that was asked knows them.
 };
 
 // One log entry as reported in a StatusResponse.

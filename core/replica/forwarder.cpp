@@ -103,6 +103,9 @@ std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
   }
   pending_.add_leader_stages(*pending_id, forwarded.stages);
   kv::Response& response = forwarded.response;
+  if (auto* list = std::get_if<kv::MembersResponse>(&response)) {
+    list->unstarted = raft_.configuration().unstarted;
+  }
   const auto* error = std::get_if<kv::Error>(&response);
   if (error != nullptr && error->code == kv::ErrorCode::not_leader) {
     // The request had no effect, so it can be sent again. If the sender is still the known leader,

@@ -69,7 +69,8 @@ void ReadViews::start_range(StepContext& ctx, PendingId pending_id, const HashKe
   if (range.mode == kv::RangeMode::changes || range.mode == kv::RangeMode::deletions) {
     view.read = kv::ChangesRead(range, revisions);
   } else if (range.mode == kv::RangeMode::usage) {
-    view.read = kv::UsageRead(range.range, revisions.current, {.limit = range.limit});
+    view.read =
+        kv::UsageRead(range.range, revisions.current, {.limit = range.limit, .groups_names = true});
   } else if (range.mode == kv::RangeMode::usage_by_name) {
     view.read = kv::UsageRead(
         range.range, revisions.current, {.limit = range.limit, .skipped = range.skipped});

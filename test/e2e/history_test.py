@@ -138,7 +138,7 @@ class Revert(unittest.TestCase):
 
     def test_prefixes_return_to_a_revision_a_time_or_a_backup(self):
         node = self.node
-        lease = str(2 ** 63 + 5)
+        lease = f"{2 ** 63 + 5:x}"
         self.assertEqual(node.request("POST", "/v3/lease/grant", json.dumps({"TTL": 3600, "ID": 5 - 2 ** 63})).status,
                          200)
         node.request("POST", "/key", json.dumps({f"app/{number:04}": "old" for number in range(300)}))
@@ -252,6 +252,10 @@ class Usage(unittest.TestCase):
                              (status["keys"], status["used_bytes"], status["history_bytes"]))
             self.assertRegex(output(node, "du", "/registry/"),
                              r"\n1 .*/registry/leases/\n50 .*/registry/pods/\n51 .*total")
+            node.request("POST", "/key", json.dumps({f"user:{number}": "x" for number in range(30)}))
+            node.put("zone-1", "x")
+            self.assertRegex(output(node, "du"), r"\n30 .* user:\*\n1 .* zone-1\n")
+            self.assertRegex(output(node, "du", "user:"), r"\n11 .* user:1\*\n")
 
     def test_the_quota_names_the_largest_prefix_and_the_cure(self):
         def fill(key_of):

@@ -68,10 +68,8 @@ void LargestPrefix::run_slice() {
       largest_ = usage.largest.front();
       result_ = {largest_.prefix,
                  std::min<std::uint64_t>(largest_.bytes() * 100 / total_bytes_, 100)};
-      // A group of names that has only one key is better named by that key.
-      if (largest_.prefix.ends_with('/')
-              ? std::ranges::count(largest_.prefix, '/') < prefix_depth_max
-              : is_first && largest_.keys <= 1) {
+      if (largest_.prefix.ends_with('/') &&
+          std::ranges::count(largest_.prefix, '/') < prefix_depth_max) {
         start_read(largest_.prefix);
       }
     }

@@ -4,7 +4,7 @@ import { bdi, createDialog, el, muted } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
 import { formatCount } from "../core/time.js";
 import { ApiError, call, compareAndSwap, session } from "./api.js";
-import { fromText, hexOf, keyText, parseKey } from "./bytes.js";
+import { fromText, hexOf, keyText, leaseText, parseKey } from "./bytes.js";
 import { button, failure, fill, keyLink, scrollList, shell, valueBox } from "./parts.js";
 import { describeValue, plainText } from "./values.js";
 
@@ -146,8 +146,9 @@ export async function restoreVersion({ key, revision, value = "", lease }, lates
   const isGone = lease && await call("GET", `leases/${lease}`)
     .then(() => false, (error) => error.code === "not_found");
   openForm(`Restore revision ${revision}`, [keyLink("key", key), valueBox(key, value, latest.value),
-    lease && muted(isGone ? `Its lease ${lease} is gone, so the restored key will not expire.`
-      : `The key is attached to lease ${lease} again.`)],
+    lease && muted(isGone
+      ? `Its lease ${leaseText(lease)} is gone, so the restored key will not expire.`
+      : `The key is attached to lease ${leaseText(lease)} again.`)],
   "Restore", () => writeKey({ key, modRevision, value, lease: isGone ? undefined : lease }));
 }
 
@@ -156,7 +157,8 @@ export async function restoreVersion({ key, revision, value = "", lease }, lates
  * @param {number} keys
  */
 export function revokeLease(lease, keys) {
-  openForm("Revoke lease", [el("p", {}, `This deletes all keys of lease ${lease}, currently ` +
+  openForm("Revoke lease", [el("p", {},
+    `This deletes all keys of lease ${leaseText(lease)}, currently ` +
     `${formatCount(keys)}. Its holder loses its locks, and may not notice at once.`)], "Revoke",
   () => call("DELETE", `leases/${lease}`));
 }

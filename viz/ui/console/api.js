@@ -19,7 +19,10 @@ import { encodeBytes, fromText } from "./bytes.js";
  * @property {string} [address]
  * @property {boolean} [lease_expired]
  */
-/** @typedef {{prefix: Bytes, keys: number, live_bytes: number, history_bytes: number}} Usage */
+/**
+ * @typedef {{prefix: Bytes, keys: number, live_bytes: number, history_bytes: number,
+ *   group?: boolean}} Usage
+ */
 /**
  * @typedef {object} Write A change to one key, which applies only if the key is as it was read.
  * @property {Bytes} key

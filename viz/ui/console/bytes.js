@@ -67,3 +67,6 @@ export function fragmentField(hash, name) {
   return field && fromText(field.slice(name.length + 1))
     .replace(/%([0-9a-f]{2})/gi, (_, hex) => String.fromCharCode(parseInt(hex, 16)));
 }
+
+/** @param {string} lease A decimal ID, which is returned as etcdctl shows it. */
+export const leaseText = (lease) => BigInt(lease).toString(16).padStart(16, "0");

@@ -7,7 +7,7 @@ import {
   createKey, deleteKey, editKey, restoreVersion, revertPrefix, writeButton,
 } from "./actions.js";
 import { ApiError, call, session } from "./api.js";
-import { fragmentField, keyText, parseKey } from "./bytes.js";
+import { fragmentField, keyText, leaseText, parseKey } from "./bytes.js";
 import {
   authorCell, breadcrumbs, button, fill, keyLink, section, table, timeCell, valueBox,
 } from "./parts.js";
@@ -78,7 +78,7 @@ function versionItem(change, previous, latest) {
 /** @param {string} lease */
 async function describeLease(lease) {
   const status = await call("GET", `leases/${lease}`).catch(() => null);
-  return el("p", {}, `Lease ${lease}`, status && muted(` · expires in ${
+  return el("p", {}, `Lease ${leaseText(lease)}`, status && muted(` · expires in ${
     formatDuration(status.left_ms * 1000)} unless it is renewed`));
 }
 

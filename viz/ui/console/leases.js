@@ -4,7 +4,7 @@ import { bdi, el, muted } from "../core/dom.js";
 import { formatCount, formatDuration } from "../core/time.js";
 import { revokeLease, writeButton } from "./actions.js";
 import { call } from "./api.js";
-import { keyText } from "./bytes.js";
+import { keyText, leaseText } from "./bytes.js";
 import { authorCell, button, keyLink, section, shell, table, timeCell } from "./parts.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
@@ -51,7 +51,7 @@ async function lockRows(prefix) {
         more ? "in the queue" : position === 0 ? "holder"
           : `waiter ${position}${isLast ? ` of ${queue.length - 1}` : ""}`),
       el("span", {}, authorCell(change), value && el("small", {}, bdi(keyText(value), 80))),
-      timeCell(change.time), el("code", {}, lease)]);
+      timeCell(change.time), el("code", {}, lease && leaseText(lease))]);
   }
   return rows;
 }
@@ -85,7 +85,7 @@ export async function leasesView() {
     keys.forEach((key) => prefixes.add(lockPrefixOf(key, lease)));
     if (i >= shownLeases) continue;
     const rest = count - Math.min(keys.length, KEYS_SHOWN);
-    rows.push([el("code", {}, lease),
+    rows.push([el("code", {}, leaseText(lease)),
       el("div", { class: "lines" }, ...keys.slice(0, KEYS_SHOWN).map((key) => keyLink("key", key)),
         (rest > 0 || count === 0) &&
           muted(`${formatCount(rest)}${keys.length ? " more" : " keys"}`)),

@@ -51,8 +51,9 @@ function quotaPicture(usage, { quota, used: reported }) {
  * @param {Usage} segment
  * @param {Usage} parent
  */
-function segmentLink({ prefix }, parent) {
+function segmentLink({ prefix, group }, parent) {
   const shown = prefix.slice(parent.prefix.lastIndexOf("/") + 1) || prefix;
+  if (group) return keyLink("prefix", prefix, `${shown}*`, "space");
   return isFolder(prefix, parent.prefix) ? keyLink("prefix", prefix, shown, "space")
     : keyLink("key", prefix, shown);
 }
