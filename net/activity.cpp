@@ -47,6 +47,11 @@ LoadTable::Entry entry_with_most(const LoadTable& table, Field Load::* field) {
   return most;
 }
 
+bool is_console_poll(const RequestRecord& record) {
+  return record.key.empty() && record.client->user_agent == console_user_agent &&
+         record.method.starts_with("GET ");
+}
+
 }  // namespace
 
 std::string_view activity_prefix(std::string_view key) {
@@ -157,6 +162,9 @@ void LoadTables::add(const LoadTables& other) {
 // ---- Activity ----
 
 void Activity::add(const RequestRecord& record) {
+  if (is_console_poll(record)) {
+    return;
+  }
   const Duration time = record.stages.total();
   Load load{.requests = record.requests,
             .bytes = record.request_bytes + record.response_bytes,
@@ -201,6 +209,9 @@ void Activity::add(const RequestRecord& record) {
 }
 
 void Activity::add_stream(const RequestRecord& record, const Load& load) {
+  if (is_console_poll(record)) {
+    return;
+  }
   const std::scoped_lock lock(mutex_);
   periods_.front().tables.add(record.client, record.key, load);
 }
@@ -234,7 +245,9 @@ void Activity::on_tick(Instant now, bool is_disturbed) {
     return;
   }
   period_start_ = now;
-  errors_.end_period(periods_.front().is_disturbed);
+  errors_.end_period(periods_.front().is_disturbed, [this](const ClientName& client) {
+    return periods_.front().tables.clients.load_of(client.id).requests > 0;
+  });
   periods_.emplace_front().is_disturbed = is_disturbed;
   periods_.resize(std::min(periods_.size(), periods_max));
   outliers_ = {.persistent_errors = errors_.entries()};

@@ -8,6 +8,10 @@
 
 namespace graftd::net {
 
+// vizor's polls are not listed as load, and its errors are listed but are never a finding. A client
+// that borrows this name gains no more than one that keeps changing its name.
+constexpr std::string_view console_user_agent = "graftd vizor";
+
 // A client as an operator sees it. Connections with equal fields count as one client.
 struct ClientName : Author {
   // Cuts each field to Author::field_bytes_max.

@@ -3,7 +3,6 @@
 #include "core/json_writer.hpp"
 
 #include <algorithm>
-#include <bit>
 #include <functional>
 #include <iterator>
 #include <numeric>
@@ -14,7 +13,21 @@ namespace graftd::net {
 namespace {
 
 constexpr std::size_t error_text_bytes_max = 256;
-constexpr int persistent_periods_min = 4;
+constexpr int recurrences_min = 3;
+
+// The periods from one error to the next. The ranges overlap, to follow a client that backs off.
+// The last one covers gRPC's longest backoff, 120 s with 20% of jitter.
+struct Pace {
+  std::size_t gap_min;
+  std::size_t gap_max;
+};
+
+constexpr auto paces = std::to_array<Pace>({{1, 2}, {2, 4}, {3, 12}, {4, 20}, {7, 40}});
+
+auto failures_younger_than(const ErrorTable::Entry& entry, std::size_t age) {
+  const std::size_t dropped = ErrorTable::history_periods - age;
+  return entry.failing_periods << dropped >> dropped;
+}
 
 std::pair<std::size_t, std::uint64_t> importance_of(const ErrorTable::Entry& entry) {
   return {entry.failing_periods.count(), entry.count()};
@@ -25,15 +38,17 @@ std::pair<std::size_t, std::uint64_t> importance_of(const ErrorTable::Entry& ent
 std::uint64_t ErrorTable::Entry::count() const { return std::reduce(counts.begin(), counts.end()); }
 
 bool ErrorTable::Entry::is_persistent() const {
-  const unsigned long ages = failing_periods.to_ulong();
-  const int failing = std::popcount(ages);
-  if (failing < persistent_periods_min) {
-    return false;
-  }
-  const int newest = std::countr_zero(ages);
-  const int oldest = static_cast<int>(std::bit_width(ages)) - 1;
-  const int mean_interval = (oldest - newest) / (failing - 1);
-  return newest <= mean_interval + 1;
+  return std::ranges::any_of(paces, [this](const Pace& pace) {
+    int recurrences = 0;
+    for (std::size_t age = 1, newer = 0; age < history_periods && age - newer <= pace.gap_max;
+         ++age) {
+      if (failing_periods[age]) {
+        recurrences += newer > 0 && age - newer >= pace.gap_min ? 1 : 0;
+        newer = age;
+      }
+    }
+    return recurrences >= recurrences_min;
+  });
 }
 
 void ErrorTable::add(const SharedClientName& client,
@@ -72,15 +87,22 @@ void ErrorTable::evict_if_overfull() {
   }
 }
 
-void ErrorTable::end_period(bool is_disturbed) {
+void ErrorTable::end_period(bool is_disturbed,
+                            const std::function<bool(const ClientName&)>& was_active) {
   for (auto& [address, entries] : by_address_) {
     for (Entry& entry : entries) {
-      entry.failing_periods[0] = entry.counts.front() > 0 && !is_disturbed;
+      if (entry.counts.front() > 0) {
+        entry.failing_periods[0] = !is_disturbed && entry.client->user_agent != console_user_agent;
+      } else if (was_active(*entry.client)) {
+        entry.failing_periods = failures_younger_than(entry, periods - 1);
+      }
       entry.failing_periods <<= 1;
       std::shift_right(entry.counts.begin(), entry.counts.end(), 1);
       entry.counts.front() = 0;
     }
-    std::erase_if(entries, [](const Entry& entry) { return entry.count() == 0; });
+    std::erase_if(entries, [](const Entry& entry) {
+      return entry.count() == 0 && failures_younger_than(entry, paces.back().gap_max + 1).none();
+    });
     entries.shrink_to_fit();
   }
   std::erase_if(by_address_, [](const auto& address) { return address.second.empty(); });
@@ -89,7 +111,9 @@ void ErrorTable::end_period(bool is_disturbed) {
 std::vector<ErrorTable::Entry> ErrorTable::entries() const {
   std::vector<Entry> all;
   for (const auto& [address, entries] : by_address_) {
-    all.insert(all.end(), entries.begin(), entries.end());
+    std::ranges::copy_if(entries, std::back_inserter(all), [](const Entry& entry) {
+      return entry.count() > 0 || entry.is_persistent();
+    });
   }
   std::ranges::stable_sort(all, std::greater(), importance_of);
   return all;

@@ -7,6 +7,7 @@
 #include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -20,7 +21,8 @@ namespace graftd::net {
 class ErrorTable {
  public:
   static constexpr std::size_t entries_max = 256;
-  static constexpr std::size_t periods = 16;  // Includes the current one.
+  static constexpr std::size_t periods = 16;  // Those with counts, including the current one.
+  static constexpr std::size_t history_periods = 192;
 
   struct Entry {
     SharedClientName client{};
@@ -28,11 +30,11 @@ class ErrorTable {
     std::string request{};  // What failed with that error.
     // Both are indexed by the age of the period. A disturbed period is not a failing one.
     std::array<std::uint64_t, periods> counts{};
-    std::bitset<periods> failing_periods{};
+    std::bitset<history_periods> failing_periods{};
 
     std::uint64_t count() const;
 
-    // Returns true if the error has recurred in several periods, and the next one is not overdue.
+    // Returns true if the error has recurred at a steady pace, and the next one is not overdue.
     // One burst of errors, however large, is not persistent.
     bool is_persistent() const;
   };
@@ -41,9 +43,12 @@ class ErrorTable {
   void add(const SharedClientName& client, std::string_view request, const ClientError& error);
 
   // Ends the current period. `is_disturbed` means that an election or a start explains its errors.
-  void end_period(bool is_disturbed);
+  // A client that `was_active` in it without an error does not always fail, so its errors before
+  // the last `periods` are forgotten.
+  void end_period(bool is_disturbed, const std::function<bool(const ClientName&)>& was_active);
 
-  // Returns the entries, those with the most failing periods first.
+  // Returns the entries that have a count or are persistent, those with the most failing periods
+  // first.
   std::vector<Entry> entries() const;
 
   // Returns the number of errors with each code since the table was created.

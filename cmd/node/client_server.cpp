@@ -83,13 +83,6 @@ rest::NodeInfo make_node_info(const Options& options) {
           .raft_address = to_string(options.raft_advertised)};
 }
 
-http::Response render_events(sinks::RecentEvents::Page page) {
-  return {.status = 200,
-          .headers = {{"Content-Type", "application/x-ndjson"},
-                      {"X-Graftd-Position", std::to_string(page.position)}},
-          .body = std::move(page.lines)};
-}
-
 WallInstant wall_now() {
   return WallInstant(
       std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()));
@@ -169,11 +162,15 @@ http::Response chaos_disabled_response(std::string_view setting) {
 // Renders `result`, unless the connection is being closed. A value that is streamed counts toward
 // `account` until it has been sent, because the store may release it in the meantime.
 http::Response render_for_connection(net::ClientAccount& account,
+                                     net::RequestMeter& meter,
                                      const rest::RouteContext& route,
                                      const replica::ClientResponse& result,
                                      const rest::NodeInfo& node) {
   if (account.is_gone()) {
     return rest::render_failure(kv::UnknownOutcome{"the connection is being closed"});
+  }
+  if (rest::is_normal_outcome(route, result.body)) {
+    meter.ignore_errors();
   }
   http::Response response = rest::render_response(route, result, node);
   if (const auto* get = std::get_if<kv::GetResponse>(&result.body);
@@ -388,6 +385,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                                     bool is_monitoring) {
   const Instant received_at = to_instant(request.started_at);
   std::shared_ptr<net::ClientAccount> account = request.account;
+  const std::shared_ptr<net::RequestMeter> meter = request.meter;
   auto parsed = rest::parse_request(std::move(request), limits_);
   if (auto* error = std::get_if<http::Response>(&parsed)) {
     respond(std::move(*error));
@@ -395,8 +393,9 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   }
   auto& call = std::get<rest::Call>(parsed);
   call.route.is_anonymous = !is_monitoring && !auth_context->is_trusted();
-  auth_context->meter().record().is_stream =
-      call.route.kind == rest::RouteKind::watch || call.route.kind == rest::RouteKind::backup;
+  meter->record().is_stream = call.route.kind == rest::RouteKind::watch ||
+                              call.route.kind == rest::RouteKind::backup ||
+                              call.route.kind == rest::RouteKind::events;
   const Instant now = callbacks_.now();
   node_info_.uptime = now - started_at_;
   node_info_.time = wall_now();
@@ -410,12 +409,12 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   if (call.route.kind == rest::RouteKind::auth) {
     return rest::handle_auth_call(std::move(call), auth_context, respond);
   }
-  if (call.route.kind == rest::RouteKind::top || call.route.kind == rest::RouteKind::events) {
+  if (call.route.kind == rest::RouteKind::events) {
+    return send_events(call.route, respond);
+  }
+  if (call.route.kind == rest::RouteKind::top) {
     http::Response response =
-        call.route.kind == rest::RouteKind::top
-            ? http::json_response(200, rest::top_json(account->budget().activity().summarize()))
-            : render_events(callbacks_.recent_events->read(
-                  call.route.format.after_event, !authorizer_.service().requires_credentials()));
+        http::json_response(200, rest::top_json(account->budget().activity().summarize()));
     response.route = call.route.id;
     return respond(std::move(response));
   }
@@ -439,9 +438,9 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
       auth_context->sees_everything();
   // This is the common path. The callback captures little, so that its allocation is cheap.
   auth::ResponseCallback done =
-      [this, account, route = std::move(call.route), respond = std::move(respond)](
+      [this, account, meter, route = std::move(call.route), respond = std::move(respond)](
           const replica::ClientResponse& result) {
-        respond(render_for_connection(*account, route, result, node_info_));
+        respond(render_for_connection(*account, *meter, route, result, node_info_));
       };
   auth::RequestOrigin origin{std::move(call.op_id), received_at, std::move(account)};
   if (const auto* leases = std::get_if<kv::LeasesRequest>(&*call.request)) {
@@ -450,6 +449,23 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   }
   auth_context->authorize_and_send(
       *std::move(call.request), now + call.timeout, std::move(origin), std::move(done));
+}
+
+// Waits for an event, so that vizor needs only one request for each report of a quiet member.
+void HttpRouter::send_events(const rest::RouteContext& route,
+                             const http::Responder& respond,
+                             int retries) {
+  sinks::RecentEvents::Page page = callbacks_.recent_events->read(
+      route.format.after_event, !authorizer_.service().requires_credentials());
+  if (page.lines.empty() && retries > 0) {
+    return callbacks_.call_at(callbacks_.now() + std::chrono::milliseconds(250),
+                              [=, this] { send_events(route, respond, retries - 1); });
+  }
+  respond({.status = 200,
+           .headers = {{"Content-Type", "application/x-ndjson"},
+                       {"X-Graftd-Position", std::to_string(page.position)}},
+           .body = std::move(page.lines),
+           .route = route.id});
 }
 
 void HttpRouter::start_backup(const AuthContextPtr& auth_context,

@@ -170,6 +170,9 @@ class HttpRouter {
                           http::Request&& request,
                           http::Responder&& respond,
                           bool is_monitoring = false);
+  void send_events(const rest::RouteContext& route,
+                   const http::Responder& respond,
+                   int retries = 3);
   void start_backup(const AuthContextPtr& auth_context,
                     const std::shared_ptr<net::ClientAccount>& account,
                     const rest::RouteContext& route,

@@ -30,11 +30,8 @@ net::OutputParts result_parts(net::OutputParts message) {
 
 http::Response unary_response(grpc::Output output) {
   auto* message = std::get_if<std::string>(&output);
-  http::Response response = message != nullptr
-                                ? http::json_response(200, std::move(*message))
-                                : json_error_response(std::get<grpc::Status>(output));
-  response.error.reset();  // CountedHandler has counted it.
-  return response;
+  return message != nullptr ? http::json_response(200, std::move(*message))
+                            : json_error_response(std::get<grpc::Status>(output));
 }
 
 // Returns a JSON response whose body is exactly `body`, without an added newline.
@@ -67,6 +64,7 @@ class CountedHandler {
         recorder->finish(status->code);
         if (status->code != grpc::StatusCode::ok && meter != nullptr) {
           meter->on_error(grpc::to_client_error(*status));
+          meter->ignore_errors();
         }
       } else if (piece == nullptr || piece->is_last) {
         recorder->counters().sent_messages.add();

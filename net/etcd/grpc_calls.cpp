@@ -14,7 +14,6 @@ namespace {
 
 // Returns etcd's error for an unknown method name such as "/etcdserverpb.KV/Nope".
 grpc::Status unknown_method(std::string_view name) {
-  name = name.substr(0, 256);  // Header compression lets a client repeat a long name for free.
   const std::size_t slash = name.rfind('/');
   const std::string service(name.substr(std::min<std::size_t>(1, name.size()), slash - 1));
   return {grpc::StatusCode::unimplemented,
@@ -30,7 +29,9 @@ grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context) {
              const grpc::CallMetadata& metadata) -> std::variant<grpc::AcceptedCall, grpc::Status> {
     const Method* method = find_method(metadata.method);
     if (method == nullptr) {
-      return unknown_method(metadata.method);
+      // Header compression lets a client repeat a long name for free.
+      metadata.meter->record().method = metadata.method.substr(0, 256);
+      return unknown_method(metadata.meter->record().method);
     }
     CallOptions options{.credentials = {metadata.remote,
                                         metadata.peer_identity,

@@ -90,8 +90,7 @@ struct Response {
   // calls it, and the handler then ends the response with an error in its own format. A response
   // that is incomplete after the grace period is aborted.
   std::function<void()> on_shutdown{};
-  // The error that the server counts for this response. json_error() sets it. Reset it for a normal
-  // outcome that HTTP expresses as an error, such as a missing key.
+  // The error that the server counts for this response. json_error() sets it.
   std::optional<net::ClientError> error{};
 
   // Returns the value of the first header called `name`, ignoring case, or null if there is none.

@@ -76,7 +76,14 @@ std::string members_json(const kv::MembersResponse& result) {
   for (const kv::MemberStatus& member : result.members) {
     members.push_back(member_json(member));
   }
-  return json::serialize(json::object{{"members", std::move(members)}});
+  json::array unstarted;
+  for (const auto& [id, member] : result.unstarted) {
+    unstarted.push_back({{"id", member.name.empty() ? fmt::format("{:x}", id) : member.name},
+                         {"is_learner", member.is_learner},
+                         {"peer_url", member.peer_urls.empty() ? "" : member.peer_urls.front()}});
+  }
+  return json::serialize(
+      json::object{{"members", std::move(members)}, {"unstarted", std::move(unstarted)}});
 }
 
 std::string status_json(const kv::StatusResponse& status,
@@ -242,10 +249,8 @@ http::Response render_error(const kv::Error& error, const replica::ClientRespons
 
 http::Response render_unknown(const kv::UnknownOutcome& unknown,
                               const replica::ClientResponse& result) {
-  return http::json_error(504,
-                          outcome_unknown_code,
-                          unknown.message,
-                          {.leader = leader_name(result), .retryable = false});
+  return http::json_error(
+      504, "outcome_unknown", unknown.message, {.leader = leader_name(result), .retryable = false});
 }
 
 // The number of headers in a key response, including those that render_response() adds.
@@ -329,15 +334,11 @@ http::Response render_applied(const RouteContext& route, const kv::AppliedRespon
 }
 
 http::Response render_not_found(const RouteContext& route) {
-  if (route.kind != RouteKind::lease && route.kind != RouteKind::keep_alive) {
-    return render_missing_key();
-  }
-  http::Response response =
-      http::json_error(404, "not_found", "lease not found; it may have expired or been revoked");
-  if (route.kind == RouteKind::lease) {
-    response.error.reset();
-  }
-  return response;
+  const bool is_lease = route.kind == RouteKind::lease || route.kind == RouteKind::keep_alive;
+  return http::json_error(
+      404,
+      "not_found",
+      is_lease ? "lease not found; it may have expired or been revoked" : "key not found");
 }
 
 http::Response render_status(const RouteContext& route,
@@ -365,6 +366,12 @@ Index response_index(const replica::ClientResponse& result) {
 std::string_view name_of(kv::ErrorCode code) { return to_http_error(code).code; }
 
 std::string to_text(StorageId storage_id) { return to_hex(storage_id.value); }
+
+// A client that renews a missing lease has lost it.
+bool is_normal_outcome(const RouteContext& route, const kv::Response& body) {
+  return !std::holds_alternative<kv::Error>(body) &&
+         !std::holds_alternative<kv::UnknownOutcome>(body) && route.kind != RouteKind::keep_alive;
+}
 
 http::Response render_response(const RouteContext& route,
                                const replica::ClientResponse& result,

@@ -47,9 +47,10 @@ http::Response render_local(const RouteContext& route, const NodeInfo& node);
 // Returns the "code" string that an HTTP error body has for `code`, such as "no_quorum". Several
 // error codes can share one string.
 std::string_view name_of(kv::ErrorCode code);
-// The "code" string of the 504 response for a kv::UnknownOutcome: the write may or may not have
-// been applied.
-constexpr std::string_view outcome_unknown_code = "outcome_unknown";
+
+// Returns true unless `body` is a failure, even if its HTTP status is that of an error, as for a
+// missing key or a failed comparison.
+bool is_normal_outcome(const RouteContext& route, const kv::Response& body);
 
 // Formats `storage_id`, the random ID of a data directory, as 16 hex digits. Events use the same
 // form.

@@ -276,7 +276,6 @@ http::Response render_precondition_failed(const kv::TxnResponse& txn) {
       exists ? fmt::format("precondition failed: the key's revision is {}; nothing was written",
                            revision.value)
              : "key not found; nothing was written");
-  response.error.reset();
   if (exists) {
     response.headers.emplace_back("ETag", format_etag(revision));
   }
@@ -352,16 +351,11 @@ http::Response render_txn(const RouteContext& route, const kv::TxnResponse& txn)
   return with_revision(http::json_response(200, std::move(body) + "]}"), txn.revision);
 }
 
-http::Response render_missing_key() {
-  http::Response response = http::json_error(404, "not_found", "key not found");
-  response.error.reset();
-  return response;
-}
-
 http::Response render_range(const RouteContext& route, kv::RangeResponse result) {
   std::vector<kv::KeyValue>& kvs = result.result.kvs;
   if (route.kind == RouteKind::get_raw) {
-    return kvs.empty() ? render_missing_key() : render_key(route, kvs.front());
+    return kvs.empty() ? http::json_error(404, "not_found", "key not found")
+                       : render_key(route, kvs.front());
   }
   if (const auto* changes = std::get_if<kv::Changes>(&result.inspection)) {
     return with_revision(http::json_response(200, history_json(route, *changes)), result.revision);

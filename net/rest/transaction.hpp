@@ -26,7 +26,4 @@ http::Response render_range(const RouteContext& route, kv::RangeResponse result)
 // send back in If-Match.
 std::string format_etag(Revision revision);
 
-// Returns the 404 response for a key that does not exist, which does not count as an error.
-http::Response render_missing_key();
-
 }  // namespace graftd::rest

@@ -420,9 +420,7 @@ std::pair<net::Charge, net::Charge> WatchSet::charge_for(
           account_->charge_shared(shared_bytes)};
 }
 
-// The prefixes count only the first watches of a very large set, so that this stays short.
 void WatchSet::add_load(net::LoadTables& tables, Instant now) {
-  constexpr std::size_t examined_max = 1000;
   const net::SharedClientName& client = auth_context_->meter().record().client;
   if (client == nullptr || watches_.empty()) {
     return;
@@ -430,10 +428,7 @@ void WatchSet::add_load(net::LoadTables& tables, Instant now) {
   const bool awaits_client = !ready_.empty() && !is_read_requested_;
   stalled_since_ = awaits_client ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
   const Revision end = feed_->header().revisions.current.next();
-  std::size_t examined = 0;
-  for (auto item = watches_.begin(); item != watches_.end() && examined < examined_max;
-       ++item, ++examined) {
-    const WatchCursor& watch = item->second;
+  for (const auto& [id, watch] : watches_) {
     const bool lags = !watch.is_waiting() && watch.state != WatchCursor::State::failed;
     const bool is_ready = watch.state == WatchCursor::State::ready;
     tables.add(client,
@@ -442,10 +437,6 @@ void WatchSet::add_load(net::LoadTables& tables, Instant now) {
                 .watch_lag = lags ? end.value - std::min(end, watch.next_revision).value : 0,
                 .watch_stall = is_ready ? now - stalled_since_.value_or(now) : Duration{}});
   }
-  tables.add(
-      client,
-      "",
-      {.watches = watches_.size() - examined, .watch_stall = now - stalled_since_.value_or(now)});
 }
 
 // ---- Barriers ----

@@ -20,6 +20,7 @@ import unittest
 import harness
 from dropin.etcd_cluster import EtcdCluster
 from harness import Cluster, SmallDisk, chaos, request, run_client, serial, wait_until
+from secure.grpc_limits_test import call, frame
 
 DETECTION_S = 30
 AGENT = {"User-Agent": "culprit/1.0"}
@@ -225,6 +226,19 @@ class FailingClients(TroubleCase):
         self.assertEqual(totals() - during_start, expected)
         self.assertRegex(run_client("-endpoints", f"127.0.0.1:{port}", "top").stdout.decode(),
                          r"1 +NotFound .*grpc-go.*KV/Put a: etcdserver: requested lease not found")
+
+    def test_top_names_an_unknown_method_and_counts_all_watches_of_a_stream(self):
+        port = self.enterContext(EtcdCluster(1)).start().members[0].client_port
+        connection = self.enterContext(socket.create_connection(("127.0.0.1", port)))
+        watch = b"\0\0\0\0\x05\x0a\x03\x0a\x01w"
+        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0) +
+                           call(1, "/etcdserverpb.KV/Nope") +
+                           call(3, "/etcdserverpb.Watch/Watch") + frame(0, 0, 3, watch * 1200))
+
+        def top(table, field):
+            return [row[field] for row in request(port, "GET", "/v1/top").json()[table]]
+        wait_until("the watches", lambda: 1200 in top("prefixes", "watches"))
+        self.assertIn("/etcdserverpb.KV/Nope", top("errors", "request"))
 
     def test_lost_leases_and_calls_that_time_out_at_the_client_are_errors(self):
         member, other = self.enterContext(EtcdCluster(2)).start().members

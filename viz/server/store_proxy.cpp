@@ -48,7 +48,7 @@ bool is_visible_ascii(std::string_view text) {
 http::Response to_viewer(MemberResult result) {
   if (!result) {
     const http::ClientError& error = result.error();
-    return error.message.find("requires a client certificate") != std::string::npos
+    return sources::lacks_certificate(error)
                ? http::json_error(403, "certificate_required", error.message)
                : http::json_error(502, "cluster_unavailable", error.message);
   }

@@ -1,5 +1,6 @@
 #include "viz/sources/cluster_access.hpp"
 
+#include "net/client_name.hpp"
 #include "net/http/served_by_header.hpp"
 #include "viz/json_value.hpp"
 
@@ -15,6 +16,8 @@ namespace json = boost::json;
 
 constexpr Duration member_connect_timeout = std::chrono::seconds(1);
 constexpr Duration member_list_timeout = std::chrono::seconds(1);
+// A member that refused viewers more often would report a failing client; see net::ErrorTable.
+constexpr Duration refusal_lifetime = std::chrono::minutes(3);
 constexpr std::size_t discovered_max = 32;
 constexpr std::size_t idle_connections_max = 64;
 
@@ -108,7 +111,7 @@ ClusterAccess::Result ClusterAccess::call(const HostPort& address,
                                           http::Request request,
                                           const Caller& caller,
                                           Duration timeout) {
-  request.headers.emplace_back("user-agent", "graftd vizor");
+  request.headers.emplace_back("user-agent", net::console_user_agent);
   const auto send_with = [&](const std::string& token) {
     std::erase_if(request.headers,
                   [](const auto& field) { return field.first == "authorization"; });
@@ -151,6 +154,11 @@ ClusterAccess::Result ClusterAccess::send(const HostPort& address,
                                           Duration timeout) {
   const std::pair key(to_string(address), is_vizor);
   std::unique_lock lock(mutex_);
+  const auto now = std::chrono::steady_clock::now();
+  if (const auto refusal = refusals_.find(key.first);
+      !is_vizor && refusal != refusals_.end() && now < refusal->second.first) {
+    return refusal->second.second;
+  }
   auto idle = idle_.extract(key);
   lock.unlock();
   const http::Credentials credentials{
@@ -166,10 +174,17 @@ ClusterAccess::Result ClusterAccess::send(const HostPort& address,
     return http::ClientError{true, to_string(address) + " is not a graftd node", true};
   }
   lock.lock();
+  if (!result && lacks_certificate(result.error())) {
+    refusals_[key.first] = {now + refusal_lifetime, result.error()};
+  }
   if (result && idle_.size() < idle_connections_max) {
     idle_.emplace(key, std::move(client));
   }
   return result;
+}
+
+bool lacks_certificate(const http::ClientError& error) {
+  return error.message.find("requires a client certificate") != std::string::npos;
 }
 
 std::string error_text(const ClusterAccess::Result& result) {

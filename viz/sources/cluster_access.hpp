@@ -83,7 +83,13 @@ class ClusterAccess {
       options_.user.empty() ? std::optional(options_.own.token) : std::nullopt;
   // The idle connections, by address and by whether they have vizor's certificate.
   std::multimap<std::pair<std::string, bool>, http::Client> idle_;
+  // By address, until when viewers get the error of the latest handshake without a certificate.
+  std::map<std::string, std::pair<std::chrono::steady_clock::time_point, http::ClientError>>
+      refusals_;
 };
+
+// Returns true if the member has refused a connection because it had no client certificate.
+bool lacks_certificate(const http::ClientError& error);
 
 // Returns the message of the error in `result`, which is never empty, whether it is the transport's
 // or the member's.

@@ -99,9 +99,6 @@ void PullCollector::start_discovery() {
 }
 
 void PullCollector::start_pull(const HostPort& address, Endpoint& endpoint) {
-  const Clock::time_point now = Clock::now();
-  // All members are asked at the same moments.
-  endpoint.next_pull = now - now.time_since_epoch() % pull_interval + pull_interval;
   endpoint.is_busy = endpoint.worker.submit([this,
                                              address,
                                              alive = std::weak_ptr(alive_),
@@ -131,6 +128,9 @@ void PullCollector::start_pull(const HostPort& address, Endpoint& endpoint) {
 
 void PullCollector::on_pull(const std::string& address, Pull pull) {
   Endpoint& endpoint = endpoints_.at(address);
+  const Clock::time_point now = Clock::now();
+  // All members are asked at the same moments. One without news looks again at this interval.
+  endpoint.next_pull = now - now.time_since_epoch() % pull_interval + pull_interval;
   if (!pull.error.empty()) {
     endpoint.next_pull += pull.is_denied ? denied_pull_pause : Duration{};
     if (endpoint.last.error.empty() || pull.is_denied != endpoint.last.is_denied) {

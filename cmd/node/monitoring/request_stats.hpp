@@ -18,11 +18,10 @@ enum class RequestKind : std::uint8_t { write, read, local_read, other };
 // gets and ranges are reads or local reads, and everything else is `other`.
 RequestKind classify_request(const kv::Request& request);
 
-// The latency histograms and failure counts of the client requests on this node. Not thread-safe.
+// The latency histograms of the client requests on this node. Not thread-safe.
 class RequestStats {
  public:
-  // Records a completed request. An error or an unknown outcome counts as a failure; any other
-  // response adds `elapsed` to the histogram of `kind`.
+  // Records a completed request. Only a successful one enters the histogram of `kind`.
   void record(RequestKind kind, const kv::Response& response, Duration elapsed);
 
   // Returns the latencies of the successful requests of `kind`.

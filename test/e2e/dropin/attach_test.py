@@ -2,7 +2,9 @@
 
 import json
 import os
+import re
 import signal
+import time
 import unittest
 
 from dropin.etcd_cluster import EtcdCluster
@@ -78,6 +80,30 @@ class Attach(unittest.TestCase):
                                    headers={"Content-Type": "application/json"})
                 self.assertEqual(response.status, 502)
                 wait_until("the reason", lambda: vizor.get_json("/api/members")["pull_error"])
+
+    def test_vizor_asks_a_quiet_member_about_once_per_report_and_is_not_listed_as_load(self):
+        with Cluster(1, flags=["-access-log"]) as cluster:
+            node = cluster.start().wait_leader()
+            started = time.monotonic()
+            with Vizor(cluster.directory, "serve", "-nodes", f"127.0.0.1:{node.http_port}"):
+                wait_until("eight requests", lambda: node.stderr().count("/v1/events") >= 8, 30, 0.1)
+                self.assertGreater(time.monotonic() - started, 4)
+                self.assertNotIn(b"vizor", node.request("GET", "/v1/top").body)
+
+    def test_the_client_has_the_lease_ids_of_etcdctl_and_refuses_decimal_ones(self):
+        with EtcdCluster(1) as cluster:
+            member = cluster.start().members[0]
+            endpoints = ("--endpoints", member.client_url)
+            for number in (17, 0x17):
+                request(member.client_port, "POST", f"/v1/leases?ttl=1h&id={number}")
+            refused = run_client(*endpoints, "lease", "revoke", "17")
+            converted = re.search(r"printf (\S+)", refused.stderr.decode())[1] % 17
+            run_client(*endpoints, "put", "-lease", converted, "a", "1").check_returncode()
+            self.assertEqual(member.json("get", "a")["kvs"][0]["lease"], 17)
+            self.assertIn(run_client(*endpoints, "lease", "grant", "1h").stdout.decode(),
+                          member.output("lease", "list"))
+            self.assertCountEqual(re.findall(r"\w{16}", run_client(*endpoints, "lease").stdout.decode()),
+                                  member.output("lease", "list").split()[3:])
 
     def test_the_client_logs_in_like_etcdctl(self):
         with EtcdCluster(1) as cluster:

@@ -454,6 +454,9 @@ TEST_CASE("stalled messages and zero windows time out, but a quiet stream does n
     REQUIRE(client.await(call));
   }
   CHECK(contains(client.result(partial).headers, "did not arrive in time"));
+  const auto errors = server.budget->activity().error_totals();
+  CHECK(errors.at("request_timeout") == 2);
+  CHECK_FALSE(errors.contains("Unavailable"));
   CHECK(server.http.eventually([&] { return server.live_calls == 1; }));
   CHECK_FALSE(client.result(quiet).closed);
 }
