@@ -20,8 +20,8 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
     {"apply request took too long|apply entries took too long", Signal::slow_request},
     {"took too long ( & to execute", Signal::slow_request},
     {"request stats|warning: slow request |msg:slow request,", Signal::slow_request},
-    {"audit: request denied & a connection with the unverified certificate",
-     Signal::inbound_client_tls},
+    {"audit: request denied & what:a connection", Signal::inbound_client_tls, Scope::tls_error},
+    {"audit: request denied & what:a peer connection", Signal::inbound_peer_tls, Scope::tls_error},
     {"client limit reached", Signal::client_limit},
     {"msg:trace[|audit: request allowed", Signal::routine, Scope::any_level},
 
@@ -95,7 +95,7 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
      Signal::hash_mismatch},
 
     // Identity and addresses.
-    {"cluster id mismatch", Signal::foreign_cluster},
+    {"cluster id mismatch|peer has another member list", Signal::foreign_cluster},
     {"belongs to another cluster|but has bootstrapped a new one|are separate clusters",
      Signal::foreign_cluster},
     {"permanently removed from the cluster|data-dir used by this member must be removed",
@@ -108,14 +108,14 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
      Signal::removed_peer},
     {"since node is not in configuration", Signal::removed_peer},
     {"bind: cannot assign requested|bind: address already in use|"
-     "expected ip in url for binding",
+     "expected ip in url for binding|detail:cannot listen on|graftd node: cannot listen on",
      Signal::cannot_listen},
     {"failed to resolve url host|failed resolving host|could not resolve host|"
      "resolve during srv discovery",
      Signal::unresolved_name},
     {"failed to resolve & initial-cluster|peerurls", Signal::unresolved_name},
     {"error validating peerurls|but missing from --initial|--initial-cluster must include|"
-     "couldn't find local name",
+     "couldn't find local name|not at its registered peer address",
      Signal::address_mismatch},
     {"a member of the etcd cluster. found", Signal::address_mismatch, Scope::any_level},
     {"address is not advertisable|found duplicate address in configuration|"
@@ -164,7 +164,9 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
      "does not use tls|malformed http response",
      Signal::peer_tls_mismatch,
      Scope::peer_error},
-    {"no such host|: lookup |host not found", Signal::unresolved_name, Scope::peer_error},
+    {"no such host|: lookup |host not found|cannot resolve the host|dns lookup timeout",
+     Signal::unresolved_name,
+     Scope::peer_error},
     {"context canceled|transport shutdown|use of closed network|failed to find local node|"
      "stream-writer-type| writer)",
      Signal::routine,
@@ -209,9 +211,12 @@ constexpr auto known_messages = std::to_array<CatalogRow>({
     {"failed to get raft challenge|join attempt failed|error during forwarded rpc",
      Signal::peer_failed},
     {"connected but not responding", Signal::peer_unresponsive},
-    {"cannot connect to peer|lost connection to peer|"
-     "peer connection rejected",
+    {"cannot connect to peer|lost connection to peer|peer is still unreachable|"
+     "peer connection rejected|sending snapshot failed",
      Signal::peer_failed},
+    {"member has never joined", Signal::never_joined},
+    {"waiting for a majority of the initial|waiting for the cluster & detail:",
+     Signal::awaits_cluster},
 
     // The seal of Vault and OpenBao.
     {"security barrier not initialized|seal configuration missing",
@@ -611,6 +616,16 @@ constexpr auto known_problems = std::to_array<Problem>({
      Severity::warning,
      Culprit::peer,
      "{1} could not reach {0}."},
+    {Signal::never_joined,
+     CauseCode::peer_unreachable,
+     Severity::warning,
+     Culprit::peer,
+     "{0} is in the member list but had never joined, according to {1}."},
+    {Signal::awaits_cluster,
+     CauseCode::peer_unreachable,
+     Severity::critical,
+     Culprit::writer,
+     "{0} could not start without the other members."},
     {Signal::io_error,
      CauseCode::unknown,
      Severity::critical,

@@ -74,6 +74,8 @@ enum class Signal : std::uint8_t {
   peer_silent,
   peer_closed,
   peer_failed,
+  never_joined,
+  awaits_cluster,
   io_error,
   gossip_key_mismatch,
   duplicate_name,

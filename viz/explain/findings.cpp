@@ -105,16 +105,20 @@ std::vector<diagnosis::Episode> join_into_episodes(const std::vector<Burst>& bur
   return episodes;
 }
 
-// Returns a space and a sentence on why Go's TLS library rejected a certificate, or an empty view.
+// Returns a space and a sentence on why Go or graftd rejected a certificate, or an empty view.
 std::string_view describe_certificate_error(std::string_view line) {
   const auto has = [&](std::string_view text) { return line.find(text) != std::string_view::npos; };
   if (has("certificate has expired")) {
     return " The certificate had expired or was not yet valid.";
   }
-  if (has("certificate is valid for") || has("any IP SANs") || has("not match any of DNSNames")) {
+  if (has("certificate is valid for") || has("any IP SANs") || has("not match any of DNSNames") ||
+      has("address mismatch") || has("hostname mismatch") || has("is not valid for")) {
     return " The certificate's subject alternative names (SANs) lack the name or address in use.";
   }
-  return has("unknown authority") ? " The certificate's CA is not trusted." : "";
+  return has("unknown authority") || has("local issuer") || has("self-signed") ||
+                 has("not in ca.crt")
+             ? " The certificate's CA is not trusted."
+             : "";
 }
 
 std::string format_explanation(const Candidate& candidate, const Burst& total) {

@@ -354,7 +354,7 @@ std::string describe_details(Signal signal, logformat::Line& line) {
   }
   // An uncataloged error can turn out to be the reason for an exit.
   if (signal != Signal::fatal_error && signal != Signal::crashed && signal != Signal::uncataloged &&
-      signal != Signal::client_limit) {
+      signal != Signal::client_limit && signal != Signal::awaits_cluster) {
     return {};
   }
   const std::string_view error = line.fields[line.fields.has("error") ? "error" : "detail"];

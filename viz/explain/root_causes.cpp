@@ -303,6 +303,7 @@ bool is_last_error(const Burst& error, const BurstIndex& index) {
 
 Signal signal_in_context(const Burst& burst, const BurstIndex& index) {
   const bool has_peer = !burst.peer.empty() && burst.peer != burst.writer;
+  const auto has = [&](const char* text) { return burst.sample.find(text) != std::string::npos; };
   switch (burst.signal) {
     case Signal::slow_fsync:
     case Signal::late_heartbeat:
@@ -327,6 +328,16 @@ Signal signal_in_context(const Burst& burst, const BurstIndex& index) {
       return has_peer && listens_elsewhere(burst, index) ? Signal::not_listening : burst.signal;
     case Signal::unresolved_name:
       return name_vanished_with_peer(burst, index) ? Signal::peer_failed : burst.signal;
+    case Signal::never_joined:
+      return index.has({Signal::peer_added}, {burst.to_us, burst.from_us + secs(60)}, burst.writer)
+                 ? Signal::routine
+                 : burst.signal;
+    case Signal::awaits_cluster:
+      return index.has(start_signals, {burst.to_us, burst.from_us + secs(60)}, burst.writer)
+                 ? Signal::routine
+             : has("cannot resolve") || has("DNS lookup") ? Signal::unresolved_name
+             : has(" alert ")                             ? Signal::own_certificate_rejected
+                                                          : burst.signal;
     case Signal::empty_start:
       return had_data_before(burst, index) ? burst.signal : Signal::started;
     case Signal::uncataloged:

@@ -221,6 +221,7 @@ void OperatorLog::on_log_written(Duration elapsed) {
 void OperatorLog::on_tick(const StatusSample& sample, Instant now) {
   check_peer_links(now);
   check_silent_peers(sample.members, now);
+  check_absent_members(sample.members, now);
   check_leader(sample.status, now);
   check_disk(sample, now);
   check_event_delivery(sample.event_stall, now);
@@ -289,6 +290,34 @@ void OperatorLog::check_silent_peers(const std::vector<kv::MemberStatus>& member
       const logging::Message message{"peer is connected but not responding",
                                      {{"silent_for", duration_field(now - *peer.silent_since)}}};
       log_peer_loss(id, peer, message, now);
+    }
+  }
+}
+
+// These lines repeat, so that any part of the log shows that a member is missing.
+void OperatorLog::check_absent_members(const std::vector<kv::MemberStatus>& members, Instant now) {
+  std::map<std::string, Instant> known = std::exchange(absences_, {});
+  const auto report = [&](const std::string& name, const char* text, const logging::Field& field) {
+    Instant due = known.try_emplace(name, now + thresholds_.member_absent).first->second;
+    if (now >= due) {
+      due = now + repeat_interval;
+      limiter_.submit("absent " + name,
+                      logging::Level::warn,
+                      logging::Message{text, {{"peer", name}, field}},
+                      now);
+    }
+    absences_[name] = due;
+  };
+  for (const auto& [id, member] : members_.unstarted) {
+    report(
+        member.name.empty() && !member.peer_urls.empty() ? member.peer_urls.front() : member.name,
+        "member has never joined",
+        {"id", fmt::format("{:x}", id)});
+  }
+  for (const kv::MemberStatus& member : members) {
+    if (const auto peer = peers_.find(member.id);
+        !member.reachable && peer != peers_.end() && !peer->second.up) {
+      report(member.id.text, "peer is still unreachable", {"error", peer->second.error});
     }
   }
 }

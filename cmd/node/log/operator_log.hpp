@@ -45,6 +45,8 @@ class OperatorLog {
     Duration peer_lost = std::chrono::seconds(1);
     // A member has not been connected at all since this node started.
     Duration peer_never_connected = std::chrono::seconds(5);
+    // A member has not started, or the leader still cannot connect to it.
+    Duration member_absent = std::chrono::seconds(10);
     // A connected peer does not respond to the leader.
     Duration peer_silent = std::chrono::seconds(2);
     // The node counts as leaderless once its last contact with a leader is older than this. The
@@ -135,6 +137,7 @@ class OperatorLog {
   void log_peer_recovery(const NodeId& id, Peer& peer, Duration outage, Instant now);
   void check_peer_links(Instant now);
   void check_silent_peers(const std::vector<kv::MemberStatus>& members, Instant now);
+  void check_absent_members(const std::vector<kv::MemberStatus>& members, Instant now);
   void check_leader(const kv::StatusResponse& status, Instant now);
   void check_disk(const StatusSample& sample, Instant now);
   void check_event_delivery(const std::optional<EventStall>& stall, Instant now);
@@ -150,6 +153,7 @@ class OperatorLog {
   // it and are not logged.
   bool joined_ = false;
   std::map<NodeId, Peer> peers_;
+  std::map<std::string, Instant> absences_;  // When each absent member is logged next.
 
   std::optional<NodeId> last_leader_;
   bool campaigning_by_transfer_ = false;  // A leadership transfer started this node's campaign.
