@@ -133,6 +133,8 @@ function drawControls() {
   setAttribute(filterBox, "aria-invalid", store.filterError === "" ? null : "true");
   showCurrentView(store.view);
   document.body.classList.toggle("at-event", store.selected >= 0);
+  const nodes = [...store.model.nodes.values()];
+  document.body.classList.toggle("sampled", nodes.length > 0 && nodes.every((n) => n.sampled));
 }
 
 const scheduler = createScheduler(draw, () => urgent);

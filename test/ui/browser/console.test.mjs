@@ -93,6 +93,12 @@ test("an operator attaches after a failover, restores a deleted key and finds a 
   assert.doesNotMatch(await stranger.innerText("body"), /registry/);
   assert.match(await storeRequest(vizor.url, { method: "GET", target: "/v1/top" },
     { "X-Graftd-Startup-Token": "guessed" }), /^403/);
+  const refusals = async () => /code="tls_handshake"\} (\d+)/.exec((await cluster.send("GET", "/metrics")).text)[1];
+  const refused = await refusals();
+  for (let i = 0; i < 10; i += 1) {
+    assert.match(await storeRequest(vizor.url, { method: "GET", target: "/v1/usage" }), /^403/);
+  }
+  assert.ok(await refusals() - refused < 10, "vizor remembers that a viewer was refused");
 
   const page = await openPage(t, await vizor.link());
   await see(page, new RegExp(`${old.name} stopped. ${leader.name} took over`), "#story");
@@ -142,6 +148,23 @@ test("an operator attaches after a failover, restores a deleted key and finds a 
   await page.click('#tabs [data-view="leases"]');
   await see(page, /jobs\/backup\s+holder[^]*jobs\/backup\s+waiter 1/);
   await checkViews(page);
+});
+
+test("the views that lack events say how to turn them on, and that works", { skip }, async (t) => {
+  const cluster = await EtcdCluster.start(t, 2);
+  const vizor = await cluster.attach(["-nodes", cluster.members[0].url]);
+  const page = await openPage(t, `${vizor.url}#view=checks`);
+  await page.locator("#sampled").waitFor();
+  assert.doesNotMatch(await page.innerText("vizor-checks"), /was seen/);
+  const env = Object.fromEntries((await page.innerText("#sampled code")).split(" ").map((word) => word.split("=")));
+  for (const { process: old } of cluster.members) {
+    await new Promise((resolve) => old.once("exit", resolve).kill("SIGKILL"));
+    cluster.spawn(old.spawnargs.slice(1), env);
+  }
+  await see(page, /Causality\s+holds/, "vizor-checks");
+  await go(page, "view=time");
+  await see(page, /[1-9]\d* (messages|heartbeats)/, "vizor-spacetime");
+  await page.locator("#sampled").waitFor({ state: "hidden" });
 });
 
 test("a viewer sees and changes only what their own user may, and hostile text stays text", { skip }, async (t) => {
@@ -278,10 +301,10 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   await press(page, "Close");
 
   await go(page, "view=keys&key=held/20000000000001");
-  await see(page, /Lease 9007199254740993 · expires[^]*"n": 9007199254740993/);
+  await see(page, /Lease 0020000000000001 · expires[^]*"n": 9007199254740993/);
   await press(page, "Edit");
   await press(page, "Save");
-  await see(page, /Lease 9007199254740993[^]*changed/);
+  await see(page, /Lease 0020000000000001[^]*changed/);
   await go(page, "view=leases");
   await see(page, /held\s+holder/);
   await press(page, "Revoke");

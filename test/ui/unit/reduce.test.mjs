@@ -191,3 +191,12 @@ test("a new client derives the health summary from the keyframe until vizor send
   store.receive({ type: "state", state: { ...keyframe, verdict } }, 2);
   assert.equal(store.shownState.verdict.text, "as vizor says");
 });
+
+test("a sampled leader has what later samples of its own term show as committed", () => {
+  const model = new ClusterModel(new EntryTree());
+  for (const [node, term, commit] of [["leader", 2, 7], ["follower", 2, 8], ["newer", 3, 9]]) {
+    model.apply({ n: commit, at: 1, seq: 1, node, term, type: "node.stat", excerpt: true, d: { commit, last: commit } });
+  }
+  const { sampled, commit, last } = model.nodes.get("leader").withCommitsOf([...model.nodes.values()]);
+  assert.deepEqual([sampled, commit, last], [true, 8, 8]);
+});

@@ -77,7 +77,7 @@ function slowRequestCells(request) {
 /** @param {Row} error */
 function errorCells(error) {
   return [authorCell(error),
-    el("span", {}, bdi(error["code"]), el("small", {}, bdi(error["member"]))),
+    el("span", { class: "error-code" }, bdi(error["code"]), el("small", {}, bdi(error["member"]))),
     el("span", {}, bdi(error["message"]), el("small", {}, bdi(error["request"]))),
     formatCount(error["count"])];
 }

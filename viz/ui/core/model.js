@@ -49,6 +49,8 @@ export class NodeModel {
     this.gone = false;
     this.inferred = false;
     this.seenAt = 0;
+    /** True if the indexes come only from the reports that vizor pulls. */
+    this.sampled = false;
     this.timerAt = 0;
     this.timerUs = 0;
     /** The node's peer and client addresses. @type {string[]} */
@@ -70,6 +72,17 @@ export class NodeModel {
   aliveAt(at) {
     if (this.stopped) return "stopped";
     return this.gone || (!this.inferred && at - this.seenAt > SILENT_US) ? "silent" : "up";
+  }
+
+  /**
+   * Returns this leader with the entries that later samples of its followers show as committed.
+   * @param {NodeModel[]} nodes
+   */
+  withCommitsOf(nodes) {
+    const commit = Math.max(this.commit,
+      ...nodes.filter(({ term, run }) => term === this.term && run === this.run)
+        .map((node) => node.commit));
+    return Object.assign(this.copy(), { commit, last: Math.max(this.last, commit) });
   }
 
   copy() {
@@ -167,6 +180,7 @@ export class ClusterModel {
     if (type !== "node.stop") node.stopped = false;
     this.#applyToNode(String(event.node), node, event, type, details);
     applyInferred(node, event.inferred);
+    node.sampled = event.excerpt === true;
     this.#dropRemovedNodes();
   }
 

@@ -54,6 +54,7 @@
  * @property {string} type
  * @property {number} [term]
  * @property {string|number} [cause] The ID or sequence number of the causing event.
+ * @property {boolean} [excerpt] True if vizor has pulled the event.
  * @property {string} [mod] The module that emitted the event.
  * @property {string} [loc] The source location.
  * @property {string} [lvl] The log level.

@@ -25,7 +25,7 @@ export class FaultsView extends HTMLElement {
     const line = `graftd chaos isolate -on node:HOST:PORT -for 10s -vizor ${location.origin}`;
     const copy = el("button", { class: "small" }, "Copy");
     copy.addEventListener("click", () => void copyText(line, copy));
-    this.hint.append("To partition a node for ten seconds (it must run with -chaos): ",
+    this.hint.append("To partition a node for ten seconds (it must run with GRAFTD_CHAOS=true): ",
       el("code", {}, line), " ", copy);
     const chaos = document.createElement("vizor-chaos");
     chaos.hidden = true;

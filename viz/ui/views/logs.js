@@ -90,7 +90,8 @@ export class LogGridView extends HTMLElement {
     let unknown = false;
     names.forEach((name, position) => {
       const row = this.rows[position];
-      const node = model.nodes.get(name);
+      const own = model.nodes.get(name);
+      const node = own?.sampled && own === leader ? own.withCommitsOf(nodes) : own;
       const reported = state?.nodes[name];
       if (!row || !node || !reported) return;
       const isLeader = reported.role === "leader" && reported.alive === "up";

@@ -172,7 +172,7 @@ export class SpaceTimeView extends HTMLElement {
     const hidden = scene.hiddenHeartbeats > 0
       ? ` · ${formatCount(scene.hiddenHeartbeats)} heartbeats hidden` : "";
     const hint = scene.arrows.length + scene.hiddenHeartbeats === 0
-      ? " (members report them only with -vizor and -trace full)" : hidden;
+      ? " (needs -vizor and -trace full)" : hidden;
     const text = `${spanText(this.span)} · ${formatCount(scene.arrows.length)} messages${hint}`;
     setText(this.legend, text);
     this.picture.describe(`space–time diagram of ${names.length} nodes: ${text}`);
