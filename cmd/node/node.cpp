@@ -132,7 +132,7 @@ void add_node_command(cli::Command& graftd) {
   declare_command(graftd, run, check);
 }
 
-event::NodeStart make_start_event(const Options& options) {
+event::NodeStart make_start_event(const Options& options, bool has_converted) {
   const auto to_microseconds = [](Duration duration) { return duration.count(); };
   return {.version = GRAFTD_VERSION,
           .pid = getpid(),
@@ -145,7 +145,7 @@ event::NodeStart make_start_event(const Options& options) {
                      {"el_max", 2 * to_microseconds(options.replica.election_timeout)},
                      {"hb", to_microseconds(options.replica.heartbeat_interval)},
                      {"batch", static_cast<std::int64_t>(options.replica.append_entries_max)},
-                     {"converted", options.has_converted ? 1 : 0}}};
+                     {"converted", has_converted ? 1 : 0}}};
 }
 
 sinks::Options make_event_stream_options(const Options& options) {

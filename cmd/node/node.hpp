@@ -41,7 +41,7 @@ int run_node(const Options& initial_options);
 
 // Returns the event that announces a node's start, with its version, host, addresses and Raft
 // timeouts. The replica adds the fields that describe the recovered state.
-event::NodeStart make_start_event(const Options& options);
+event::NodeStart make_start_event(const Options& options, bool has_converted);
 
 // Returns the settings of the event stream, whose destinations come from -events (a file or
 // standard output) and -vizor. There may be no destination.

@@ -113,9 +113,8 @@ std::optional<int> Process::Impl::run(StoredFormation& formation) {
 }
 
 void Process::Impl::start_node(OpenedStore opened, StoredFormation& formation) {
-  Options options = options_;
-  options.has_converted = opened.has_converted;
-  node_.emplace(options, std::move(opened), formation, loop_, client_server_, requests_, liveness_);
+  node_.emplace(
+      options_, std::move(opened), formation, loop_, client_server_, requests_, liveness_);
   opening_ = false;
 }
 

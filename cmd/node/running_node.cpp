@@ -197,7 +197,7 @@ void RunningNode::start(OpenedStore& opened) {
                       replica_.configuration_index(),
                       net::instant_now());
   record_start(options_.member_directory() + "/runs");
-  emit(make_start_event(options_));
+  emit(make_start_event(options_, opened.has_converted));
   on_tick();
   signals_.add(SIGINT);
   signals_.add(SIGTERM);
@@ -408,6 +408,12 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   liveness_.member->sees_duplicate = std::ranges::any_of(links, [&](const auto& link) {
     return link.second.last_duplicate > now.mono - duplicate_memory;
   });
+  for (const auto& [peer, link] : links) {
+    if (const auto ahead = link.clock_offset / std::chrono::seconds(1); ahead > 0) {
+      logging::log_persistent_warning("peer clock is ahead",
+                                      {{"peer", peer.text}, {"ahead", fmt::format("{}s", ahead)}});
+    }
+  }
   report_ =
       health_.report({.now = now,
                       .status = status,

@@ -26,12 +26,12 @@ std::string client_text(const std::string& name) {
 }
 
 std::string describe_failure(const ClientFailure& failure, const std::string& member) {
-  std::string text =
-      fmt::format("{} keeps failing on {} with the code {}, {} times in the last minute.",
-                  client_text(failure.client),
-                  member,
-                  failure.code,
-                  failure.count);
+  std::string text = fmt::format(
+      "{} keeps failing on {} with the code {}{}.",
+      client_text(failure.client),
+      member,
+      failure.code,
+      failure.count > 1 ? fmt::format(", {} times in the last minute", failure.count) : "");
   if (!failure.message.empty()) {
     text += fmt::format(" The latest error was \"{}\"{}.",
                         failure.message,
@@ -828,7 +828,8 @@ class RuleEvaluation {
 
   // These findings are only warnings, because an unauthenticated client can cause them.
   void check_failing_clients() {
-    const auto count = [](const ClientFailure& failure) { return failure.count; };
+    // A client that rarely retries has a count of 0.
+    const auto count = [](const ClientFailure& failure) { return failure.count + 1; };
     for (const auto& [code, same] : group(&MemberReport::failures, &ClientFailure::code, count)) {
       const ClientFailure* worst = same.worst;
       const bool has_others = std::ranges::any_of(same.items, [&](const ClientFailure* failure) {

@@ -75,14 +75,11 @@ bool is_loss_time_unknown(const IncidentAnalysis& analysis) {
 
 bool is_impact_known(const IncidentAnalysis& analysis) {
   const Cluster& cluster = analysis.ctx.cluster;
-  if (is_loss_time_unknown(analysis)) {
+  if (is_loss_time_unknown(analysis) || analysis.raw.election_unobserved) {
     return false;
   }
-  if (!cluster.is_inferred() || (cluster.has_enough_logs() && !analysis.raw.election_unobserved)) {
+  if (cluster.has_enough_logs()) {
     return true;
-  }
-  if (analysis.raw.election_unobserved) {
-    return false;
   }
   const std::optional<KnownLeader>& before = analysis.raw.leader_before;
   const std::optional<KnownLeader>& after = analysis.raw.leader_after;

@@ -119,7 +119,6 @@ struct Options {
   // The process's limit on open files. Client connections are limited so that descriptors remain
   // for peers and storage.
   std::size_t open_files_max = 65536;
-  bool has_converted = false;  // Not a setting; see OpenedStore::has_converted.
   // The number of threads that serve client connections. With 0, the replica's event loop serves
   // them.
   std::size_t http_threads = 0;
