@@ -49,7 +49,7 @@ LoadTable::Entry entry_with_most(const LoadTable& table, Field Load::* field) {
 
 bool is_console_poll(const RequestRecord& record) {
   return record.key.empty() && record.client->user_agent == console_user_agent &&
-         record.method.starts_with("GET ");
+         record.method.starts_with("GET ") && !record.method.starts_with("GET /v1/kv");
 }
 
 }  // namespace

@@ -38,17 +38,23 @@ std::pair<std::size_t, std::uint64_t> importance_of(const ErrorTable::Entry& ent
 std::uint64_t ErrorTable::Entry::count() const { return std::reduce(counts.begin(), counts.end()); }
 
 bool ErrorTable::Entry::is_persistent() const {
-  return std::ranges::any_of(paces, [this](const Pace& pace) {
-    int recurrences = 0;
-    for (std::size_t age = 1, newer = 0; age < history_periods && age - newer <= pace.gap_max;
-         ++age) {
-      if (failing_periods[age]) {
-        recurrences += newer > 0 && age - newer >= pace.gap_min ? 1 : 0;
-        newer = age;
-      }
+  std::vector<std::size_t> gaps;  // Since the latest failing period, and between the earlier ones.
+  for (std::size_t age = 1, newer = 0; age < history_periods; ++age) {
+    if (failing_periods[age]) {
+      gaps.push_back(age - std::exchange(newer, age));
     }
-    return recurrences >= recurrences_min;
-  });
+  }
+  const bool fails_constantly =
+      gaps.size() > 2 && gaps[0] + gaps[1] + gaps[2] == 3 && counts[2] > 1;
+  const bool backs_off = gaps.size() > 3 && gaps[1] > gaps[2] && gaps[1] <= 3 * gaps[2] &&
+                         gaps[2] > gaps[3] && gaps[0] <= 2 * gaps[1] + 1;
+  return fails_constantly || backs_off || std::ranges::any_of(paces, [&](const Pace& pace) {
+           int recurrences = 0;
+           for (std::size_t i = 0; i < gaps.size() && gaps[i] <= pace.gap_max; ++i) {
+             recurrences += i > 0 && gaps[i] >= pace.gap_min ? 1 : 0;
+           }
+           return recurrences >= recurrences_min;
+         });
 }
 
 void ErrorTable::add(const SharedClientName& client,

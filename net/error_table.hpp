@@ -34,8 +34,8 @@ class ErrorTable {
 
     std::uint64_t count() const;
 
-    // Returns true if the error has recurred at a steady pace, and the next one is not overdue.
-    // One burst of errors, however large, is not persistent.
+    // Returns true if the error has recurred at a steady or slowing pace, and the next one is not
+    // overdue. One burst of errors, however large, is not persistent.
     bool is_persistent() const;
   };
 

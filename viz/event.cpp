@@ -145,8 +145,10 @@ Body parse_stat(const Details& details) {
   for (std::size_t i = 0; list != nullptr && i < list->size(); ++i) {
     const json::object* peer = list->at(i).if_object();
     if (peer != nullptr && (peer->contains("lost") || peer->contains("rtt_us"))) {
-      peers.push_back(
-          {get_name(*peer, "id"), get_duration_us(*peer, "silent_us"), get_bool(*peer, "lost")});
+      peers.push_back({get_name(*peer, "id"),
+                       get_duration_us(*peer, "silent_us"),
+                       get_bool(*peer, "lost"),
+                       get_bool(*peer, "shut_down")});
     }
   }
   return Stat{.commit = get_uint(details, "commit"),

@@ -87,6 +87,7 @@ struct PeerContact {
   std::string peer;
   std::int64_t silent_us = 0;
   bool lost = false;
+  bool shut_down = false;
 };
 
 // A `node.stat` event: the node's periodic report of its log, state machine and leader.

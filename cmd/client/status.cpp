@@ -76,8 +76,7 @@ bool names_member(const diagnosis::Finding& finding, const EndpointStatus& node)
 }
 
 // A member with an expired certificate cannot return its report, so the handshake is the evidence.
-void add_expired_certificates(std::vector<EndpointStatus>& nodes,
-                              std::vector<diagnosis::Finding>& findings) {
+void add_expired_certificates(std::vector<EndpointStatus>& nodes, diagnosis::Verdict& verdict) {
   for (EndpointStatus& node : nodes) {
     if (node.error.find("its certificate has expired") == std::string::npos) {
       continue;
@@ -94,9 +93,10 @@ void add_expired_certificates(std::vector<EndpointStatus>& nodes,
          .advice = "Issue a new certificate with `graftd cert renew`. The member reloads it "
                    "without a restart.",
          .sample = node.error});
-    findings.push_back(node.findings.back());
+    verdict.findings.push_back(node.findings.back());
+    verdict.needs_action = true;
   }
-  diagnosis::sort_worst_first(findings);
+  diagnosis::sort_worst_first(verdict.findings);
 }
 
 std::int64_t wall_time_us() { return net::timestamps_now().wall.time_since_epoch().count(); }
@@ -359,12 +359,15 @@ int run_status(Context& context) {
   fetch_other_statuses(context, members, nodes);
   identify_failed_nodes(members, nodes);
   diagnosis::Verdict verdict = judge_members(nodes);
-  // The other members are shown on request, or if their errors explain why the state is unknown.
-  if (!context.options.all_members && verdict.writes != diagnosis::Writes::unknown) {
+  add_expired_certificates(nodes, verdict);
+  std::string errors;
+  for (const EndpointStatus& node : nodes) {
+    errors += node.error.empty() ? "" : "graftd client: " + node.error + "\n";
+  }
+  if (!context.options.all_members) {
     nodes.resize(endpoint_count);
   }
   assign_findings(nodes, verdict.findings);
-  add_expired_certificates(nodes, verdict.findings);
   IncidentFetcher incidents;
   for (EndpointStatus& node : nodes) {
     node.incident = incidents.fetch_latest(node.address, node.status);
@@ -379,11 +382,7 @@ int run_status(Context& context) {
                         << format_headline(verdict) << "\n"
                         << format_findings(verdict.findings) << format_incidents(nodes);
   }
-  for (const EndpointStatus& node : nodes) {
-    if (!node.error.empty()) {
-      context.streams.err << "graftd client: " << node.error << "\n";
-    }
-  }
+  context.streams.err << errors;
   const bool is_healthy = failed_count == 0 && !verdict.needs_action;
   return failed_count == nodes.size() ? exit_unavailable : is_healthy ? 0 : exit_failure;
 }

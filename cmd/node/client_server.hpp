@@ -220,7 +220,7 @@ class ClientServer {
   const net::ClientBudget& budget() const { return *budget_; }
 
   // Returns what the clients have done recently.
-  const net::Activity& activity() const { return budget_->activity(); }
+  net::Activity& activity() const { return budget_->activity(); }
 
   // Updates activity(). Call it once a second; see net::Activity::on_tick().
   void on_tick(Instant now, bool is_disturbed);

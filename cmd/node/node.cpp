@@ -37,7 +37,7 @@ constexpr std::chrono::milliseconds file_batch_delay{50};
 void exit_immediately_on_signal() {
   for (const int signal : {SIGINT, SIGTERM}) {
     std::signal(signal, [](int) {
-      record_exit("was stopped by a signal");
+      record_exit(clean_exit);
       std::_Exit(0);
     });
   }
@@ -111,7 +111,8 @@ int run_node(const Options& initial_options) {
       exit_immediately_on_signal();
       exit_code = Process(options).run(formation);
     }
-    record_exit(fmt::format("exited with code {}", *exit_code));
+    record_exit(*exit_code == 0 ? std::string(clean_exit)
+                                : fmt::format("exited with code {}", *exit_code));
     return *exit_code;
   } catch (const StartupError& error) {
     report_command_problem(logging::Level::error, "cannot run node", error.what());

@@ -296,49 +296,49 @@ replica::Callbacks RunningNode::replica_callbacks() {
 }
 
 peers::Callbacks RunningNode::peer_callbacks() {
-  return {
-      .on_message =
-          [this](raft::ReceivedMessage message) {
-            health_.on_message(message.message);
-            replica_loop_.step(std::move(message));
-          },
-      .on_arriving =
-          [this](const NodeId& peer) { replica_loop_.step(raft::MessageArriving{peer}); },
-      .on_link = [this](const NodeId& peer,
-                        peers::LinkState link,
-                        const std::string& reason) { on_link(peer, link, reason); },
-      .on_drop =
-          [this](const raft::Message& message, const std::string& reason) {
-            stats_.on_message_dropped(reason);
-            if (options_.replica.trace == event::TraceLevel::full) {
-              emit(event::MessageDrop{
-                  .from = message.from, .id = message.id, .to = message.to, .reason = reason});
-            }
-          },
-      .on_fault =
-          [this](event::Body body) {
-            if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
-              logging::log_warning("fault injected", {{"kind", begin->kind}, {"id", begin->id}});
-            } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
-              logging::log_warning("fault ended", {{"kind", end->kind}, {"id", end->id}});
-            }
-            emit(std::move(body));
-          },
-      .on_handshake = [this](raft::PeerHandshake peer) { replica_loop_.step(std::move(peer)); },
-      .on_unknown_dialer = [this](const auto& address,
-                                  const auto& cluster) { member_.on_dialed(address, cluster); },
-      .on_superseded =
-          [this](const std::string& reason) {
-            if (!shutdown_.in_progress()) {
-              logging::log_error("exiting because another process has replaced this member",
-                                 {{"error", reason}});
-              shutdown_.stop(exit_rejected);
-            }
-          },
-      .on_auth_failure = [this](const auto& from,
-                                const auto& reason) { auth_.audit_rejected_peer(from, reason); },
-      .on_query = [this](const auto& query,
-                         const auto& respond) { member_.on_query(query, respond); }};
+  return {.on_message =
+              [this](raft::ReceivedMessage message) {
+                health_.on_message(message.message);
+                replica_loop_.step(std::move(message));
+              },
+          .on_arriving =
+              [this](const NodeId& peer) { replica_loop_.step(raft::MessageArriving{peer}); },
+          .on_link = [this](const NodeId& peer,
+                            peers::LinkState link,
+                            const std::string& reason) { on_link(peer, link, reason); },
+          .on_drop =
+              [this](const raft::Message& message, const std::string& reason) {
+                stats_.on_message_dropped(reason);
+                if (options_.replica.trace == event::TraceLevel::full) {
+                  emit(event::MessageDrop{
+                      .from = message.from, .id = message.id, .to = message.to, .reason = reason});
+                }
+              },
+          .on_fault =
+              [this](event::Body body) {
+                if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
+                  logging::log_warning("fault injected",
+                                       {{"kind", begin->kind}, {"id", begin->id}});
+                } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
+                  logging::log_warning("fault ended", {{"kind", end->kind}, {"id", end->id}});
+                }
+                emit(std::move(body));
+              },
+          .on_handshake = [this](raft::PeerHandshake peer) { replica_loop_.step(std::move(peer)); },
+          .on_unknown_dialer = [this](const auto& address,
+                                      const auto& cluster) { member_.on_dialed(address, cluster); },
+          .on_superseded =
+              [this](const std::string& reason) {
+                if (!shutdown_.in_progress()) {
+                  logging::log_error("exiting because another process has replaced this member",
+                                     {{"error", reason}});
+                  shutdown_.stop(exit_rejected);
+                }
+              },
+          .on_auth_failure = [this](const auto& from,
+                                    const auto& reason) { on_rejected_peer(from, reason); },
+          .on_query = [this](const auto& query,
+                             const auto& respond) { member_.on_query(query, respond); }};
 }
 
 SubmitFunction RunningNode::internal_submit() {
@@ -390,6 +390,14 @@ void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::
           .peer = peer, .state = std::string(peers::name_of(link)), .error = reason});
       return;
   }
+}
+
+void RunningNode::on_rejected_peer(const std::string& remote, const std::string& reason) {
+  auth_.audit_rejected_peer(remote, reason);
+  const auto client =
+      std::make_shared<net::ClientName>("", remote.substr(0, remote.rfind(':')), "");
+  client_server_.activity().add_error({.client = client, .method = "a connection to the peer port"},
+                                      {"peer_handshake", reason});
 }
 
 // Returns the current time, and reports a pause of the process if one has just ended.
@@ -529,7 +537,7 @@ void RunningNode::abandon_store() {
 }
 
 void RunningNode::on_signal(int signal) {
-  record_exit(signal == SIGTERM ? "was stopped by SIGTERM" : "was stopped by SIGINT");
+  record_signal(signal);
   signals_.async_wait([](error_code error, int) {
     if (!error) {
       std::_Exit(130);  // A second signal ends the process immediately.

@@ -115,6 +115,7 @@ class RunningNode {
 
   void write_log(raft::LogWrite&& write);
   void on_link(const NodeId& peer, peers::LinkState link, const std::string& reason);
+  void on_rejected_peer(const std::string& remote, const std::string& reason);
   Timestamps read_clock();
   void on_tick();
   void report_health(const kv::StatusResponse& status, Timestamps now);

@@ -148,6 +148,7 @@ std::vector<diagnosis::LimitUse> StatsCollector::limits(
        replica::SnapshotPacer::backlog_bytes_max(replica));
   count(
       "events", "queued events", sources_.events.stats().queued, sinks::Options().queue_events_max);
+  count("open_files", "open files", metrics::count_open_fds(), metrics::open_fds_max());
   count("leases", "leases", status.leases, kv::Leases::count_max);
   size("auth",
        "users, roles and tokens",

@@ -258,8 +258,11 @@ void MemberReport::withhold_names() {
     warning.fields.clear();
   }
   for (ClientFailure& failure : failures) {
-    failure = {
-        .code = failure.code, .count = failure.count, .other_clients = failure.other_clients};
+    failure.client.clear();
+    failure.request.clear();
+    if (failure.code != "certificate_rejected" && !failure.message.starts_with("etcdserver: ")) {
+      failure.message.clear();
+    }
   }
 }
 

@@ -80,7 +80,8 @@ struct ClientFailure {
   std::string code{};
   std::int64_t count = 0;          // In the last minute.
   std::int64_t other_clients = 0;  // Those that also keep receiving this code.
-  // These are like ReportedNames. The last two describe the latest error.
+  // These are like ReportedNames, except for a message that cannot quote the client. The last two
+  // describe the latest error.
   std::string client{};
   std::string request{};
   std::string message{};
@@ -200,8 +201,10 @@ struct MemberReport {
   std::vector<LimitUse> limits{};  // Only those that were nearly reached or are running out.
   std::vector<RepeatedWarning> warnings{};
   ReportedNames names{};
-  // When the report was made, on the clock of the observer, who sets this field. Not encoded.
+  // When the report was made, on the clock of the observer, and how long a log shipper collects
+  // reports before it delivers them. The observer sets both; they are not encoded.
   std::int64_t observed_us = 0;
+  std::int64_t batch_interval_us = 0;
   bool operator==(const MemberReport&) const = default;
 
   // Returns the time of the report on the members' median clock.

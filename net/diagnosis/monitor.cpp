@@ -85,10 +85,16 @@ void Monitor::add(MemberReport report, std::int64_t now_us) {
       return;
     }
     known = reports_.emplace(known);
-  } else if (report.time_us == known->time_us ||
-             (report.time_us < known->time_us && report.observed_us <= known->observed_us &&
-              known->observed_us <= now_us)) {
-    return;  // Either clock alone can be corrected backward.
+  } else if (known->observed_us <= now_us) {
+    // Either clock alone can be corrected backward.
+    const bool is_new =
+        report.time_us > known->time_us ||
+        (report.time_us < known->time_us && report.observed_us > known->observed_us);
+    // An event that has waited for a slow disk carries a report that is newer than itself.
+    report.observed_us = known->observed_us = std::max(report.observed_us, known->observed_us);
+    if (!is_new) {
+      return;
+    }
   }
   now_us_ = now_us;
   *known = std::move(report);

@@ -164,9 +164,9 @@ std::string describe_limit(const LimitUse& use, const std::string& member) {
     return use.is_bytes ? size_text(value) : std::to_string(value);
   };
   std::string text =
-      fmt::format("{} is {} its limit on {}: it uses {} of {}",
+      fmt::format("{} {} its limit on {}: it uses {} of {}",
                   member,
-                  use.full_seconds >= threshold::full_seconds ? "near" : "approaching",
+                  use.full_seconds >= threshold::full_seconds ? "has been near" : "is approaching",
                   use.what,
                   amount(use.used),
                   amount(use.limit));
@@ -229,6 +229,7 @@ class RuleEvaluation {
       check_leases();
       check_failing_clients();
       check_settings();
+      check_addresses(best_informed);
       check_limits();
       check_warnings();
     }
@@ -642,7 +643,8 @@ class RuleEvaluation {
                silence.error.empty() ? "" : " Connecting fails: " + silence.error + "."),
            .consequence = "The cluster tolerates fewer failures, and accepts writes only while a "
                           "majority of the voters is connected.",
-           .advice = silence.shut_down ? "Start the member again, or remove it from the cluster."
+           .advice = silence.shut_down ? "Start the member again, or remove it from the cluster. "
+                                         "If it does not stay up, its log says why."
                                        : "Check the member's process and log. It may be stopped, "
                                          "paused or cut off from the network.",
            .sample =
@@ -973,6 +975,23 @@ class RuleEvaluation {
     }
   }
 
+  void check_addresses(const MemberReport& report) {
+    MembersByValue addresses = {{report.address, {report.id}}};
+    for (const PeerMetrics& peer : report.peers) {
+      addresses[peer.address].insert(peer.id);
+    }
+    for (const auto& [address, members] : addresses) {
+      if (!address.empty() && members.size() > 1) {
+        add({.cause = CauseCode::wrong_address,
+             .members = {members.begin(), members.end()},
+             .explanation = fmt::format(
+                 "{} advertise the same client address, {}.", list_text(members), address),
+             .consequence = "Clients that read the member list cannot reach each of them.",
+             .advice = "Let each member advertise an address of its own."});
+      }
+    }
+  }
+
   void check_unstarted(const MemberReport& report) {
     for (const UnstartedPeer& peer : report.unstarted) {
       if (peer.waiting_us >= threshold::grace_us) {
@@ -1052,7 +1071,7 @@ class RuleEvaluation {
            .members = same.members,
            .subject = what,
            .explanation = describe_limit(use, same.worst_member),
-           .consequence = "At the limit, clients are slowed, refused or disconnected.",
+           .consequence = "At the limit, further work is delayed, refused or lost.",
            .advice =
                fmt::format("Reduce the use{}. `graftd client top` shows the load of each client.",
                            use.setting.empty() ? "" : ", or raise " + use.setting),
@@ -1069,12 +1088,12 @@ class RuleEvaluation {
       add({.cause = CauseCode::repeated_warning,
            .members = same.members,
            .subject = message,
-           .explanation = fmt::format("{} has been reporting \"{}\" for {}{}.",
+           .explanation = fmt::format("{} has repeatedly reported \"{}\" over {}{}.",
                                       same.worst_member,
                                       message,
                                       duration_text(warning.duration_us),
                                       warning.fields.empty() ? "" : ": " + warning.fields),
-           .consequence = "The problem does not resolve itself.",
+           .consequence = "The problem is likely to occur again.",
            .advice = "Search the member's log for this message."},
           warning.duration_us,
           warning.duration_us);
@@ -1109,7 +1128,7 @@ class RuleEvaluation {
 }  // namespace
 
 bool is_current(const MemberReport& report, std::int64_t now_us) {
-  return now_us - report.observed_us < threshold::report_age_us;
+  return now_us - report.observed_us < threshold::report_age_us + report.batch_interval_us;
 }
 
 bool is_running_out(const LimitUse& use) {

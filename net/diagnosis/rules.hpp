@@ -31,8 +31,9 @@ inline constexpr std::int64_t restart_us = 60'000'000;
 inline constexpr std::int64_t slow_fsync_total_us = 2'500'000;
 // or if the median of at least this many writes is slow.
 inline constexpr std::int64_t slow_fsync_count = 3;
-// A log write of this length makes a slow disk critical, because requests time out.
-inline constexpr std::int64_t stalled_fsync_us = 5'000'000;
+// A log write of this length makes a slow disk critical, because a request that needs two times
+// out.
+inline constexpr std::int64_t stalled_fsync_us = 2'500'000;
 inline constexpr std::int64_t pause_us = 2'000'000;
 inline constexpr std::int64_t lag_us = 10'000'000;
 inline constexpr std::int64_t round_trip_us = 250'000;

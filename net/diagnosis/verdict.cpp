@@ -143,12 +143,18 @@ class Testimony {
     const bool is_out_of_contact = link != nullptr && is_lost(*link, *witness_);
     const MemberReport* report = find(id);
     if (report == nullptr) {
-      return down_.contains(id)  ? Standing::down
-             : is_out_of_contact ? Standing::unreachable
-                                 : Standing::unreported;
+      // A minority that is refused by all others may be behind a firewall.
+      if (down_.contains(id) &&
+          (witness_leads || 2 * current_.size() > witness_->peers.size() + 1)) {
+        return Standing::down;
+      }
+      return is_out_of_contact || down_.contains(id) ? Standing::unreachable : Standing::unreported;
     }
     if (report->is_outside || (witness_leads && link == nullptr && report != witness_)) {
       return Standing::outside;
+    }
+    if (is_out_of_contact && (report->disk_full || report->fsync_pending_us >= slow_fsync_us)) {
+      return Standing::stalled;
     }
     if (witness_leads && (is_out_of_contact || (report->leader == id && report != witness_))) {
       return Standing::unreachable;
@@ -230,6 +236,11 @@ Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
   if (testimony.empty()) {
     verdict.headline = {"The state of the cluster is unknown.",
                         "No member is reachable from here."};
+    if (!reports.empty()) {
+      const auto newest = std::ranges::max_element(reports, {}, &MemberReport::observed_us);
+      verdict.details = fmt::format("The newest report seems to be {} old.",
+                                    duration_text(now_us - newest->observed_us));
+    }
     return verdict;
   }
   if (std::ranges::count(verdict.findings, CauseCode::cluster_id_mismatch, &Finding::cause) > 0) {

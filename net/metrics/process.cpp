@@ -56,6 +56,8 @@ double clock_seconds(clockid_t clock) {
   return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) / 1e9;
 }
 
+}  // namespace
+
 // Newer kernels report the count as the directory's size. The fallback, listing the directory,
 // takes about 1 ms for a few thousand descriptors.
 std::uint64_t count_open_fds() {
@@ -68,12 +70,19 @@ std::uint64_t count_open_fds() {
   }
   std::error_code error;
   const std::filesystem::directory_iterator files(directory, error);
+  if (error == std::errc::too_many_files_open) {
+    return open_fds_max();
+  }
   // Exclude the descriptor of the directory iterator itself.
   const auto count = error ? 0 : std::distance(begin(files), end(files)) - 1;
   return static_cast<std::uint64_t>(count);
 }
 
-}  // namespace
+std::uint64_t open_fds_max() {
+  rlimit files{};
+  getrlimit(RLIMIT_NOFILE, &files);
+  return files.rlim_cur;
+}
 
 ProcessMetrics::ProcessMetrics()
     : start_s_(clock_seconds(CLOCK_REALTIME) - clock_seconds(CLOCK_BOOTTIME) +
@@ -81,8 +90,6 @@ ProcessMetrics::ProcessMetrics()
 
 void ProcessMetrics::add_to(TextWriter& out) const {
   const ProcessStat stat = read_stat();
-  rlimit files{};
-  getrlimit(RLIMIT_NOFILE, &files);
   out.counter(
       "process_cpu_seconds_total", "Total user and system CPU time in seconds.", stat.cpu_s);
   out.gauge("process_start_time_seconds",
@@ -91,8 +98,7 @@ void ProcessMetrics::add_to(TextWriter& out) const {
   out.gauge("process_resident_memory_bytes", "Resident memory size in bytes.", stat.resident_bytes);
   out.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", stat.virtual_bytes);
   out.gauge("process_open_fds", "Number of open file descriptors.", count_open_fds());
-  out.gauge(
-      "process_max_fds", "Maximum number of open file descriptors.", std::uint64_t{files.rlim_cur});
+  out.gauge("process_max_fds", "Maximum number of open file descriptors.", open_fds_max());
 }
 
 }  // namespace graftd::metrics

@@ -3,8 +3,13 @@
 #include "net/metrics/text.hpp"
 
 #include <chrono>
+#include <cstdint>
 
 namespace graftd::metrics {
+
+// Return the number of open file descriptors of this process, and its current limit.
+std::uint64_t count_open_fds();
+std::uint64_t open_fds_max();
 
 // Exports the standard Prometheus process_* metrics of this process: CPU time, start time, memory
 // and file descriptors. Linux only, since it reads /proc.

@@ -59,6 +59,9 @@ std::string hint_for(std::string_view path) {
   if (path.starts_with("/api/") || path == "/ingest" || path == "/log" || path == "/ws") {
     return std::string(vizor_hint);
   }
+  if (path.starts_with("/v2/")) {
+    return "etcd's v2 API is not served; configure the client for the v3 API";
+  }
   return list_endpoints();
 }
 

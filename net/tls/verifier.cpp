@@ -58,6 +58,8 @@ std::string describe_error_with_files(long verify_result,
       return "its certificate has none of the allowed common names or host names";
     case X509_V_ERR_CERT_REVOKED:
       return "its certificate is revoked by " + files.crl;
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+      return "its certificate has expired; renew it or its CA";
     case X509_V_ERR_UNABLE_TO_GET_CRL:
       return fmt::format(
           "all certificates are rejected because {} is unreadable or not a valid revocation list; "

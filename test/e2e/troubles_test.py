@@ -310,7 +310,7 @@ class GeneralSignals(TroubleCase):
         self.start(Cluster(1))
         for number, cause, text in ((signal.SIGKILL, "process-stopped", "was killed"),
                                     (signal.SIGABRT, "process-stopped", "aborted"),
-                                    (signal.SIGTERM, "restart-loop", "stopped by SIGTERM. An earlier one aborted")):
+                                    (signal.SIGTERM, "restart-loop", "SIGTERM and shut down. An earlier one aborted")):
             self.leader.process.send_signal(number)
             self.leader.process.wait()
             self.expect(cause, self.leader.start(), text)
@@ -349,6 +349,11 @@ class GeneralSignals(TroubleCase):
             connection.request("GET", "/v1/kv/a", headers=AGENT)
         findings = self.expect("saturation", node, "near its limit on connections", CULPRIT)
         self.assertIn("raise the open file limit", findings["saturation"]["advice"])
+
+    def test_a_client_at_the_peer_port(self):
+        self.start(Cluster(1, secure=True))
+        self.repeat(lambda: request(self.leader.raft_port, "GET", "/health"), 0.3)
+        self.expect("failing-client", self.leader, "a connection to the peer port")
 
     def test_a_background_operation_that_keeps_failing(self):
         self.start(Cluster(1, secure=True))

@@ -45,11 +45,32 @@ class Observers(TroubleCase):
         wait_until("health through a follower", lambda: b"All is well." in self.follower.client("status").stdout)
         for node in self.cluster.nodes[1:]:
             node.kill()
-        expected = "node1 and node2 are down. node0 has no leader."
+        expected = "node1 and node2 are unreachable. node0 has no leader."
         wait_until("the headline", lambda: headline(vizor) == expected)
         status = self.cluster.nodes[0].client("status")
         self.assertEqual(status.returncode, 1)
         self.assertIn(expected + " It is unknown whether writes are available.", status.stdout.decode())
+
+    def test_an_attached_vizor_distinguishes_a_shutdown_from_the_kill_of_all_members(self):
+        self.start()
+        vizor = self.enterContext(Vizor(self.cluster.directory, "serve", "-nodes", self.cluster.endpoints()))
+
+        def wait_for(text):
+            wait_until(text, lambda: text in json.dumps(vizor.get_json("/api/story")), interval_s=0.1)
+        wait_for("3 of 3 voters")
+        wait_for("Leader for")
+        self.follower.terminate()
+        wait_for("asked to stop")
+        self.follower.start()
+        wait_for("All is well.")
+        for node in self.cluster.nodes:
+            node.process.send_signal(signal.SIGSTOP)
+        for node in self.cluster.nodes:
+            node.kill()
+        wait_for("The state of the cluster is unknown.")
+        for node in self.cluster.nodes:
+            node.start()
+        wait_for("All three nodes")
 
     def test_replayed_reports_are_not_current(self):
         self.start(Cluster(1))

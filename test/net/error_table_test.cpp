@@ -27,7 +27,8 @@ bool persists(std::string_view periods, std::string_view agent = "") {
 
 TEST_CASE("an error is persistent while it recurs at its own pace") {
   CHECK_FALSE(persists("xx"));
-  CHECK(persists("xxxx"));
+  CHECK(persists("xxx"));
+  CHECK(persists("xx.x...x......."));
   CHECK(persists("xxxx."));
   CHECK_FALSE(persists("xxxxxxxx.."));
   CHECK(persists("x..x.x..x.."));

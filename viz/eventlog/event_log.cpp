@@ -4,6 +4,7 @@
 #include "viz/eventlog/health_json.hpp"
 #include "viz/eventlog/log_observations.hpp"
 #include "viz/eventlog/synthetic_events.hpp"
+#include "viz/timeline/raw_incident.hpp"
 
 #include <fmt/core.h>
 
@@ -20,7 +21,7 @@ void EventLog::add(std::vector<ingest::StoredEvent> events, std::int64_t now_us)
   }
   add_reports(events, now_us);
   for (ingest::StoredEvent& event : events) {
-    if (event.observation && last_report_us_ != 0) {
+    if (event.observation && (last_report_us_ != 0 || event.is_direct)) {
       const std::int64_t correction_us = clocks_.correction_us(event, now_us);
       event.observation->when.from_us += correction_us;
       event.observation->when.to_us += correction_us;
@@ -40,6 +41,7 @@ void EventLog::add_reports(const std::vector<ingest::StoredEvent>& events, std::
     if (auto report =
             event.type == "node.stat" ? diagnosis::report_in_event(event.json) : std::nullopt) {
       reports.emplace_back(*std::move(report)).observed_us = clocks_.date(event, now_us);
+      reports.back().batch_interval_us = clocks_.batch_interval_us(event);
     }
   }
   std::ranges::stable_sort(reports, {}, &diagnosis::MemberReport::observed_us);
@@ -138,7 +140,13 @@ void EventLog::update_timeline(ingest::StoredEvent& event) {
     timeline_builder_.add(observation);
   };
   if (event.observation) {
-    observe(*event.observation);
+    // The timeline would take a state that it can no longer sort into place for the present one.
+    const timeline::Observation& obs = *event.observation;
+    timeline_us_ = std::max(timeline_us_, std::min(obs.when.from_us, last_report_us_));
+    if (obs.member.empty() || std::holds_alternative<timeline::Fault>(obs.body) ||
+        timeline::end_time_us(obs) > timeline_us_ - timeline::reorder_window_us) {
+      observe(*event.observation);
+    }
   } else if (event.seq == 0) {
     followed_logs_.add(event, journal_.next());
     for (timeline::Observation& observation : infer_observations(event, view_)) {

@@ -127,6 +127,7 @@ class EventLog {
   diagnosis::Monitor monitor_;
   MemberClocks clocks_;
   std::int64_t last_report_us_ = 0;  // When the newest health report was made.
+  std::int64_t timeline_us_ = 0;     // How far the timeline has come, up to that report.
   bool replay_finished_ = false;
   std::int64_t last_check_us_ = 0;
   std::uint64_t finding_count_ = 0;  // Also the sequence number of the latest finding event.

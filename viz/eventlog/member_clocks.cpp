@@ -11,10 +11,12 @@ namespace graftd::viz::eventlog {
 namespace {
 
 constexpr std::size_t member_clocks_max = 256;
-constexpr std::int64_t offset_window_us = 30'000'000;
 constexpr std::int64_t offset_jitter_us = 500'000;
 constexpr std::int64_t steady_us_min = 700'000;
 constexpr std::int64_t tolerated_skew_us = 5'000'000;
+constexpr std::int64_t batch_interval_us_max = 8'000'000;
+
+bool is_shipped(const ingest::StoredEvent& event) { return !event.is_direct && !event.is_excerpt; }
 
 }  // namespace
 
@@ -30,13 +32,23 @@ void MemberClocks::observe(const ingest::StoredEvent& event, std::int64_t now_us
       clocks_.try_emplace({event.cluster_id + event.node, event.incarnation});
   Clock& clock = entry->second;
   if (is_new || offset_us < clock.steady_offset_us - offset_jitter_us) {
-    clock = {offset_us, offset_us, now_us, offset_us, now_us};
-  } else if (now_us - clock.window_start_us > offset_window_us) {
-    clock.previous_offset_us = std::exchange(clock.offset_us, offset_us);
-    clock.window_start_us = now_us;
+    clock = {offset_us, now_us, offset_us, now_us};
   }
-  clock.offset_us = std::min(clock.offset_us, offset_us);
-  clock.is_trusted = now_us - clock.steady_since_us >= steady_us_min;
+  // Clocks drift, and a suspended machine loses time. A larger offset can also be a log shipper
+  // that falls behind, unless the wall clock shows that the event is fresh.
+  const std::int64_t elapsed_us = now_us - std::exchange(clock.updated_us, now_us);
+  clock.offset_us =
+      std::min(clock.offset_us + elapsed_us / (is_shipped(event) ? 1000 : 10), offset_us);
+  if (std::abs(event.wall_us - now_us) < offset_jitter_us) {
+    clock.offset_us = std::max(clock.offset_us, offset_us - offset_jitter_us);
+  }
+  if (is_shipped(event) && elapsed_us > offset_jitter_us) {
+    clock.batch_interval_us = std::min(elapsed_us, batch_interval_us_max);
+  }
+  const bool may_be_old =
+      is_shipped(event) && clock.latest_date(event) - event.time_ns / 1000 > tolerated_skew_us;
+  clock.is_trusted =
+      clock.is_trusted || (!may_be_old && now_us - clock.steady_since_us >= steady_us_min);
   is_live_ = is_live_ || clock.is_trusted;
   if (entry != clocks_.begin() && std::prev(entry)->first.first == entry->first.first) {
     std::prev(entry)->second.has_successor = true;
@@ -60,12 +72,17 @@ std::int64_t MemberClocks::date(const ingest::StoredEvent& event, std::int64_t n
              : latest_us - diagnosis::threshold::report_age_us;
 }
 
+std::int64_t MemberClocks::batch_interval_us(const ingest::StoredEvent& event) const {
+  const Clock* clock = find(event);
+  return clock != nullptr ? clock->batch_interval_us : 0;
+}
+
 // A hybrid logical clock stays ahead after the wall clock has been corrected.
 std::int64_t MemberClocks::correction_us(const ingest::StoredEvent& event, std::int64_t now_us) {
   const std::int64_t logical_us = event.time_ns / 1000;
   const Clock* clock = find(event);
-  const bool is_running =
-      clock != nullptr && !clock->has_successor && (is_live_ || event.is_excerpt);
+  const bool is_running = clock != nullptr && !clock->has_successor &&
+                          ((is_live_ && event.is_direct) || event.is_excerpt);
   const std::int64_t error_us =
       (is_running ? clock->latest_date(event) : date(event, now_us)) - logical_us;
   for (const std::int64_t candidate_us :

@@ -2,7 +2,6 @@
 
 #include "viz/ingest/event.hpp"
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -15,7 +14,8 @@ namespace graftd::viz::eventlog {
 //
 // The event that traveled fastest gives the offset between a member's monotonic clock and vizor's.
 // That offset is trusted once the member's events have kept pace with vizor's clock for a second,
-// which a replayed log does not. Not thread-safe.
+// unless they come through a log and their time lies in the past: a replay or a late log shipper
+// cannot be distinguished from a slow clock. Not thread-safe.
 class MemberClocks {
  public:
   // Records the arrival of `event`. Call it for all events of a delivery before dating any of them.
@@ -23,6 +23,10 @@ class MemberClocks {
 
   // Returns when `event`, which arrived at `now_us`, happened. In doubt, the result is too early.
   std::int64_t date(const ingest::StoredEvent& event, std::int64_t now_us) const;
+
+  // Returns the time between the latest two batches of the log shipper that delivered `event`, or
+  // 0.
+  std::int64_t batch_interval_us(const ingest::StoredEvent& event) const;
 
   // Returns what to add to the hybrid logical clock of `event` so that a wrong clock does not
   // distort the timeline. Errors of a few seconds are kept, because that clock orders events
@@ -32,17 +36,16 @@ class MemberClocks {
  private:
   // The offsets are arrival times minus monotonic times.
   struct Clock {
-    // The smallest offsets of two windows. They expire, because a suspended machine loses time.
     std::int64_t offset_us = 0;
-    std::int64_t previous_offset_us = 0;
-    std::int64_t window_start_us = 0;
+    std::int64_t updated_us = 0;
     std::int64_t steady_offset_us = 0;  // No offset has been much smaller since `steady_since_us`.
     std::int64_t steady_since_us = 0;
+    std::int64_t batch_interval_us = 0;
     bool is_trusted = false;
     bool has_successor = false;
 
     std::int64_t latest_date(const ingest::StoredEvent& event) const {
-      return *event.mono_us + std::min(offset_us, previous_offset_us);
+      return *event.mono_us + offset_us;
     }
   };
 
@@ -51,7 +54,7 @@ class MemberClocks {
 
   std::map<std::pair<std::string, std::uint64_t>, Clock> clocks_;  // By member and incarnation.
   std::int64_t correction_us_ = 0;  // The latest one, which members with equal clocks share.
-  bool is_live_ = false;            // Some offset has been trusted, so the input is no replay.
+  bool is_live_ = false;            // Some offset has been trusted, so the first backlogs are over.
 };
 
 }  // namespace graftd::viz::eventlog

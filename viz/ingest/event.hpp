@@ -110,6 +110,7 @@ struct StoredEvent {
   // log.
   bool late = false;
   bool is_excerpt = false;  // The event was pulled, so a gap before its `seq` is not a loss.
+  bool is_direct = false;   // The member itself pushed the event, and no log shipper.
   // True if `change` was inferred from a log message and so may be wrong.
   bool inferred = false;
   NodeChange change;

@@ -441,7 +441,12 @@ void Server::Impl::handle_ingest(http::Request request, const http::Responder& r
                         .node = request.query_value("node").value_or(std::string()),
                         .done = {},
                         .preemptible = true};
-  job.done = [this, respond](ingest::IngestResult result) {
+  const std::string* agent = request.header("user-agent");
+  const bool is_direct = agent != nullptr && *agent == "graftd";
+  job.done = [this, respond, is_direct](ingest::IngestResult result) {
+    for (ingest::StoredEvent& event : result.events) {
+      event.is_direct = is_direct;
+    }
     event_log.add_ingest_counts(result.duplicate, result.malformed, result.rejected);
     const http::Response response = ingest_response(result);
     on_events(std::move(result.events));

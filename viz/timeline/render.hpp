@@ -183,8 +183,8 @@ Health render_health(const RenderContext& ctx,
                      const std::vector<Incident>& incidents,
                      const std::vector<diagnosis::Finding>& findings);
 
-// Returns true if the incident shows no end of its outage, although neither the verdict nor the
-// exits of a majority confirm one. Members that the observer cannot reach may have elected a
+// Returns true if the incident shows no end of its outage, although the verdict
+// confirms none. Members that the observer cannot reach may have elected a
 // leader.
 bool is_outage_unconfirmed(const IncidentAnalysis& analysis);
 

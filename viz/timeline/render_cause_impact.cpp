@@ -267,10 +267,10 @@ std::string describe_missing(const IncidentAnalysis& analysis) {
         const MemberInfo* member = cluster.find(name);
         return member != nullptr && member->has_log;
       });
-  return missing.all_down && is_proven ? "down"
-         : missing.all_partitioned     ? "partitioned"
-         : missing.all_paused          ? "paused"
-                                       : "unavailable";
+  return missing.all_down && is_proven && !is_outage_unconfirmed(analysis) ? "down"
+         : missing.all_partitioned                                         ? "partitioned"
+         : missing.all_paused                                              ? "paused"
+                                                                           : "unavailable";
 }
 
 std::string describe_shutdown(const Cause& cause) {
@@ -303,14 +303,12 @@ bool is_outage_unconfirmed(const IncidentAnalysis& analysis) {
   const diagnosis::Verdict* verdict = analysis.ctx.verdict;
   const bool has_ended = analysis.is_leader_incident() ? leader_restored_at(analysis).has_value()
                                                        : raw.quorum_restored_at.has_value();
-  return verdict != nullptr && !has_ended && verdict->writes != diagnosis::Writes::unavailable &&
-         !(verdict->writes == diagnosis::Writes::unknown && raw.quorum_lost_at &&
-           raw.missing.all_down);
+  return verdict != nullptr && !has_ended && verdict->writes != diagnosis::Writes::unavailable;
 }
 
 std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis) {
   const RawIncident& raw = analysis.raw;
-  const TimeRange now{analysis.ctx.now_us, analysis.ctx.now_us};
+  const TimeRange now = raw.to.value_or(TimeRange{analysis.ctx.now_us, analysis.ctx.now_us});
   if (analysis.is_initialization() || is_outage_unconfirmed(analysis) ||
       (analysis.is_leader_incident() && !is_outage_end_known(analysis))) {
     return std::nullopt;
@@ -318,7 +316,8 @@ std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis) {
   if (analysis.is_leader_incident() && !analysis.is_transfer()) {
     return elapsed(analysis.cause.since, leader_restored_at(analysis).value_or(now));
   }
-  if (!analysis.is_leader_incident() && raw.quorum_lost_at) {
+  // A graftd leader reports a lost quorum by stepping down, which makes it a leader incident.
+  if (!analysis.is_leader_incident() && raw.quorum_lost_at && analysis.ctx.cluster.is_inferred()) {
     return elapsed(*raw.quorum_lost_at, raw.quorum_restored_at ? *raw.quorum_restored_at : now);
   }
   return std::nullopt;

@@ -19,8 +19,6 @@ namespace graftd::viz::timeline {
 
 namespace {
 
-// An observation that arrives up to this much later than newer ones is still sorted into place.
-constexpr std::int64_t reorder_window_us = 10'000'000;
 constexpr std::size_t reorder_buffer_max = 2000;
 // An incident that has been closed for this long cannot change and is rendered for the last time.
 constexpr std::int64_t finalize_after_us = 12'000'000;
@@ -74,6 +72,7 @@ struct Builder::Impl {
     std::string cluster_id;
     std::int64_t alive_us = 0;  // Its latest event, or its latest contact with a peer.
     bool is_silent = false;
+    std::optional<std::int64_t> started_us = 0;  // nullopt once its exit is known.
   };
 
   explicit Impl(Limits config)
@@ -86,6 +85,8 @@ struct Builder::Impl {
   void insert(Observation obs);
   void flush_ordered(bool all);
   void track_silences(const Observation& obs);
+  void record_restart(const std::string& name, Server& server, std::int64_t at_us);
+  void record_shutdown(const PeerContact& contact, const Observation& report);
   void confirm_silence(const std::string& name, std::int64_t at_us);
   void record_sign_of_life(const std::string& name, std::int64_t at_us);
   bool is_significant(const Observation& obs);
@@ -163,7 +164,9 @@ bool Builder::Impl::is_significant(const Observation& obs) {
   const std::pair current(is_leader_contact ? std::string() : following->leader, obs.term);
   const auto known = last_following.find(obs.member);
   if (known != last_following.end() && known->second == current) {
-    return is_suspected;
+    // A new leader's first reports correct an election whose events a wrong clock has misordered.
+    return is_suspected || (current.first == obs.member && !obs.contacts.empty() &&
+                            following->duration_us < reorder_window_us);
   }
   if (last_following.size() < 4 * limits.members) {
     last_following.insert_or_assign(obs.member, current);
@@ -188,9 +191,10 @@ void Builder::Impl::track_silences(const Observation& obs) {
   const auto* connection = std::get_if<Connection>(&obs.body);
   const bool has_started = std::holds_alternative<Started>(obs.body);
   for (auto& [name, server] : servers) {
-    if (has_started && name == obs.member) {
-      confirm_silence(name, at_us);
-      server.is_silent = false;  // The old process does not return.
+    if (has_started && name == obs.member && server.cluster_id == obs.cluster_id) {
+      record_restart(name, server, at_us);
+    } else if (name == obs.member && std::holds_alternative<Exited>(obs.body)) {
+      server.started_us.reset();
     } else if (!obs.cluster_id.empty() && server.cluster_id != obs.cluster_id) {
       confirm_silence(name, at_us);
     }
@@ -199,6 +203,7 @@ void Builder::Impl::track_silences(const Observation& obs) {
     confirm_silence(connection->peer, at_us);
   }
   for (const PeerContact& contact : obs.contacts) {
+    record_shutdown(contact, obs);
     record_sign_of_life(contact.peer, contact.lost ? 0 : at_us - contact.silent_us);
     if (contact.lost && following != nullptr && following->leader == obs.member) {
       confirm_silence(contact.peer, at_us);
@@ -209,6 +214,34 @@ void Builder::Impl::track_silences(const Observation& obs) {
     servers[obs.member].cluster_id = obs.cluster_id;
   }
   record_sign_of_life(obs.member, end_time_us(obs));
+}
+
+// If all members are killed together, only their restarts show it, however soon they follow.
+void Builder::Impl::record_restart(const std::string& name, Server& server, std::int64_t at_us) {
+  confirm_silence(name, at_us);
+  if (!server.is_silent && server.started_us && !suspected.contains(name) &&
+      server.alive_us < at_us) {
+    constexpr std::int64_t restart_us_min = 200 * ms;
+    insert(
+        make_silence_observation(name, std::max(server.alive_us, at_us - restart_us_min), false));
+  }
+  server.is_silent = false;
+  server.started_us = at_us;
+}
+
+// A member's last events cannot be pulled, but its peers know whether it announced a shutdown.
+void Builder::Impl::record_shutdown(const PeerContact& contact, const Observation& report) {
+  const auto found = servers.find(contact.peer);
+  const std::int64_t contact_us = report.when.from_us - contact.silent_us;
+  if (contact.lost && contact.shut_down && found != servers.end() && found->second.started_us &&
+      *found->second.started_us < contact_us) {
+    found->second.started_us.reset();
+    const std::int64_t at_us = std::max(contact_us, found->second.alive_us);
+    insert({.when = {at_us, at_us},
+            .member = contact.peer,
+            .evidence = report.evidence,
+            .body = Exited{.reason = Exited::Reason::requested}});
+  }
 }
 
 void Builder::Impl::confirm_silence(const std::string& name, std::int64_t at_us) {

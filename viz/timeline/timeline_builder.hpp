@@ -12,6 +12,9 @@
 
 namespace graftd::viz::timeline {
 
+// An observation that arrives up to this much later than newer ones is still sorted into place.
+inline constexpr std::int64_t reorder_window_us = 10'000'000;
+
 // Limits on the size of a timeline, which also bound the memory use of its Builder.
 struct Limits {
   std::size_t members = 16;     // Further members are ignored.

@@ -2,7 +2,6 @@
 
 #include "cmd/cli/logging/log_sink.hpp"
 #include "cmd/cli/logging/recurring_warnings.hpp"
-#include "net/clock.hpp"
 
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
@@ -24,6 +23,11 @@ std::optional<std::string> journal_stream() {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread modifies the environment.
   const char* stream = std::getenv("JOURNAL_STREAM");
   return stream == nullptr ? std::nullopt : std::optional<std::string>(stream);
+}
+
+Instant monotonic_now() {
+  return Instant(
+      std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
 }
 
 std::atomic<Format> active_format{Format::text};
@@ -97,7 +101,7 @@ bool is_machine_readable() {
 // The body is not passed as a format string, because it may contain braces.
 void log_at(Level level, const Message& message) {
   if (level >= Level::warn) {
-    recurring_warnings().add(message, net::instant_now());
+    recurring_warnings().add(message, monotonic_now());
   }
   const std::string body = format_message(message, active_format.load());
   spdlog::default_logger_raw()->log(static_cast<spdlog::level::level_enum>(level),
@@ -129,7 +133,7 @@ void log_persistent_warning(const std::string& text, const Fields& fields) {
   if (deduplicator.is_new(format_message(Message{text, fields}))) {
     log_warning(text, fields);
   } else {
-    recurring_warnings().add(Message{text, fields}, net::instant_now());
+    recurring_warnings().add(Message{text, fields}, monotonic_now());
   }
 }
 

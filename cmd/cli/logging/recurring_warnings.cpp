@@ -38,7 +38,7 @@ std::vector<RecurringWarnings::Warning> RecurringWarnings::list(Instant now) con
   std::vector<Warning> warnings;
   for (const auto& [key, series] : series_) {
     if (series.is_recurring() && !series.is_over(now)) {
-      warnings.push_back({series.latest, now - series.first});
+      warnings.push_back({series.latest, series.last - series.first});
     }
   }
   return warnings;

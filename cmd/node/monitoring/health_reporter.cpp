@@ -112,7 +112,12 @@ void add_failures(const net::Activity::Outliers& outliers, diagnosis::MemberRepo
 void add_warnings(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
   for (const auto& [latest, duration] : inputs.warnings) {
     const std::string& text = latest.text;
-    if (std::ranges::none_of(explained_warnings,
+    // A peer's planned restarts also break its connections.
+    const bool is_single_loss =
+        text.ends_with(" to peer") &&
+        std::ranges::count(latest.fields, "flapping", &logging::Field::key) == 0;
+    if (!is_single_loss &&
+        std::ranges::none_of(explained_warnings,
                              [&](auto start) { return text.starts_with(start); }) &&
         std::ranges::count(report.warnings, text, &diagnosis::RepeatedWarning::message) == 0) {
       report.warnings.push_back(
@@ -178,8 +183,7 @@ void append_unsequenced_stat(const event::Event& event,
 
 // A write to a full disk includes the wait for free space.
 void HealthReporter::on_log_write_finished(Duration elapsed, Instant now) {
-  writing_since_.reset();
-  if (!is_disk_full_) {
+  if (std::exchange(writing_since_, std::nullopt) && !is_disk_full_) {
     writes_.observe(std::min(elapsed, now - running_since_));
   }
 }
@@ -209,6 +213,9 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
                                  .address = status.http_address,
                                  .leases = to_metric(status.leases),
                                  .empty_leases = to_metric(status.empty_leases)};
+  if (std::exchange(is_disk_full_, status.disk_space == DiskSpace::none) && !is_disk_full_) {
+    writing_since_.reset();
+  }
   add_warnings(inputs, result);
   add_outliers(inputs.outliers, result);
   add_failures(inputs.outliers, result);
@@ -223,8 +230,7 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
 void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport& report) {
   const kv::StatusResponse& status = inputs.status;
   const Instant now = inputs.now.mono;
-  is_disk_full_ = status.disk_space == DiskSpace::none;
-  report.disk_full = status.disk_space != DiskSpace::enough;
+  report.disk_full = is_disk_full_ || status.disk_space != DiskSpace::enough;
   report.role = status.is_member && !status.is_voter ? "learner" : graftd::name_of(status.role);
   report.term = to_metric(status.term.value);
   report.leader = status.leader.value_or(NodeId{}).text;
@@ -248,8 +254,8 @@ void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport&
   }
   report.stalled_us = (now - std::max(stalled_since_.value_or(now), running_since_)).count();
   add_quota(inputs, report);
-  add_peers(inputs, report);
   add_unstarted(inputs, report);
+  add_peers(inputs, report);
 }
 
 void HealthReporter::add_unstarted(const Inputs& inputs, diagnosis::MemberReport& report) {
@@ -267,7 +273,8 @@ void HealthReporter::add_unstarted(const Inputs& inputs, diagnosis::MemberReport
   }
 }
 
-// Growth is steady if it holds in each of three steps. A member that catches up shows no trend.
+// Growth is steady if it holds between all samples that are one step apart. A member that catches
+// up shows no trend.
 void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& report) {
   constexpr std::size_t step = 10;
   std::vector<diagnosis::LimitUse> uses = inputs.limits;
@@ -286,8 +293,10 @@ void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& r
     for (std::size_t age = 0; age < std::min(step, samples_.size()); ++age) {
       use.full_seconds += 100 * used(age) >= diagnosis::nearly_full_percent * use.limit ? 1 : 0;
     }
-    const std::int64_t growth = std::min(
-        {used(0) - used(step), used(step) - used(2 * step), used(2 * step) - used(3 * step)});
+    std::int64_t growth = use.used;
+    for (std::size_t age = 0; age <= 2 * step; ++age) {
+      growth = std::min(growth, used(age) - used(age + step));
+    }
     use.growth_per_minute = has_trend && growth > 0 ? growth * 60 / std::int64_t{step} : 0;
     if (use.name == "leases") {
       use.consumer = report.names.lease_client;
@@ -370,6 +379,12 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
     }
     const peers::LinkHealth link =
         inputs.links.contains(member.id) ? inputs.links.at(member.id) : peers::LinkHealth{now};
+    if (member.member.role == MemberRole::learner && member.member.storage_id.value == 0 &&
+        !link.last_reply) {
+      report.unstarted.push_back(
+          {member.id.text, member.member.raft_address, true, (now - link.last_contact).count()});
+      continue;
+    }
     const bool cannot_connect = !link.error.empty();
     diagnosis::PeerMetrics peer{
         .id = member.id.text,

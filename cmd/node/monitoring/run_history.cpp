@@ -78,13 +78,13 @@ void record_start(const std::string& path) {
                                                std::chrono::seconds(1)),
                     "boot-" + cli::machine_boot_id(),
                     count_oom_kills()};
-  if (!recorded_runs.empty() && recorded_runs.back().exit.empty()) {
+  if (!recorded_runs.empty() && (" " + recorded_runs.back().exit).ends_with(' ')) {
     Run& last = recorded_runs.back();
-    last.exit = last.boot_id != current.boot_id
-                    ? "ended abruptly, and its machine was rebooted or replaced"
-                : last.oom_kills < current.oom_kills
-                    ? "was killed, probably for lack of memory: the kernel's OOM killer was active"
-                    : "was killed without a shutdown, as by SIGKILL";
+    last.exit +=
+        last.boot_id != current.boot_id ? "ended abruptly, and its machine was rebooted or replaced"
+        : last.oom_kills < current.oom_kills
+            ? "was killed, and the kernel's OOM killer was active on its machine during that run"
+            : "was killed without a shutdown, as by SIGKILL";
   }
   recorded_runs.push_back(current);
   std::string text;
@@ -107,6 +107,12 @@ void record_start(const std::string& path) {
   }
 }
 
+void record_signal(int signal) {
+  const std::string_view text =
+      signal == SIGTERM ? "received SIGTERM and " : "received SIGINT and ";
+  std::ignore = write(runs_file, text.data(), text.size());
+}
+
 void record_exit(std::string_view how) {
   std::ignore = write(runs_file.exchange(-1), how.data(), how.size());
 }
@@ -118,7 +124,7 @@ void report_restarts(diagnosis::MemberReport& report) {
     const Run& previous = recorded_runs[i - 1];
     if (++report.restarts == 1) {
       report.last_exit = previous.exit;
-      report.was_exit_clean = previous.exit.starts_with("was stopped");
+      report.was_exit_clean = previous.exit.ends_with(clean_exit);
     } else if (previous.exit != report.last_exit && report.earlier_exit.empty()) {
       report.earlier_exit = previous.exit;
     }

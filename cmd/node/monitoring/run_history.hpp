@@ -16,8 +16,14 @@ namespace graftd::node {
 // calls do nothing. Call it on the main thread.
 void record_start(const std::string& path);
 
-// Records how this process ends, in words that follow "the process". They begin with "was stopped"
-// if the end was requested. Only the first call after record_start() counts. Async-signal-safe.
+// Records that `signal`, which is SIGTERM or SIGINT, has started a shutdown. Async-signal-safe.
+void record_signal(int signal);
+
+// The end of a process that completed a requested shutdown.
+inline constexpr std::string_view clean_exit = "shut down";
+
+// Records how this process ends, in words that follow "the process". Only the first call after
+// record_start() counts. Async-signal-safe.
 void record_exit(std::string_view how);
 
 // Fills in the restarts and exits of `report`, whose `uptime_us` must be set. Main thread only.

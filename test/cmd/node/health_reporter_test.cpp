@@ -71,6 +71,7 @@ TEST_CASE_FIXTURE(ReportingNode, "lag grows only while the follower is reachable
   status.role = RaftRole::leader;
   status.commit_index = {9};
   members.members.push_back({.id = {"b"}, .match_index = {0}});
+  members.members.front().member.role = MemberRole::voter;
   peers::LinkHealth& link = links[NodeId{"b"}];
   CHECK_FALSE(tick().peers.at(0).lag.has_value());
   members.members[0].match_index = {4};

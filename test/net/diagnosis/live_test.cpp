@@ -375,4 +375,26 @@ TEST_CASE_FIXTURE(ThreeReports, "the member table has no values from an expired 
   CHECK(member.at("role") == "");
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "a member that all others refuse does not declare them down") {
+  c.leader = "";
+  for (PeerMetrics& peer : c.peers) {
+    peer.error = "Connection refused";
+    peer.lost = true;
+  }
+  CHECK(headline_of({c}) == "a and b are unreachable. c has no leader.");
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a report stays current if it first arrives in an old event") {
+  for (const int seconds : {1, 9}) {
+    a.observed_us = seconds * one_second;
+    monitor.add(a, 9 * one_second);
+  }
+  CHECK(monitor.verdict(10 * one_second)->writes == Writes::available);
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "members need client addresses of their own") {
+  a.address = a.peers[1].address = "localhost:2379";
+  CHECK(causes() == "wrong-address a c");
+}
+
 }  // namespace graftd::diagnosis

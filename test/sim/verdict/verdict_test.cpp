@@ -108,9 +108,12 @@ class ObservedCluster {
       }
     }
     if (now() >= member.unobserved_until) {
-      log_.add(
-          ingester_.ingest_body(std::exchange(member.unsent, {}), "", "", observer_us()).events,
-          observer_us());
+      auto events =
+          ingester_.ingest_body(std::exchange(member.unsent, {}), "", "", observer_us()).events;
+      for (viz::ingest::StoredEvent& event : events) {
+        event.is_direct = true;
+      }
+      log_.add(std::move(events), observer_us());
     } else if (!node.running()) {
       member.unsent.clear();
     }
@@ -154,29 +157,35 @@ class ObservedCluster {
   }
 
   void use(Node& node, ObservedMember& member) {
-    cluster_.requests.submit(
-        node,
-        kv::PutRequest{{{"key", "value"}}},
-        seconds(1),
-        [this, &member](const auto& response) {
-          if (response && std::holds_alternative<kv::AppliedResponse>(*response)) {
-            writes_.insert(member.last_write = now());
-          }
-        });
+    cluster_.requests.submit(node,
+                             kv::PutRequest{{{"key", "value"}}},
+                             seconds(1),
+                             [this, &member, sent = now()](const auto& response) {
+                               if (now() - sent <= seconds(1) && response &&
+                                   std::holds_alternative<kv::AppliedResponse>(*response)) {
+                                 writes_.insert(member.last_write = now());
+                                 if (now() - sent < milliseconds(50)) {
+                                   prompt_writes_.insert(sent);
+                                 }
+                               }
+                             });
     if (node.running()) {
-      cluster_.requests.submit(
-          node, kv::GetRequest{"key"}, seconds(1), [this, &member](const auto& response) {
-            if (response && !std::holds_alternative<kv::Error>(*response)) {
-              member.last_read = now();
-            }
-          });
+      cluster_.requests.submit(node,
+                               kv::GetRequest{"key"},
+                               seconds(1),
+                               [this, &member, sent = now()](const auto& response) {
+                                 if (now() - sent <= seconds(1) && response &&
+                                     !std::holds_alternative<kv::Error>(*response)) {
+                                   member.last_read = now();
+                                 }
+                               });
     }
   }
 
-  // Returns the longest time without a successful write since `from`.
+  // Returns the longest time without a prompt write since `from`.
   Duration longest_gap(Duration from) const {
     Duration longest{};
-    for (auto write = writes_.lower_bound(from); write != writes_.end(); ++write) {
+    for (auto write = prompt_writes_.lower_bound(from); write != prompt_writes_.end(); ++write) {
       longest = std::max(longest, *write - std::exchange(from, *write));
     }
     return std::max(longest, now() - from);
@@ -197,7 +206,7 @@ class ObservedCluster {
       REQUIRE(longest_gap(now() - seconds(4)) > milliseconds(300));
     }
     if (health.writes == diagnosis::Writes::available) {
-      REQUIRE(longest_gap(now() - seconds(15)) < seconds(15));
+      REQUIRE(now() - *writes_.rbegin() < seconds(15));
     }
     for (std::size_t i = 0; i < cluster_.plan.voters && health.level == diagnosis::Level::ok; ++i) {
       REQUIRE(now() - std::min(members_[i].last_write, members_[i].last_read) < seconds(15));
@@ -219,6 +228,7 @@ class ObservedCluster {
   std::vector<ObservedMember> members_;
   viz::ingest::Ingester ingester_;
   viz::eventlog::EventLog log_;
+  std::set<Duration> prompt_writes_;  // When those that waited for no election were sent.
   std::set<Duration> writes_{Duration{}};
   std::map<diagnosis::Writes, int> verdicts_;
 };
@@ -235,11 +245,8 @@ TEST_CASE("the verdict and the timeline agree with what clients experience") {
     plan.fault_weights[static_cast<std::size_t>(FaultKind::remove_member)] = 0;
     plan.fault_duration_max = seconds(25);
     plan.fault_interval_max = seconds(25);
-    try {
-      for (const auto& [writes, samples] : ObservedCluster(plan).run()) {
-        verdicts[writes] += samples;
-      }
-    } catch (const doctest::detail::TestFailureException&) {
+    for (const auto& [writes, samples] : ObservedCluster(plan).run()) {
+      verdicts[writes] += samples;
     }
   }
   CHECK(verdicts[diagnosis::Writes::unavailable] > 0);
