@@ -240,7 +240,9 @@ void Cluster::update(const Observation& obs) {
     on_connection(obs, *connection);
   }
   MemberInfo* member = find_or_add(obs.member);
-  if (member == nullptr) {
+  // The time of a slow write is so imprecise that it can precede the start of the process.
+  if (member == nullptr || (!obs.inferred && std::holds_alternative<SlowDisk>(obs.body) &&
+                            (!member->seen || member->down))) {
     return;
   }
   if (!member->seen) {

@@ -1,3 +1,4 @@
+#include "viz/timeline/evidence.hpp"
 #include "viz/timeline/render.hpp"
 
 #include <algorithm>
@@ -15,6 +16,12 @@ namespace {
 bool is_spurious(const IncidentAnalysis& analysis) {
   const RawIncident& raw = analysis.raw;
   if (!analysis.is_leader_incident() && raw.members.empty()) {
+    return true;
+  }
+  // While a cluster forms, a member may give up the empty one that it has just created.
+  if (!analysis.ctx.cluster.is_inferred() && raw.voters.size() == 1 && raw.leader_before &&
+      find_unlogged_exit(raw, analysis.subject) != nullptr &&
+      raw.from.from_us - raw.leader_before->since.from_us < 10 * second) {
     return true;
   }
   if (!raw.to || analysis.term_changed()) {

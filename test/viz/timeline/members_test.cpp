@@ -256,4 +256,13 @@ TEST_CASE("Healthy periods lie between incidents, and leadership periods are con
   CHECK(timeline.leaders.at(2).to_us == ObservationBuilder::midnight_us + 675'003'000);
 }
 
+TEST_CASE("A first start is no restart, even if its first write seems to precede it") {
+  ObservationBuilder cluster;
+  cluster.observe(0, "node0", 1, Started{.voters = {"node0", "node1", "node2"}});
+  cluster.elect(200, "node0", 2, {"node1"});
+  cluster.observe(1'000, "node2", 0, SlowDisk{150'000}).lose_connection(1'200, "node0", "node2");
+  cluster.observe(1'500, "node2", 0, Started{}).observe(1'510, "node2", 2, Following{"node0"});
+  CHECK(cluster.build_live(2'000).incidents.front().kind == "first-election");
+}
+
 }  // namespace graftd::viz::timeline
