@@ -155,6 +155,9 @@ std::string_view format_problem(const EndpointStatus& node, const diagnosis::Ver
   const Standing standing = verdict.members.contains(node.id) ? verdict.members.at(node.id)
                             : node.error.empty()              ? Standing::serving
                                                               : Standing::unreported;
+  if (node.error.find("this node is starting") != std::string::npos) {
+    return "starting";
+  }
   if (node.is_left_out && standing == Standing::unreported) {
     return "left out";
   }

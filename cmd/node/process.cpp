@@ -2,6 +2,7 @@
 
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
+#include "cmd/cli/logging/recurring_warnings.hpp"
 #include "cmd/node/auth.hpp"
 #include "cmd/node/client_server.hpp"
 #include "cmd/node/options/sizing.hpp"
@@ -32,9 +33,18 @@ namespace asio = boost::asio;
 constexpr Duration progress_interval_min = std::chrono::seconds(3);
 constexpr Duration progress_interval_max = std::chrono::minutes(1);
 
+// A starting member has no health report. The text of a warning is constant, and reveals no name.
+kv::Error explain_start() {
+  kv::Error error = service::starting_error();
+  for (const auto& warning : logging::recurring_warnings().list(net::instant_now())) {
+    error.message += fmt::format("; it keeps reporting \"{}\"", warning.latest.text);
+  }
+  return error;
+}
+
 http::Response starting_response() {
   return http::json_error(
-      503, "unavailable", service::starting_error().message, {.leader = {}, .retryable = true});
+      503, "unavailable", explain_start().message, {.leader = {}, .retryable = true});
 }
 
 // What a starting node is doing, for its log.
@@ -147,7 +157,7 @@ HttpCallbacks Process::Impl::http_callbacks() {
               return node_->start_request(
                   std::move(request), deadline, std::move(origin), std::move(done));
             }
-            done({{}, service::starting_error(), {}, {}, {}});
+            done({{}, explain_start(), {}, {}, {}});
           },
       .chaos = {},
       .metrics =

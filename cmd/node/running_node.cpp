@@ -117,6 +117,10 @@ std::string describe_shared_settings(const Options& options) {
       options.requires_client_certificate());
 }
 
+bool is_filling_fast(const diagnosis::MemberReport& report) {
+  return std::ranges::count(report.limits, "quota", &diagnosis::LimitUse::name) > 0;
+}
+
 bool changes_health(const event::Event& event) {
   const auto* line = std::get_if<event::LogLine>(&event.body);
   return std::holds_alternative<event::RoleChange>(event.body) ||
@@ -475,6 +479,7 @@ void RunningNode::report_change_soon() {
 
 void RunningNode::report_change() {
   const Timestamps now = read_clock();
+  largest_prefix_.on_tick(now.mono, is_filling_fast(report_));
   health_.update_state({.now = now,
                         .status = replica_.status(now.mono),
                         .members = replica_.members(now.mono),
@@ -512,8 +517,7 @@ void RunningNode::on_tick() {
   client_server_.on_tick(now,
                          std::exchange(ticked_term_, status.term) != status.term ||
                              !status.leader || status.is_recovering);
-  largest_prefix_.on_tick(
-      now, std::ranges::count(report_.limits, "quota", &diagnosis::LimitUse::name) > 0);
+  largest_prefix_.on_tick(now, is_filling_fast(report_));
   report_health(status, time);
   liveness_.last_tick = now;
   member_.on_tick(status);

@@ -38,6 +38,7 @@ constexpr std::array cause_texts = {
     CauseText{CauseCode::cpu_starvation, "cpu-starvation", "too little CPU time"},
     CauseText{CauseCode::network_partition, "network-partition", "a network problem"},
     CauseText{CauseCode::lossy_link, "lossy-link", "a lossy network link"},
+    CauseText{CauseCode::failing_link, "failing-link", "peer connections that keep failing"},
     CauseText{CauseCode::slow_requests, "slow-requests", "slow requests"},
     CauseText{CauseCode::expensive_client, "expensive-client", "an expensive client"},
     CauseText{CauseCode::stalled_watcher, "stalled-watcher", "a watcher that does not read"},

@@ -43,6 +43,7 @@ enum class CauseCode : std::uint8_t {
   cpu_starvation,
   network_partition,  // Requires evidence that both sides were running.
   lossy_link,
+  failing_link,
   slow_requests,
   expensive_client,
   stalled_watcher,

@@ -209,12 +209,12 @@ class RuleEvaluation {
     check_losses();
     check_links();
     check_unreachable();
+    check_dialing();
     for (const auto& [id, report] : current_) {
       check_lag(*report);
     }
     for (const auto& [id, report] : current_) {
       check_round_trips(*report);
-      check_dialing(*report);
     }
     if (!current_.empty()) {
       const MemberReport& best_informed = highest([](const MemberReport& report) {
@@ -643,14 +643,16 @@ class RuleEvaluation {
                silence.error.empty() ? "" : " Connecting fails: " + silence.error + "."),
            .consequence = "The cluster tolerates fewer failures, and accepts writes only while a "
                           "majority of the voters is connected.",
-           .advice = silence.shut_down ? "Start the member again, or remove it from the cluster. "
-                                         "If it does not stay up, its log says why."
-                                       : "Check the member's process and log. It may be stopped, "
-                                         "paused or cut off from the network.",
+           .advice = silence.shut_down
+                         ? "Start the member again, or remove it from the cluster."
+                         : "Check the member's process, its network and the end of its log.",
            .sample =
                silence.error.empty() ? fmt::format("silent_us={}", silence.us) : silence.error},
           silence.us,
-          std::min(silence.us, time_since_heard_us(id)));
+          std::min(silence.us, time_since_heard_us(id)))
+          .advice += silence.error.ends_with("refused")
+                         ? " If it exits or cannot start, its log says why."
+                         : "";
     }
   }
 
@@ -1101,20 +1103,28 @@ class RuleEvaluation {
   }
 
   // Members use a connection in both directions, which hides a wrong or blocked address.
-  void check_dialing(const MemberReport& report) {
-    for (const PeerMetrics& peer : report.peers) {
-      if (peer.error_us >= threshold::grace_us && !peer.lost &&
-          peer.silent_us < threshold::silence_us &&
-          !has_finding(peer.id, CauseCode::peer_unreachable, Severity::warning)) {
-        add({.cause = CauseCode::peer_unreachable,
-             .members = {peer.id},
-             .explanation = fmt::format(
-                 "{} keeps failing to connect to {}: {}.", report.id, peer.id, peer.error),
-             .consequence = "The two members depend on the connection in the other direction.",
-             .advice = "Check the advertised peer address, its certificate and the firewall."},
-            0,
-            peer.error_us);
+  void check_dialing() {
+    BrokenLinks links;
+    std::string error;
+    for (const auto& [id, report] : current_) {
+      for (const PeerMetrics& peer : report->peers) {
+        if (peer.error_us >= threshold::grace_us && !peer.lost &&
+            peer.silent_us < threshold::silence_us) {
+          links.emplace(id, peer.id);
+          error = peer.error;
+        }
       }
+    }
+    if (!links.empty()) {
+      add({.cause = CauseCode::failing_link,
+           .members = partitioned_members(links),
+           .explanation =
+               fmt::format("Connections {} keep failing: {}.", describe_directions(links), error),
+           .consequence = "These members depend on their connections in the other direction.",
+           .advice = "Check name resolution, the advertised peer addresses, their certificates and "
+                     "the firewall."},
+          std::ssize(links),
+          threshold::grace_us);
     }
   }
 

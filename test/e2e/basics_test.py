@@ -155,8 +155,8 @@ class Client(unittest.TestCase):
             missing = cluster.client("get", "a")
             self.assertEqual((missing.returncode, missing.stdout), (1, b""))
             status = cluster.client("status").stdout.decode()
-            self.assertEqual(len(status.splitlines()), 4, status)
-            self.assertEqual(status.count("leader"), 1, status)
+            self.assertEqual(len(status.split("\n\n")[0].splitlines()), 4, status)
+            self.assertEqual(status.count(" leader "), 1, status)
             members = cluster.client("members").stdout.decode()
             self.assertEqual(members.count("voter"), 3, members)
 

@@ -73,7 +73,7 @@ class Quota(unittest.TestCase):
             self.assertEqual(node.request("GET", "/health?exclude=NOSPACE").status, 200)
             self.assertEqual(node.request("GET", "/readyz").status, 200)
             self.assertIn(b"\ngraftd_quota_alarm 1\n", node.request("GET", "/metrics").body)
-            self.assertRegex(cluster.client("status").stdout, rb"1\.9/2MiB +NOSPACE")
+            self.assertRegex(cluster.client("status").stdout, rb"(?s)1\.9/2MiB .* quota-exceeded\n.*NOSPACE")
             for message in ("store has reached 80% of its quota", "NOSPACE alarm raised"):
                 wait_until(message, lambda text=message: text in node.stderr())
 

@@ -105,12 +105,14 @@ class AliasesAndOperands(unittest.TestCase):
         with Server(200, b"{}") as server:
             for alias, subcommand in (("set k v", "put k v"), ("rm k", "del k"), ("delete k", "del k"),
                                       ("keys", "ls"), ("health", "status")):
+                sent = []
                 for arguments in (alias, subcommand):
+                    server.requests.clear()
                     run_against([server], *arguments.split())
-                # Ignore the query string: it contains the remaining timeout, which varies.
-                from_alias, from_subcommand = ((method, path.split("?")[0], body)
-                                               for method, path, body in server.requests[-2:])
-                self.assertEqual(from_alias, from_subcommand, alias)
+                    # Ignore the query string: it contains the remaining timeout, which varies.
+                    sent.append([(method, path.split("?")[0], body) for method, path, body in server.requests])
+                self.assertTrue(sent[0], alias)
+                self.assertEqual(*sent, alias)
 
     def test_a_glob_pattern_without_matches_suggests_listing_by_prefix(self):
         with Server(200, b'{"keys":[],"more":false}') as server:
@@ -198,15 +200,16 @@ class Status(unittest.TestCase):
         """Returns a Server that reports a healthy member of `cluster`, overridden by `fields`."""
         status = {"id": "n", "cluster": cluster, "member": True, "leader": "n", "caught_up": True,
                   "disk_space": "enough", **fields}
+        status["health"] = {"id": status["id"], "time_us": 1, "peers": [{"id": "m", "learner": True}]}
         return Server(200, json.dumps(status).encode())
 
     def test_the_table_lists_every_endpoint_and_its_problem(self):
-        with self.fake_node("c") as one, self.fake_node("c", leader=None) as two, Server(500) as three:
+        with self.fake_node("c") as one, self.fake_node("c", id="m", leader=None) as two, Server(500) as three:
             run = run_against([one, two, three], "status")
-            lines = run.stdout.decode().splitlines()
+            lines = run.stdout.decode().split("\n\n")[0].splitlines()
             self.assertEqual(len(lines), 4)
             self.assertIn("no leader", lines[2])
-            self.assertIn("no response", lines[3])
+            self.assertIn("not reachable from here", lines[3])
             self.assertEqual(run.returncode, 1)
             self.assertNotIn(b"\x1b", run.stdout)
 
@@ -219,8 +222,7 @@ class Status(unittest.TestCase):
             for node in cluster.nodes:
                 self.assertEqual(one.stdout.count(f"\n127.0.0.1:{node.http_port} ".encode()), 1)
 
-    def test_only_the_leader_reports_unreachable_members(self):
-        """Followers do not exchange heartbeats, so they cannot detect each other's failure."""
+    def test_the_verdict_covers_members_that_are_not_among_the_endpoints(self):
         with Cluster(3) as cluster:
             cluster.start()
             leader = cluster.wait_leader()
@@ -228,18 +230,17 @@ class Status(unittest.TestCase):
             arguments = ("-endpoints", f"127.0.0.1:{one.http_port}", "status")
             self.assertEqual(run_client(*arguments).stderr, b"")
             other.kill()
-            stderr = wait_until("the leader to report the killed follower", lambda: run_client(*arguments).stderr)
-            self.assertIn(f"the leader cannot reach {other.id};".encode(), stderr)
+            wait_until("the killed follower", lambda: f"{other} is down.".encode() in run_client(*arguments).stdout)
             leader.kill()
             alone = wait_until("the remaining node to report no leader", lambda: next(
                 (run for run in [run_client(*arguments)] if b"no leader" in run.stdout), None))
-            self.assertEqual((alone.returncode, alone.stderr), (1, b""))
+            self.assertEqual(alone.returncode, 1)
 
     def test_endpoints_of_different_clusters_are_reported(self):
         with self.fake_node("one") as one, self.fake_node("other") as other:
             run = run_against([one, other], "status")
             self.assertEqual(run.returncode, 1)
-            self.assertIn(f"cluster other: {other.endpoint}", run.stderr.decode())
+            self.assertIn("different clusters: one on n; other on n", run.stdout.decode())
             self.assertEqual(run_against([one, one], "status").returncode, 0)
 
     def test_an_unresponsive_endpoint_does_not_block_the_table(self):
@@ -248,7 +249,7 @@ class Status(unittest.TestCase):
             run = run_client("-endpoints",
                              f"127.0.0.1:{hung.getsockname()[1]},{one.endpoint}", "status")
             self.assertLess(time.monotonic() - begin, 3)
-            self.assertIn(b"no response", run.stdout)
+            self.assertIn(b"not reachable from here", run.stdout)
 
     def test_the_w_flag_repeats_only_read_only_commands(self):
         with Server(200, b"v") as server:

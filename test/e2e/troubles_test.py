@@ -350,6 +350,11 @@ class GeneralSignals(TroubleCase):
         findings = self.expect("saturation", node, "near its limit on connections", CULPRIT)
         self.assertIn("raise the open file limit", findings["saturation"]["advice"])
 
+    def test_a_member_that_cannot_start_says_what_it_waits_for(self):
+        member = self.enterContext(EtcdCluster(3)).members[0].start()
+        wait_until("the reason", lambda: b'keeps reporting "waiting for' in
+                   run_client("-endpoints", member.client_url, "status").stderr, DETECTION_S, 0.5)
+
     def test_a_client_at_the_peer_port(self):
         self.start(Cluster(1, secure=True))
         self.repeat(lambda: request(self.leader.raft_port, "GET", "/health"), 0.3)

@@ -27,8 +27,8 @@ class LargestPrefix {
   LargestPrefix(boost::asio::io_context& loop, const replica::Replica& replica)
       : replica_(replica), timer_(loop) {}
 
-  // Starts a search if one is due, and logs its result if the store has become fuller. Call it once
-  // a second. A small store has its result when this call returns.
+  // Starts a search if one is due, and logs its result if the store has become fuller. Call it at
+  // least once a second. A small store has its result when this call returns.
   void on_tick(Instant now, bool is_filling_fast);
 
   // Returns the result of the latest search, or nullopt while the store has room.

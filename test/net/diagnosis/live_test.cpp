@@ -397,4 +397,9 @@ TEST_CASE_FIXTURE(ThreeReports, "members need client addresses of their own") {
   CHECK(causes() == "wrong-address a c");
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "failing connections are blamed on the member that they share") {
+  c.peers[0].error_us = c.peers[1].error_us = threshold::grace_us;
+  CHECK(causes() == "failing-link c");
+}
+
 }  // namespace graftd::diagnosis
