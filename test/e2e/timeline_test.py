@@ -46,7 +46,8 @@ class IncidentTimeline(unittest.TestCase):
         wait_until("the headline", lambda: self.headline() == f"{old} is down. {new} is the leader.")
         elapsed_s = time.monotonic() - killed
         self.assertLess(elapsed_s, 1.0)
-        incident = wait_until("the incident", lambda: (self.newest_incident("leader-stopped") or {}).get("leader") and
+        incident = wait_until("the incident",
+                              lambda: (self.newest_incident("leader-stopped") or {}).get("leader") and
                               self.newest_incident())
         self.assertRegex(plain_text(incident["title"]), f"^{old} .*{new} took over after [0-9.]+ m?s")
         self.assertEqual((incident["leader"], incident["to"] is None), (new.id, True))

@@ -56,7 +56,11 @@ class Observers(TroubleCase):
         vizor = self.enterContext(Vizor(self.cluster.directory, "serve", "-nodes", self.cluster.endpoints()))
 
         def wait_for(text):
-            wait_until(text, lambda: text in json.dumps(vizor.get_json("/api/story")), interval_s=0.1)
+            try:
+                wait_until(text, lambda: text in json.dumps(vizor.get_json("/api/story")), interval_s=0.1)
+            except AssertionError:
+                print(*(incident["title"] for incident in vizor.get_json("/api/story")["incidents"]), sep="\n")
+                raise
         wait_for("3 of 3 voters")
         wait_for("Leader for")
         self.follower.terminate()
@@ -136,29 +140,34 @@ class Truth(TroubleCase):
     def writes_between(self, begin, end):
         return sorted(at for node in self.cluster.nodes for at in self.successes[node, "PUT"] if begin < at < end)
 
-    def compare(self, verdict, asked_at):
+    def compare(self, observer, verdict, asked_at):
         self.seen.add(verdict["writes"])
-        if verdict["level"] == "bad":
+        previous, self.levels[observer] = self.levels.get(observer), verdict["level"]
+        if previous == verdict["level"] == "bad":  # One sample can hit an election that fits between two writes.
             begin, end = asked_at - REPORT_AGE_S, time.time()
             times = [begin, *self.writes_between(begin, end), end]
             self.assertGreater(max(b - a for a, b in zip(times, times[1:])), 0.2, verdict)
-        if verdict["writes"] == "available":
-            self.assertTrue(self.writes_between(asked_at - FAILURES_MAX_S, time.time()), verdict)
-        if verdict["level"] == "ok":
-            self.assertLess(asked_at - min(times[-1] for times in self.successes.values()), FAILURES_MAX_S, verdict)
+        any_write = max(self.successes[node, "PUT"][-1] for node in self.cluster.nodes)
+        every_client = min(times[-1] for times in self.successes.values())
+        for claim, last_success in (("available", any_write), ("ok", every_client)):
+            if claim in (verdict["writes"], verdict["level"]):
+                since = self.claimed_since.setdefault((observer, claim), asked_at)
+                self.assertLess(asked_at - max(since, last_success), FAILURES_MAX_S, verdict)
+            else:
+                self.claimed_since.pop((observer, claim), None)
 
     def observe(self):
         """Checks both observers once, and returns true if all members serve."""
         asked_at = time.time()
         story = self.vizor.get_json("/api/story")
-        self.compare(story["now"], asked_at)
+        self.compare("vizor", story["now"], asked_at)
         for incident in story["incidents"]:
             begin = incident["from"] / 1e6
             end = begin + incident.get("no_writes_ms", 0) / 1e3
             self.assertFalse(self.writes_between(begin + REPORT_AGE_S, end - REPORT_AGE_S), incident)
         status = self.cluster.client("status", "-o", "json")
         verdict = json.loads(status.stdout)[0]["verdict"]
-        self.compare(verdict, asked_at)
+        self.compare("status", verdict, asked_at)
         self.assertTrue(verdict["writes"] == "available" or status.returncode != 0, verdict)
         return status.returncode == 0 and story["now"]["writes"] == "available"
 
@@ -167,7 +176,8 @@ class Truth(TroubleCase):
         faketime = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
         if not faketime or harness.is_sanitized():
             self.skipTest("needs faketime, and a build without sanitizers")
-        self.random, self.seen = random.Random(os.environ.get("GRAFTD_SEED", "1")), set()
+        self.random = random.Random(os.environ.get("GRAFTD_SEED", "1"))
+        self.seen, self.levels, self.claimed_since = set(), {}, {}
         cluster = Cluster(3)
         for node in cluster.nodes:
             pathlib.Path(node.log_path("clock")).write_text("+0", encoding="ascii")

@@ -118,7 +118,7 @@ class Findings(unittest.TestCase):
 
     def test_slow_follower_disks_are_found_live_and_in_the_recording(self):
         self.start()
-        self.delay_fsync(self.followers[0], 700)
+        self.delay_fsync(self.followers[0], 300)
         self.delay_fsync(self.followers[1], 600_000)
         self.expect("slow-disk", self.followers, "has a slow disk")
         self.capture("slow-followers")

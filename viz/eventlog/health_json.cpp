@@ -99,7 +99,11 @@ class HealthSummary {
       const auto node = view_.nodes().find(name);
       return node != view_.nodes().end() && liveness(name, node->second) == Liveness::up;
     });
-    return fmt::format("{} of {} up", up_count, voters.size());
+    const bool has_unreported =
+        timeline_->now.writes && std::ranges::count(timeline_->now.states,
+                                                    timeline::MemberState::Role::unknown,
+                                                    &timeline::MemberState::role) > 0;
+    return fmt::format("{} of {} {}", up_count, voters.size(), has_unreported ? "reporting" : "up");
   }
 
   std::string format_faults() const {

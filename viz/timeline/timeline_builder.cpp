@@ -71,6 +71,7 @@ struct Builder::Impl {
   struct Server {
     std::string cluster_id;
     std::int64_t alive_us = 0;  // Its latest event, or its latest contact with a peer.
+    TimeRange gap{};            // The latest long one between such signs of life.
     bool is_silent = false;
     std::optional<std::int64_t> started_us = 0;  // nullopt once its exit is known.
   };
@@ -218,6 +219,9 @@ void Builder::Impl::track_silences(const Observation& obs) {
 
 // If all members are killed together, only their restarts show it, however soon they follow.
 void Builder::Impl::record_restart(const std::string& name, Server& server, std::int64_t at_us) {
+  if (server.gap.to_us >= at_us) {
+    server.alive_us = server.gap.from_us;  // A peer's report about the new process arrived first.
+  }
   confirm_silence(name, at_us);
   if (!server.is_silent && server.started_us && !suspected.contains(name) &&
       server.alive_us < at_us) {
@@ -260,6 +264,10 @@ void Builder::Impl::confirm_silence(const std::string& name, std::int64_t at_us)
 void Builder::Impl::record_sign_of_life(const std::string& name, std::int64_t at_us) {
   if (const auto found = servers.find(name);
       found != servers.end() && at_us > found->second.alive_us) {
+    if (found->second.alive_us != 0 &&
+        at_us - found->second.alive_us > ActivityTracker::default_threshold_us) {
+      found->second.gap = {found->second.alive_us, at_us};
+    }
     found->second.alive_us = at_us;
     if (std::exchange(found->second.is_silent, false)) {
       insert(make_silence_observation(name, at_us, true));

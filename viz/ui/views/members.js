@@ -24,7 +24,7 @@ const POLL_MS = 900;
 const WINDOW_US = 60e6;
 /** A sparkline is interrupted where reports are further apart than this. */
 const GAP_US = 3e6;
-const [WIDTH, HEIGHT] = [64, 20];
+const [WIDTH, HEIGHT] = [48, 20];
 
 /** @param {number} us */
 function formatLatency(us) {
