@@ -37,7 +37,7 @@ GRACE_S = 10  # how long interrupted processes may clean up before they are kill
 # Every process of this run inherits this variable, which names its job. A process group would not do, because Ninja,
 # the browser and some tests start their own.
 JOB_VARIABLE = f"TEST_JOB_{uuid.uuid4().hex}"
-STARTING = threading.RLock()  # held while a job starts, and forever after a signal
+STARTING = threading.Lock()  # held while a job starts, and forever after a signal
 
 
 @dataclasses.dataclass
@@ -327,11 +327,18 @@ def end_processes(job=None, interrupt=True):
         time.sleep(0.1)
 
 
-def exit_on_signal(number, _frame):
-    STARTING.acquire()
+def exit_on_signal(wakeup):
+    """Runs in a thread. Python would not call a handler if the signal arrives just before the main thread blocks."""
+    number = os.read(wakeup, 1)[0]
+    STARTING.acquire(timeout=GRACE_S)  # The main thread may have been stopped while it held the lock.
     # Ctrl-C has reached the jobs too, and a second SIGINT would abort their cleanup.
     end_processes(interrupt=number != signal.SIGINT)
     os._exit(128 + number)
+
+
+def hold_main_thread(_number, _frame):
+    """Keeps the main thread from starting anything, or from exiting, while exit_on_signal() ends the processes."""
+    threading.Event().wait()
 
 
 def run_job(job):
@@ -470,10 +477,13 @@ def main():
     suites = choose_suites(parser, options)
     begin = time.monotonic()
     os.environ[JOB_VARIABLE] = ""
-    signal.signal(signal.SIGINT, exit_on_signal)
-    signal.signal(signal.SIGTERM, exit_on_signal)
-    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # nohup
-        signal.signal(signal.SIGHUP, exit_on_signal)
+    wakeup, wakeup_writer = os.pipe()
+    os.set_blocking(wakeup_writer, False)
+    signal.set_wakeup_fd(wakeup_writer)
+    threading.Thread(target=exit_on_signal, args=[wakeup], daemon=True).start()
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # nohup
+            signal.signal(number, hold_main_thread)
     LOGS.mkdir(parents=True, exist_ok=True)
     results = run_suites(suites, options.preset, begin)
     report(suites, results, begin)
