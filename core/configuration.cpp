@@ -18,7 +18,8 @@ constexpr std::uint8_t quota_flag = 4;
 constexpr std::uint8_t strict_quota_flag = 8;
 constexpr std::uint8_t added_as_voter_flag = 16;
 constexpr std::uint8_t id_and_urls_flag = 32;
-constexpr std::uint8_t all_member_flags = 63;
+constexpr std::uint8_t disk_quota_flag = 64;
+constexpr std::uint8_t all_member_flags = 127;
 
 std::vector<NodeId> members_with_role(const Configuration& configuration, MemberRole role) {
   std::vector<NodeId> ids;
@@ -225,6 +226,7 @@ void write_member(ByteWriter& out, const Member& member) {
                                      (has_min_incarnation ? min_incarnation_flag : 0) |
                                      (member.quota_bytes != 0 ? quota_flag : 0) |
                                      (member.strict_quota_bytes != 0 ? strict_quota_flag : 0) |
+                                     (member.disk_quota_bytes != 0 ? disk_quota_flag : 0) |
                                      (member.added_as_voter ? added_as_voter_flag : 0) |
                                      (has_id_or_urls ? id_and_urls_flag : 0)));
   out.text(member.raft_address);
@@ -238,6 +240,9 @@ void write_member(ByteWriter& out, const Member& member) {
   }
   if (member.strict_quota_bytes != 0) {
     out.varint(member.strict_quota_bytes);
+  }
+  if (member.disk_quota_bytes != 0) {
+    out.varint(member.disk_quota_bytes);
   }
   if (has_id_or_urls) {
     out.fixed64(member.member_id);
@@ -262,6 +267,9 @@ Member read_member(ByteReader& in) {
   }
   if ((flags & strict_quota_flag) != 0) {
     member.strict_quota_bytes = in.varint();
+  }
+  if ((flags & disk_quota_flag) != 0) {
+    member.disk_quota_bytes = in.varint();
   }
   member.added_as_voter = (flags & added_as_voter_flag) != 0;
   if ((flags & id_and_urls_flag) != 0) {

@@ -3,6 +3,7 @@
 #include "core/keyed_hash.hpp"
 #include "core/types.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -32,6 +33,9 @@ struct Member {
   std::uint64_t quota_bytes = 0;
   // If not 0, the member asks for etcd's quota rules, with this limit on the encoded size.
   std::uint64_t strict_quota_bytes = 0;
+  // If not 0, the member's quota including values on disk, which exceeds `quota_bytes`. Cluster
+  // version 1 cannot decode it.
+  std::uint64_t disk_quota_bytes = 0;
   // The ID that the member had as an UnstartedMember, or 0 if it never was one. See member_id_of().
   std::uint64_t member_id = 0;
   // True if the member was an unstarted voter. It is a learner only while it catches up.
@@ -40,6 +44,9 @@ struct Member {
   std::vector<std::string> peer_urls{};
   std::vector<std::string> client_urls{};
   bool operator==(const Member&) const = default;
+
+  // Returns the member's limit on all data unless the quota is strict, or 0 if it is not known yet.
+  std::uint64_t total_quota_bytes() const { return std::max(quota_bytes, disk_quota_bytes); }
 
   // Returns the distinct "host:port" at which peers dial the member, beginning with raft_address.
   std::vector<std::string> peer_addresses() const;
@@ -86,8 +93,8 @@ struct Configuration {
   // written to a log whose latest configuration is forming (core/formation/formation.hpp).
   bool is_forming = false;
   // The cluster version, which selects the rules for applying later entries. The leader raises it
-  // once all members support that, and it never falls. Version 2 limits the work of a transaction
-  // and binds a session to its user.
+  // once all members support that, and it never falls. Version 2 limits the work of a transaction,
+  // binds a session to its user, and does not count large values as memory.
   std::uint8_t version = 1;
   bool operator==(const Configuration&) const = default;
 

@@ -13,27 +13,20 @@ SharedBytes::Block* SharedBytes::allocate(std::string_view bytes) {
 }
 
 SharedBytes::Block* SharedBytes::allocate(std::string_view bytes, Digest hash) {
-  ensure(bytes.size() <= std::numeric_limits<std::uint32_t>::max(),
-         "a value is smaller than 4 GiB");
-  const auto size = static_cast<std::uint32_t>(bytes.size());
-  if (size < separate_bytes_min) {
-    char* memory = static_cast<char*>(::operator new(sizeof(Block) + size));
-    bytes.copy(memory + sizeof(Block), size);
-    return new (memory) Block{.references{1}, .size = size, .hash = hash};
-  }
-  auto copy = std::make_unique_for_overwrite<char[]>(size);
-  bytes.copy(copy.get(), size);
-  return new SeparateBlock{{.references{1}, .size = size, .hash = hash}, std::move(copy)};
+  Block* block = allocate_unfilled(bytes.size(), hash);
+  bytes.copy(reinterpret_cast<char*>(block + 1), bytes.size());
+  return block;
+}
+
+SharedBytes::Block* SharedBytes::allocate_unfilled(std::size_t size, Digest hash) {
+  ensure(size <= std::numeric_limits<std::uint32_t>::max(), "a value is smaller than 4 GiB");
+  return new (::operator new(sizeof(Block) + size))
+      Block{.references{1}, .size = static_cast<std::uint32_t>(size), .hash = hash};
 }
 
 void SharedBytes::release(Block* block) noexcept {
-  if (block->references.fetch_sub(1, std::memory_order_acq_rel) != 1) {
-    return;
-  }
-  if (block->size < separate_bytes_min) {
+  if (block->references.fetch_sub(1, std::memory_order_acq_rel) == 1) {
     ::operator delete(block);
-  } else {
-    delete static_cast<SeparateBlock*>(block);
   }
 }
 

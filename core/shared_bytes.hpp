@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,19 @@ class SharedBytes {
   template <StringLike T>
   SharedBytes(const T& bytes) : block_(allocate(bytes)) {}
 
+  // Returns the `size` bytes that `write` puts into the std::span<char> that it receives, or an
+  // empty string if it returns false. Requires: `size` > 0.
+  template <class Write>
+  static SharedBytes fill(std::size_t size, const Write& write) {
+    SharedBytes result;
+    result.block_ = allocate_unfilled(size, {});
+    if (!write(std::span(reinterpret_cast<char*>(result.block_ + 1), size))) {
+      return {};
+    }
+    result.block_->hash = hash_content(result.view());
+    return result;
+  }
+
   SharedBytes(const SharedBytes& other) noexcept : block_(other.block_) {
     if (block_ != nullptr) {
       block_->references.fetch_add(1, std::memory_order_relaxed);
@@ -56,11 +70,7 @@ class SharedBytes {
   // Returns the bytes, which stay valid while any copy of this object exists, or until relocate()
   // moves them. Never null.
   const char* data() const {
-    if (block_ == nullptr) {
-      return "";
-    }
-    return block_->size < separate_bytes_min ? reinterpret_cast<const char*>(block_ + 1)
-                                             : static_cast<SeparateBlock*>(block_)->bytes.get();
+    return block_ != nullptr ? reinterpret_cast<const char*>(block_ + 1) : "";
   }
 
   std::size_t size() const { return block_ != nullptr ? block_->size : 0; }
@@ -99,24 +109,17 @@ class SharedBytes {
   }
 
  private:
-  // From this size on, the bytes have an allocation of their own. Sizes that are powers of two are
-  // common, and a header would push them into the allocator's next size class, which is 25% larger.
-  static constexpr std::size_t separate_bytes_min = 1024;
-
-  // The header of a string. The bytes of a short string follow it in the same allocation.
+  // The header of a string. Its bytes follow it in the same allocation.
   struct Block {
     std::atomic<std::uint32_t> references;
     std::uint32_t size;
     Digest hash;
   };
 
-  struct SeparateBlock : Block {
-    std::unique_ptr<char[]> bytes;
-  };
-
   // Returns null if `bytes` is empty.
   static Block* allocate(std::string_view bytes);
   static Block* allocate(std::string_view bytes, Digest hash);
+  static Block* allocate_unfilled(std::size_t size, Digest hash);
   static void release(Block* block) noexcept;
 
   Block* block_ = nullptr;

@@ -1,5 +1,7 @@
 #include "store/data_directory.hpp"
 
+#include "store/file.hpp"
+
 #include <fmt/core.h>
 
 #include <arpa/inet.h>
@@ -8,6 +10,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
+#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <sstream>
@@ -52,6 +55,8 @@ std::string describe_errno(int error) {
     case ENOSPC:
     case EDQUOT:
       return "the disk is full; free some space, or use another directory";
+    case EMFILE:
+      return "too many files are open; raise the limit (ulimit -n, or LimitNOFILE)";
     case ELOOP:
       return "it is a symbolic link; use the path it points to";
     case ENOTDIR:
@@ -286,13 +291,36 @@ std::optional<std::string> DataDirectory::read(const std::string& name,
   return bytes;
 }
 
-void DataDirectory::create_empty(const std::string& name) {
-  const FileDescriptor file = open_file(name, O_WRONLY | O_CREAT | O_EXCL);
+std::vector<std::string> DataDirectory::list() const {
+  std::vector<std::string> names;
+  try {
+    for (const auto& entry : std::filesystem::directory_iterator(real_path_)) {
+      names.push_back(entry.path().filename());
+    }
+  } catch (const std::filesystem::filesystem_error& error) {
+    throw_io_error(path_, error.code().value());
+  }
+  return names;
+}
+
+std::shared_ptr<File> DataDirectory::open_for_reading(const std::string& name) const {
+  FileDescriptor file = open_file(name, O_RDONLY | O_NONBLOCK);
+  if (!file) {
+    throw_io_error(path_of(name), errno);
+  }
+  return make_file(std::move(file), path_of(name));
+}
+
+std::shared_ptr<File> DataDirectory::create_for_writing(const std::string& name) {
+  FileDescriptor file = open_file(name, O_RDWR | O_CREAT | O_EXCL);
   if (!file || fsync_no_eintr(file.get()) != 0) {
     throw_io_error(path_of(name), errno);
   }
   sync_directory();
+  return make_file(std::move(file), path_of(name));
 }
+
+void DataDirectory::create_empty(const std::string& name) { create_for_writing(name); }
 
 void DataDirectory::replace(const std::string& name, std::string_view bytes) {
   const std::string temp_name = name + ".new";

@@ -3,22 +3,26 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 // The store module holds the building blocks of a node's persistent storage. A node keeps all its
-// data in the directory DATA-DIR/member, as etcd does, in SQLite databases:
+// data in the directory DATA-DIR/member, as etcd does:
 //
 //   raft.db, raft2.db   the Raft log, term and vote (store/log/log.hpp)
 //   state.db            the snapshot of the state machine (store/state/state.hpp)
+//   values-NUMBER       its large values (store/state/value_files.hpp)
 //
-// Clients are served from memory, so the databases are read mainly at startup. The files of this
+// The SQLite databases are read mainly at startup. The files of this
 // directory are what they have in common:
 //
 //   data_directory.hpp     the locked directory, durable file operations and the exception types
+//   file.hpp               an open file that is read and written at offsets
 //   sqlite.hpp             RAII wrappers for SQLite, configured to fsync at every commit
 //   database_file.hpp      atomic creation of a database and translation of read errors
 //   vfs_shim.hpp           a hook between SQLite and its files, used by the next two
@@ -40,6 +44,8 @@
 // docs/internals/storage.md for the file formats and the startup checks.
 
 namespace graftd::store {
+
+class File;
 
 // Owns a POSIX file descriptor and closes it on destruction. A negative value means no descriptor.
 class FileDescriptor {
@@ -155,8 +161,14 @@ class DataDirectory {
   // file does not exist. Throws StoreError if the file cannot be read.
   virtual std::optional<std::string> read(const std::string& name, std::size_t bytes_max) const;
 
+  // Returns the names of all files and subdirectories.
+  virtual std::vector<std::string> list() const;
+  // Opens the existing file `name`, which cannot be written through the result.
+  virtual std::shared_ptr<File> open_for_reading(const std::string& name) const;
+  // Like create_empty(), and returns the file open for reading and writing.
+  virtual std::shared_ptr<File> create_for_writing(const std::string& name);
   // Creates the empty file `name`; durable on return. Throws StoreError if the file already exists.
-  virtual void create_empty(const std::string& name);
+  void create_empty(const std::string& name);
   // Atomically creates or replaces the file `name` with the contents `bytes`, by writing "NAME.new"
   // and renaming it. Durable on return.
   virtual void replace(const std::string& name, std::string_view bytes);
@@ -198,6 +210,14 @@ class StoreError : public std::runtime_error {
 class NoSpaceError : public StoreError {
  public:
   using StoreError::StoreError;
+};
+
+// Thrown instead of loading a snapshot that does not fit in memory.
+struct StoreTooLargeError : StoreError {
+  explicit StoreTooLargeError(std::uint64_t bytes)
+      : StoreError("the keys do not fit in memory"), memory_bytes(bytes) {}
+
+  std::uint64_t memory_bytes;  // About what it needs; see kv::Cost::memory.
 };
 
 // Thrown when stored data fails verification. what() names only the defect, for example "entry 7

@@ -28,46 +28,21 @@ class ThrottledFile : public FileShim {
   using FileShim::FileShim;
 
   int write(std::string_view bytes, std::int64_t offset) override {
-    const int code = FileShim::write(bytes, offset);
-    if (code != SQLITE_OK) {
-      return code;
-    }
-    unsynced_bytes_ += std::ssize(bytes);
-    written_bytes_ += std::ssize(bytes);
-    return unsynced_bytes_ < step_bytes() ? SQLITE_OK : sync_step();
-  }
-
-  int sync(int flags) override {
-    unsynced_bytes_ = 0;
-    written_bytes_ = 0;
-    return FileShim::sync(flags);
-  }
-
- private:
-  std::int64_t step_bytes() const {
-    if (is_bulk_write) {
-      return sync_step_bytes_max;
-    }
-    constexpr std::int64_t ramp_up_bytes = 4 * 1024 * 1024;
-    const std::int64_t excess = std::max<std::int64_t>(0, written_bytes_ - ramp_up_bytes);
-    return std::min<std::int64_t>(sync_step_bytes + excess / 8, sync_step_bytes_max);
-  }
-
-  int sync_step() {
-    const auto started_at = steady_clock::now();
-    unsynced_bytes_ = 0;
-    const int code = FileShim::sync(SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY);
-    const nanoseconds elapsed = steady_clock::now() - started_at;
-    const nanoseconds delay = std::min(elapsed * ScopedThrottle::sleep_factor, sleep_budget_left);
-    if (code == SQLITE_OK && delay > nanoseconds::zero()) {
-      sleep_budget_left -= delay;
-      std::this_thread::sleep_for(delay);
+    int code = FileShim::write(bytes, offset);
+    if (code == SQLITE_OK) {
+      pacer_.on_written(std::ssize(bytes),
+                        [&] { code = FileShim::sync(SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY); });
     }
     return code;
   }
 
-  std::int64_t unsynced_bytes_ = 0;
-  std::int64_t written_bytes_ = 0;  // Since the last sync that SQLite itself requested.
+  int sync(int flags) override {
+    pacer_ = {};
+    return FileShim::sync(flags);
+  }
+
+ private:
+  SyncPacer pacer_;
 };
 
 std::unique_ptr<FileShim> make_throttled_shim(sqlite3_file& real, bool /*is_wal*/) {
@@ -75,6 +50,30 @@ std::unique_ptr<FileShim> make_throttled_shim(sqlite3_file& real, bool /*is_wal*
 }
 
 }  // namespace
+
+std::int64_t SyncPacer::step_bytes() const {
+  if (is_bulk_write) {
+    return sync_step_bytes_max;
+  }
+  constexpr std::int64_t ramp_up_bytes = 4 * 1024 * 1024;
+  const std::int64_t excess = std::max<std::int64_t>(0, written_bytes_ - ramp_up_bytes);
+  return std::min<std::int64_t>(sync_step_bytes + excess / 8, sync_step_bytes_max);
+}
+
+void SyncPacer::on_written(std::int64_t bytes, const std::function<void()>& sync) {
+  unsynced_bytes_ += bytes;
+  written_bytes_ += bytes;
+  if (unsynced_bytes_ < step_bytes()) {
+    return;
+  }
+  const auto started_at = steady_clock::now();
+  unsynced_bytes_ = 0;
+  sync();
+  const nanoseconds elapsed = steady_clock::now() - started_at;
+  const nanoseconds delay = std::min(elapsed * ScopedThrottle::sleep_factor, sleep_budget_left);
+  sleep_budget_left -= delay;
+  std::this_thread::sleep_for(delay);
+}
 
 ScopedThrottle::ScopedThrottle(nanoseconds sleep_budget) : sleep_budget_(sleep_budget) {
   sleep_budget_left = sleep_budget;

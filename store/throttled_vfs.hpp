@@ -1,6 +1,8 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <functional>
 
 namespace graftd::store {
 
@@ -19,6 +21,19 @@ constexpr int sync_step_bytes = 64 * 1024;
 // once a write exceeds 4 MiB. Small steps are several times slower, so a node with a large backlog
 // would otherwise fall behind until its Raft log is full.
 constexpr int sync_step_bytes_max = 1024 * 1024;
+
+// Makes the intermediate fsyncs of one write to one file, for throttled_vfs() and for value files.
+class SyncPacer {
+ public:
+  // Counts `bytes` as written. If that completes a step, calls `sync` and may then sleep.
+  void on_written(std::int64_t bytes, const std::function<void()>& sync);
+
+ private:
+  std::int64_t step_bytes() const;
+
+  std::int64_t unsynced_bytes_ = 0;
+  std::int64_t written_bytes_ = 0;
+};
 
 // Slows down the current thread's writes through throttled_vfs() for the lifetime of the object.
 // After each intermediate fsync, the thread sleeps `sleep_factor` times as long as that fsync took,

@@ -6,7 +6,8 @@
 
 namespace graftd::cli {
 
-// The content of a large file. A regular file is mapped into memory, and a pipe is read to its end.
+// A file that is mapped into memory, where the kernel can evict its pages. A pipe is first copied
+// to an anonymous file in $TMPDIR or /var/tmp, or else in memory.
 class InputFile {
  public:
   // "-" is standard input. Throws UsageError if `path` cannot be read.
@@ -15,11 +16,14 @@ class InputFile {
   InputFile(const InputFile&) = delete;
   InputFile& operator=(const InputFile&) = delete;
 
-  std::string_view bytes() const { return mapping_.empty() ? copy_ : mapping_; }
+  std::string_view bytes() const { return mapping_; }
+
+  // Returns a new descriptor for the same bytes, which the caller must close.
+  int duplicate_descriptor() const;
 
  private:
   std::string_view mapping_;
-  std::string copy_;
+  int descriptor_;
 };
 
 }  // namespace graftd::cli

@@ -18,6 +18,7 @@
 #include "net/service/errors.hpp"
 #include "net/service/lease_pages.hpp"
 #include "net/url_userinfo.hpp"
+#include "store/state/value_files.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -215,8 +216,13 @@ rest::Limits make_api_limits(const Options& options) {
 }
 
 net::ClientBudgetOptions make_budget_options(const Options& options) {
+  // The value files stay open, and with their garbage take up to three times the quota.
+  const auto value_files = std::min<std::size_t>(
+      {3 * options.configured_quota_bytes() / store::state::ValueFiles::file_bytes_min,
+       2048,
+       options.open_files_max / 3});
   net::ClientBudgetOptions budget = service::client_port_budget(
-      options.replica, options.client_memory_bytes, options.open_files_max);
+      options.replica, options.client_memory_bytes, options.open_files_max - value_files);
   budget.flag = options.name_of(Setting::client_memory);
   return budget;
 }

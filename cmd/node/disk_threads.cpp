@@ -119,8 +119,30 @@ void LogWriterThread::check_space(bool out_of_space) const {
   }
 }
 
-SnapshotWriterThread::SnapshotWriterThread(store::state::StateStore store, DoneCallback done)
-    : store_(std::move(store)), done_(std::move(done)) {
+void ValueReaderThreads::submit(kv::SharedValueLoad load) {
+  const bool is_small =
+      load->values.size() <= 2 && load->values.front().size() < kv::load_batch_bytes;
+  net::Worker& worker = load->is_urgent ? urgent_ : is_small ? small_ : large_;
+  const bool accepted = worker.submit([this, load = std::move(load)] {
+    try {
+      kv::Value::load_all(load->values);
+      done_({load});
+    } catch (const kv::DamagedValueError& error) {
+      done_({.load = load, .has_failed = true});
+      on_damage_(error);
+    }
+  });
+  ensure(accepted, "a worker without limits accepts a task");
+}
+
+SnapshotWriterThread::SnapshotWriterThread(store::state::StateStore store,
+                                           ValueFileBytes& file_bytes,
+                                           DoneCallback done,
+                                           DamageCallback on_damage)
+    : store_(std::move(store)),
+      file_bytes_(file_bytes),
+      done_(std::move(done)),
+      on_damage_(std::move(on_damage)) {
   const auto initialize = [this] {
     setpriority(PRIO_PROCESS, 0, niceness);
     run_maintenance();
@@ -132,7 +154,11 @@ SnapshotWriterThread::SnapshotWriterThread(store::state::StateStore store, DoneC
 
 void SnapshotWriterThread::submit(kv::SnapshotWrite write) {
   const bool accepted = worker_.submit([this, pending = std::optional(std::move(write))]() mutable {
-    write_and_report(*pending);
+    try {
+      write_and_report(*pending);
+    } catch (const kv::DamagedValueError& error) {
+      on_damage_(error);
+    }
     pending.reset();  // Frees a large write before the maintenance, which can take long.
     run_maintenance();
   });
@@ -141,6 +167,10 @@ void SnapshotWriterThread::submit(kv::SnapshotWrite write) {
 
 void SnapshotWriterThread::set_disk_short(bool is_short) {
   is_disk_short_ = is_short;
+  request_maintenance();
+}
+
+void SnapshotWriterThread::request_maintenance() {
   // If the queue is full, the task in it runs the maintenance.
   std::ignore = worker_.submit([this] { run_maintenance(); }, net::Worker::Priority::high);
 }
@@ -172,8 +202,15 @@ void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
 
 void SnapshotWriterThread::run_maintenance() {
   constexpr std::uint64_t usual_min = store::state::StateStore::default_garbage_bytes_min;
-  while (!worker_.should_yield() && store_.run_maintenance(is_disk_short_ ? 0 : usual_min)) {
+  try {
+    while (!worker_.should_yield() && store_.run_maintenance(is_disk_short_ ? 0 : usual_min)) {
+    }
+  } catch (const kv::DamagedValueError& error) {
+    on_damage_(error);
   }
+  const store::state::ValueFiles::Usage usage = store_.value_usage();
+  file_bytes_.linked = usage.file_bytes;
+  file_bytes_.deleted = usage.deleted_bytes;
 }
 
 DiskSpaceMonitor::DiskSpaceMonitor(std::string path, std::uint64_t reserve_bytes)

@@ -16,7 +16,8 @@
 #include <string>
 #include <thread>
 
-// The two threads that keep disk writes off the event loop, and the monitoring of free disk space.
+// The threads that keep disk reads and writes off the event loop, and the monitoring of free disk
+// space.
 
 namespace graftd::node {
 
@@ -74,6 +75,35 @@ class LogWriterThread {
   std::thread thread_;
 };
 
+// Called on a disk thread that has found a damaged value.
+using DamageCallback = std::function<void(const kv::DamagedValueError& error)>;
+
+// The threads that load values. Urgent, small and large loads each have their own, so that a list
+// or a backup delays neither the log nor a get. The replica and the RequestScheduler limit the
+// loads.
+class ValueReaderThreads {
+ public:
+  // Both callbacks run on a reader thread, so they must post to the event loop themselves.
+  ValueReaderThreads(std::function<void(replica::ValuesLoaded)> done, DamageCallback on_damage)
+      : done_(std::move(done)), on_damage_(std::move(on_damage)) {}
+
+  // Starts `load` and returns immediately.
+  void submit(kv::SharedValueLoad load);
+
+ private:
+  std::function<void(replica::ValuesLoaded)> done_;
+  DamageCallback on_damage_;
+  net::Worker urgent_{{.thread_name = "graftd-apply"}};
+  net::Worker small_{{.thread_name = "graftd-get"}};
+  net::Worker large_{{.thread_name = "graftd-list"}};
+};
+
+// The disk space of the value files; see store::state::ValueFiles::Usage. Any thread may read it.
+struct ValueFileBytes {
+  std::atomic<std::uint64_t> linked = 0;
+  std::atomic<std::uint64_t> deleted = 0;
+};
+
 // The thread that writes snapshots of the state machine, at low priority: a write may take seconds,
 // and no client waits for it. A write that finds the disk full is retried, or reported if it
 // continues a received snapshot. At most one write is outstanding, and between writes the thread
@@ -85,14 +115,20 @@ class SnapshotWriterThread {
   using DoneCallback = std::function<void(replica::SnapshotWritten written)>;
 
   // Takes ownership of `store` and starts the thread. `done` runs on that thread after each write,
-  // so it must post to the event loop itself.
-  SnapshotWriterThread(store::state::StateStore store, DoneCallback done);
+  // so it must post to the event loop itself. A write that ends with `on_damage` is never reported.
+  // The thread updates `file_bytes`, which must outlive it.
+  SnapshotWriterThread(store::state::StateStore store,
+                       ValueFileBytes& file_bytes,
+                       DoneCallback done,
+                       DamageCallback on_damage);
 
   // Starts a write and returns immediately. Requires: the previous write has been reported through
   // the `done` callback.
   void submit(kv::SnapshotWrite write);
   // Makes the maintenance free all the space that it can, from now on, or ends that. Thread-safe.
   void set_disk_short(bool is_short);
+  // Runs the maintenance soon, which also closes deleted files. Thread-safe.
+  void request_maintenance();
 
   // Returns the last entry of the latest incremental snapshot that was written, or 0. Thread-safe.
   Index saved_index() const { return saved_index_; }
@@ -104,7 +140,9 @@ class SnapshotWriterThread {
   void run_maintenance();
 
   store::state::StateStore store_;
+  ValueFileBytes& file_bytes_;
   DoneCallback done_;
+  DamageCallback on_damage_;
   std::atomic<bool> is_disk_short_ = false;
   std::atomic<Index> saved_index_;
   net::Worker worker_{{.thread_name = "graftd-state", .max_queued = 1}};

@@ -13,11 +13,11 @@ namespace graftd::node {
 
 // Keeps the node's resident memory close to the size of its data.
 //
-// The allocator can return a page only if all objects on it are free, so a few surviving values can
+// The allocator can return a page only if all objects on it are free, so a few surviving keys can
 // hold on to the memory of many compacted ones. When such gaps add up, this class defragments the
-// heap: it has the replica copy its keys and values into the gaps, in short slices between other
-// work. A busy store fills the gaps that its own buffers leave, so unless history was compacted,
-// this waits until the store is idle.
+// heap: it has the replica copy its keys and small values into the gaps, in short slices between
+// other work. A busy store fills the gaps that its own buffers leave, so unless history was
+// compacted, this waits until the store is idle.
 //
 // Does nothing in a program without jemalloc. Use it only on the loop's thread.
 class HeapMaintainer {

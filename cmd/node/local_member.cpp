@@ -184,6 +184,9 @@ void LocalMember::announce_address() {
     return;
   }
   kv::JoinRequest request = make_own_join_request(options_, identity_.storage_id);
+  if (replica_.configuration().version < 2) {
+    request.disk_quota_bytes = 0;
+  }
   const bool has_moved = formation_.machine().is_moving(*self);
   if (!has_moved) {
     request.member_id = member_id_of(identity_.node, *self);
@@ -192,7 +195,8 @@ void LocalMember::announce_address() {
   }
   if (!has_moved && self->http_address == request.http_address &&
       self->client_urls == request.client_urls && self->quota_bytes == request.quota_bytes &&
-      self->strict_quota_bytes == request.strict_quota_bytes) {
+      self->strict_quota_bytes == request.strict_quota_bytes &&
+      self->disk_quota_bytes == request.disk_quota_bytes) {
     return;
   }
   announced_at_ = replica_.configuration_index();

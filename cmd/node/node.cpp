@@ -9,6 +9,7 @@
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/monitoring/run_history.hpp"
 #include "cmd/node/options/certificates.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "cmd/node/preflight.hpp"
 #include "cmd/node/process.hpp"
 #include "cmd/subcommands.hpp"
@@ -118,6 +119,11 @@ int run_node(const Options& initial_options) {
     report_command_problem(logging::Level::error, "cannot run node", error.what());
     record_exit(fmt::format("exited with code {}", error.exit_code));
     return error.exit_code;
+  } catch (const store::StoreTooLargeError& error) {
+    report_command_problem(logging::Level::error,
+                           "cannot run node",
+                           describe_memory_shortage(initial_options, error.memory_bytes));
+    return 1;
   } catch (const std::exception&) {
     record_exit("exited after an error that its log names");
     throw;

@@ -222,7 +222,9 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
           "the data is estimated at {} from the size of its database; check again when etcd is "
           "less busy",
           cli::format_bytes(bytes))});
-  add(Severity::warning, find_size_problems(options, {bytes, bytes}));
+  // The memory is a guess that suits Kubernetes' objects.
+  add(Severity::warning,
+      find_size_problems(options, {.total = bytes, .memory = bytes / 10, .encoded = bytes}));
   return findings;
 }
 
@@ -241,9 +243,12 @@ Findings check_contents(const Options& options) {
       return check_etcd_directory(options, database);
     }
     if (directory) {
+      cli::raise_open_file_limit();
       check_store(options, *directory);
     }
     return {};
+  } catch (const store::StoreTooLargeError& error) {
+    return {{Severity::error, describe_memory_shortage(options, error.memory_bytes)}};
   } catch (const std::runtime_error& error) {
     return {{Severity::error, error.what()}};
   }
@@ -598,16 +603,7 @@ Findings check_fd_limit(const Options& options) {
   return {{Severity::ok, fmt::format("the open file limit is {}", raised.open_files_max)}};
 }
 
-Findings check_memory(const Options& options) {
-  if (const std::string warning = quota_warning(options); !warning.empty()) {
-    return {{Severity::warning, warning}};
-  }
-  return {{Severity::ok,
-           fmt::format("the quota is {}, which fits in {} ({})",
-                       cli::format_bytes(options.configured_quota_bytes()),
-                       options.memory_limit.source,
-                       cli::format_bytes(options.memory_limit.bytes))}};
-}
+Findings check_memory(const Options& options) { return {{Severity::ok, describe_quota(options)}}; }
 
 Findings check_events(const Options& options) {
   Findings findings;

@@ -7,7 +7,6 @@
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
-#include "cmd/node/options/sizing.hpp"
 #include "net/diagnosis/member_report.hpp"
 #include "net/rest/chaos.hpp"
 
@@ -74,13 +73,11 @@ void log_node_start(const Options& options,
        {"peer_address", identity.raft_address},
        {"tls", options.client_uses_tls() ? "true" : "false"},
        {"quota", cli::format_bytes(options.configured_quota_bytes())},
+       {"memory_quota", cli::format_bytes(options.quota_bytes)},
        {"hint",
         options.loopback_only
             ? "listening on loopback only; use -certs or -insecure to accept remote connections"
             : ""}});
-  if (const std::string warning = quota_warning(options); !warning.empty()) {
-    logging::log_warning("quota may not fit in memory", {{"detail", warning}});
-  }
 }
 
 // `known_members` also has the members that an uncommitted entry removes, as after
@@ -165,19 +162,34 @@ RunningNode::RunningNode(const Options& options,
       logged_auth_(last_logged_auth(opened.recovered)),
       replica_(identity_, options_.replica, std::move(opened.recovered), net::timestamps_now()),
       operator_log_(identity_.node, make_log_thresholds(options_), logging::log_at),
-      stats_({options_, replica_, peers_, client_server, requests, events_, pauses_}),
+      stats_({options_,
+              replica_,
+              peers_,
+              client_server,
+              requests,
+              events_,
+              pauses_,
+              value_file_bytes_}),
       auth_(client_server.auth_service(), replica_, options_),
       replica_loop_(replica_, replica_callbacks()),
       shutdown_({loop, client_server, replica_loop_, peers_, events_, operator_log_, systemd_},
                 internal_submit(),
                 options_.replica.election_timeout),
-      snapshot_writer_(std::move(opened.stores.state),
-                       [this](replica::SnapshotWritten written) {
-                         asio::post(loop_, [this, written] {
-                           replica_loop_.step(written);
-                           refresh_members();
-                         });
-                       }),
+      value_readers_(
+          [this](const replica::ValuesLoaded& loaded) {
+            asio::post(loop_, [this, loaded] { replica_loop_.step(loaded); });
+          },
+          damage_callback()),
+      snapshot_writer_(
+          std::move(opened.stores.state),
+          value_file_bytes_,
+          [this](replica::SnapshotWritten written) {
+            asio::post(loop_, [this, written] {
+              replica_loop_.step(written);
+              refresh_members();
+            });
+          },
+          damage_callback()),
       log_writer_(log_writer_callbacks()),
       member_(loop,
               options_,
@@ -296,7 +308,8 @@ replica::Callbacks RunningNode::replica_callbacks() {
           [this] {
             auth_.refresh();
             refresh_leader_contact();
-          }};
+          },
+      .load_values = [this](kv::SharedValueLoad load) { value_readers_.submit(std::move(load)); }};
 }
 
 peers::Callbacks RunningNode::peer_callbacks() {
@@ -525,6 +538,9 @@ void RunningNode::on_tick() {
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
   heap_.on_tick(status.revisions);
+  if (value_file_bytes_.deleted > 0) {
+    snapshot_writer_.request_maintenance();
+  }
   peers_.call(&peers::Network::probe_members);
   tick_timer_.expires_after(StatsCollector::interval);
   tick_timer_.async_wait([this](error_code error) {
@@ -538,6 +554,27 @@ void RunningNode::abandon_store() {
   // The list is never destroyed, and stays reachable so that LeakSanitizer does not report it.
   static auto* const abandoned = new std::list<kv::StateMachine>();
   abandoned->push_back(replica_.release_store());
+}
+
+DamageCallback RunningNode::damage_callback() {
+  return [this](const kv::DamagedValueError& error) {
+    asio::post(loop_, [this, error] { on_damage(error); });
+  };
+}
+
+// All damage that a running node finds in its values ends up here.
+void RunningNode::on_damage(const kv::DamagedValueError& error) {
+  if (shutdown_.in_progress()) {
+    return;
+  }
+  const std::optional<std::string> key = replica_.store().find_key_of(error.value);
+  logging::log_error("exiting because a stored value is damaged",
+                     {{"key", key.value_or("")},
+                      {"error", error.what()},
+                      {"hint",
+                       "no client has received it; start the node again, which verifies all values "
+                       "and, if the damage remains, says how to replace the member"}});
+  shutdown_.stop(1);
 }
 
 void RunningNode::on_signal(int signal) {

@@ -7,6 +7,7 @@
 //   replica::Loop          executes the replica's effects
 //   LogWriterThread        writes the Raft log and monitors free disk space
 //   SnapshotWriterThread   writes the state machine to disk
+//   ValueReaderThreads     read the values that the kernel has not cached
 //   peers::NetworkThread   the connections to the other members
 //   LocalMember            address changes, and whether the node stays in its cluster
 //   AuthStateUpdater       passes the replicated auth state to the client port
@@ -123,6 +124,8 @@ class RunningNode {
   void report_change();
   void publish_report();
   void bypass_slow_disk(event::NodeStat stat, Instant sampled_at);
+  DamageCallback damage_callback();
+  void on_damage(const kv::DamagedValueError& error);
   void on_signal(int signal);
   void refresh_members();
   void refresh_leader_contact();
@@ -164,10 +167,12 @@ class RunningNode {
   // Used by the log writer's thread.
   DiskSpaceMonitor disk_space_{options_.member_directory(), options_.replica.disk_reserve};
   nodelog::OperatorLog operator_log_;
+  ValueFileBytes value_file_bytes_;
   StatsCollector stats_;
   AuthStateUpdater auth_;
   replica::Loop replica_loop_;
   Shutdown shutdown_;
+  ValueReaderThreads value_readers_;
   SnapshotWriterThread snapshot_writer_;
   LogWriterThread log_writer_;
   LocalMember member_;

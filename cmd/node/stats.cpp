@@ -183,6 +183,8 @@ http::Response StatsCollector::metrics() const {
       .log_file_bytes =
           database_bytes(directory + "/raft.db") + database_bytes(directory + "/raft2.db"),
       .state_file_bytes = database_bytes(directory + "/state.db"),
+      .value_file_bytes = sources_.value_files.linked,
+      .deleted_file_bytes = sources_.value_files.deleted,
       .free_bytes = cli::free_disk_bytes(directory),
       .pending_writes = sources_.requests.pending_writes(),
       .puts = sources_.replica.store().history().puts(),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "cmd/node/client_server.hpp"
+#include "cmd/node/disk_threads.hpp"
 #include "cmd/node/log/operator_log.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/options/options.hpp"
@@ -38,6 +39,7 @@ class StatsCollector {
     const InFlightRequests& requests;
     const sinks::EventStream& events;
     const net::PauseMonitor& pauses;
+    const ValueFileBytes& value_files;
   };
 
   // Keeps references to the components in `sources`, which must outlive this object.

@@ -1,6 +1,7 @@
 // `graftd export`: writes a backup from the directory of a stopped node.
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/private_file.hpp"
+#include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/subcommands.hpp"
@@ -8,17 +9,20 @@
 #include "store/etcd/fence.hpp"
 #include "store/etcd/snapshot_writer.hpp"
 #include "store/state/salvage.hpp"
+#include "store/state/value_files.hpp"
 #include "store/state/wipe.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <system_error>
+#include <unistd.h>
 
 namespace graftd::restore {
 namespace {
@@ -51,10 +55,14 @@ class WorkingCopy {
   WorkingCopy& operator=(const WorkingCopy&) = delete;
 
   void copy_from(const store::DataDirectory& source) const {
-    for (const char* name : store::state::store_files) {
-      std::error_code error;
+    for (const std::string& name : source.list()) {
       const files::path copy = files::path(path_) / name;
-      if (source.contains(name) && files::copy_file(source.path_of(name), copy, error)) {
+      // Existing value files are never written, so a link will do where it is possible.
+      const bool needs_copy = store::state::is_value_file(name)
+                                  ? link(source.path_of(name).c_str(), copy.c_str()) != 0
+                                  : std::ranges::count(store::state::store_files, name) > 0;
+      std::error_code error;
+      if (needs_copy && files::copy_file(source.path_of(name), copy, error)) {
         files::permissions(copy, files::perms::owner_read | files::perms::owner_write, error);
       }
       if (error) {
@@ -112,6 +120,7 @@ FinalState read_state(const std::string& member,
                       boost::json::array& losses) {
   const store::DataDirectory original(member);
   require_complete_store(original, flags);
+  cli::raise_open_file_limit();  // All value files stay open.
   const WorkingCopy copy(file);
   copy.copy_from(original);
   const auto about_original = [&](const std::string& message) {
@@ -142,11 +151,19 @@ void write_snapshot(const FinalState& state, cli::PrivateFileWriter& file) {
     manifest.leases.emplace_back(id, lease.ttl);
   }
   store::etcd::SnapshotWriter writer(std::move(manifest));
+  const auto flush = [&] {
+    for (std::vector<kv::Value> values; !(values = writer.missing_values()).empty();) {
+      kv::Value::load_all(values);
+      writer.add_values(values);
+      file.write(writer.take_output());
+    }
+    file.write(writer.take_output());
+  };
   const auto add = [&](const auto& items) {
     for (const auto& item : items) {
       writer.add(item);
     }
-    file.write(writer.take_output());
+    flush();
   };
   while (!writer.is_finished()) {
     kv::RangeOp keys{.range = kv::prefix_range(""), .revision = writer.first_revision()};
@@ -156,8 +173,8 @@ void write_snapshot(const FinalState& state, cli::PrivateFileWriter& file) {
       has_more = page.more;
       keys.range.from = has_more ? *kv::single_key_range(page.kvs.back().key).to : "";
     }
-    while (writer.write_keys()) {
-      file.write(writer.take_output());
+    for (bool has_more = true; has_more; flush()) {
+      has_more = writer.write_keys();
     }
     for (Revision next = writer.first_revision(); next <= data.revisions().current;) {
       const kv::WatchBatch batch = data.watch_events(kv::prefix_range(""), next, false);

@@ -12,6 +12,7 @@
 #include "core/bcrypt.hpp"
 #include "core/json_writer.hpp"
 #include "store/etcd/fence.hpp"
+#include "store/file.hpp"
 #include "store/state/wipe.hpp"
 
 #include <boost/json.hpp>
@@ -148,7 +149,7 @@ void warn_about_dropped_passwords(const std::vector<std::string>& users) {
       names);
 }
 
-// Nothing is written before the whole backup has been loaded.
+// Nothing is written before the whole backup has been verified.
 Result write_directory(const RestoreOptions& options, const store::etcd::SnapshotFile& file) {
   const store::etcd::Summary& summary = file.summary();
   const Record record{.stage = Record::Stage::restored,
@@ -218,7 +219,10 @@ void restore(const RestoreOptions& options) {
   node::validate_etcd_name("-id", options.id);
   const cli::InputFile input(options.file);
   try {
-    const store::etcd::SnapshotFile file(input.bytes(), options.checksum);
+    const store::etcd::SnapshotFile file(
+        input.bytes(),
+        options.checksum,
+        store::make_file(store::FileDescriptor(input.duplicate_descriptor()), options.file));
     (options.json ? print_json : print_text)(
         options, file.summary(), write_directory(options, file));
     warn_about_dropped_passwords(file.summary().users.dropped_passwords);

@@ -19,7 +19,8 @@ constexpr Index first_entry{1};  // It is always a configuration.
 bool is_valid_join(const kv::JoinRequest& join) {
   return join.storage_id.value != 0 && !address_of_url(join.raft_address).empty() &&
          (join.peer_urls.empty() || are_valid_peer_urls(join.peer_urls)) &&
-         std::max(join.quota_bytes, join.strict_quota_bytes) <= kv::quota_bytes_max;
+         std::max({join.quota_bytes, join.strict_quota_bytes, join.disk_quota_bytes}) <=
+             kv::quota_bytes_max;
 }
 
 void write_etcd_log(ByteWriter& out, const EtcdLog& log) {

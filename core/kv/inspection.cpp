@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t segment_bytes_max = 256;
 
 std::uint64_t counted_bytes(const StateMachine& store, Cost cost) {
-  return store.quota().status().is_strict ? cost.encoded : cost.memory;
+  return store.quota().status().is_strict ? cost.encoded : cost.total;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/bytes.hpp"
+#include "core/kv/value.hpp"
 #include "core/shared_bytes.hpp"
 #include "core/types.hpp"
 
@@ -24,7 +25,7 @@ struct KeyMetadata {
 
 // One version of a key: its value and its MVCC metadata. Copies share the value's bytes.
 struct VersionedValue {
-  SharedBytes value;
+  Value value;
   Revision mod_revision;  // The revision of the put that wrote this value.
   KeyMetadata metadata{};
   bool operator==(const VersionedValue&) const = default;

@@ -2,9 +2,9 @@
 
 namespace graftd::kv {
 
-KeyVersion VersionHeader::with_value(std::string_view value) const {
+KeyVersion VersionHeader::with_value(Value value) const {
   return {.key = key,
-          .versioned = {.value = value, .mod_revision = revision, .metadata = metadata},
+          .versioned = {.value = std::move(value), .mod_revision = revision, .metadata = metadata},
           .deleted = deleted,
           .order = order,
           .replaced_bytes = replaced_bytes,

@@ -49,7 +49,7 @@ struct VersionHeader {
   Stamp stamp{};
 
   // Returns the version with this header and `value`.
-  KeyVersion with_value(std::string_view value) const;
+  KeyVersion with_value(Value value) const;
 };
 
 // Encodes all of `version` except its value.

@@ -139,13 +139,4 @@ bool Leases::load(LeaseId id, std::string_view bytes) {
   return true;
 }
 
-void Leases::rebase_on(const Leases& saved) {
-  changed_.insert(LeaseId{});
-  for (const auto* leases : {&saved.leases_, &std::as_const(leases_)}) {
-    for (const auto& [id, lease] : *leases) {
-      changed_.insert(id);
-    }
-  }
-}
-
 }  // namespace graftd::kv

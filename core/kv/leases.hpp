@@ -115,10 +115,6 @@ class Leases {
   // Restores a lease, or the lease clock if `id` is 0, from its snapshot record. Returns false if
   // the record is malformed or was already loaded.
   bool load(LeaseId id, std::string_view bytes);
-  // Call after an older snapshot has replaced the one on disk. `saved` holds the leases of that
-  // older snapshot. Marks every lease in `saved` or in this object as changed, so that the next
-  // save rewrites or deletes its record.
-  void rebase_on(const Leases& saved);
 
   // Returns the snapshot record of `lease`: its TTL, grant index, deadline and owner, but not its
   // keys.

@@ -2,6 +2,7 @@
 
 #include "core/configuration.hpp"
 #include "core/kv/alarms.hpp"
+#include "core/kv/value.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>
@@ -9,12 +10,15 @@
 #include <deque>
 #include <optional>
 
-// The storage quota, which bounds the memory that keys, history and leases take on every member.
+// The storage quota, which bounds the size of the keys, the history and the leases, and separately
+// the memory that they take on every member. From cluster version 2 on, the second bound does not
+// count large values, which are on disk.
 //
-// The limit is the smallest Member::quota_bytes in the last applied configuration. The usage is the
+// Each limit is the smallest that a member has in the last applied configuration. The usage is the
 // sum of the live data (current keys and leases) and of the changes after the compacted revision.
-// Both are computed from sizes and fixed amounts, never from the allocator, so they depend only on
-// the log. The state machine enforces the quota when it applies an entry:
+// Both are computed from sizes and fixed amounts, never from the allocator or from where a value
+// is, so they depend only on the log. The state machine enforces both limits when it applies an
+// entry:
 //
 //  * A write is rejected if the live data would exceed the limit. That raises the alarm, during
 //    which no write may add live data.
@@ -36,17 +40,18 @@ namespace graftd::kv {
 // The largest quota that a member may have.
 constexpr std::uint64_t quota_bytes_max = std::uint64_t{1} << 40;
 
-// What an item counts toward the quota, in both measures.
+// What an item counts toward the quota, in each measure.
 struct Cost {
-  std::uint64_t memory = 0;   // The bytes that the item takes in memory.
+  std::uint64_t total = 0;    // The bytes that the item takes in memory and in value files.
+  std::uint64_t memory = 0;   // The bytes that it takes in memory.
   std::uint64_t encoded = 0;  // The bytes that it would take in etcd's database.
 
   Cost operator+(const Cost& other) const {
-    return {memory + other.memory, encoded + other.encoded};
+    return {total + other.total, memory + other.memory, encoded + other.encoded};
   }
 
   Cost operator-(const Cost& other) const {
-    return {memory - other.memory, encoded - other.encoded};
+    return {total - other.total, memory - other.memory, encoded - other.encoded};
   }
 };
 
@@ -57,8 +62,7 @@ struct QuotaStatus {
   std::uint64_t history_bytes = 0;  // The changes after the compacted revision.
   bool is_strict = false;  // True if etcd's rules apply, and the sizes above are encoded bytes.
   Alarms alarms{};
-  // The limit on memory and its usage. They differ from limit_bytes and used_bytes() only if
-  // strict.
+  // The limit on memory and its usage.
   std::uint64_t memory_limit_bytes = 0;
   std::uint64_t memory_bytes = 0;
   std::uint64_t memory_history_bytes = 0;  // The part of memory_bytes that is history.
@@ -76,8 +80,14 @@ struct QuotaStatus {
     return memory_limit_bytes == 0 ? 0 : memory_bytes * 100 / memory_limit_bytes;
   }
 
-  // Returns true if the limit on memory is closer than the quota.
-  bool is_memory_scarcer() const { return memory_percent() > used_percent(); }
+  // Returns true if the limit on memory is closer than the quota. Unless the quota is strict, only
+  // live data counts.
+  bool is_memory_scarcer() const {
+    return is_strict ? memory_percent() > used_percent()
+                     : memory_limit_bytes != 0 && limit_bytes != 0 &&
+                           memory_live_bytes() * 100 / memory_limit_bytes >
+                               live_bytes * 100 / limit_bytes;
+  }
 
   // Returns true if history is most of what counts toward the closer limit.
   bool is_mostly_history() const {
@@ -85,8 +95,10 @@ struct QuotaStatus {
                                : history_bytes > live_bytes;
   }
 
-  // Returns the size below which an automatic alarm clears: 90% of the limit.
-  std::uint64_t resume_bytes() const { return limit_bytes - limit_bytes / 10; }
+  std::uint64_t memory_live_bytes() const { return memory_bytes - memory_history_bytes; }
+
+  // Returns true if the live data is below 90% of both limits, so that an automatic alarm clears.
+  bool can_resume() const;
 };
 
 // Returns the member with the smallest quota, which sets QuotaStatus::limit_bytes. Of several,
@@ -103,18 +115,19 @@ class Quota {
   static constexpr std::uint64_t bytes_per_lease = 384;
   static constexpr std::uint64_t bytes_per_attachment = 96;
   static constexpr std::uint64_t bytes_per_tombstone = 96;
+  static constexpr std::uint64_t memory_per_large_value = 64;  // Instead of its size.
   // What etcd stores beside the key and the value of a version, or for a tombstone or a lease.
   static constexpr std::uint64_t encoded_bytes_per_record = 48;
 
   static constexpr Cost lease_cost(std::uint64_t count) {
-    return {count * bytes_per_lease, count * encoded_bytes_per_record};
+    return {count * bytes_per_lease, count * bytes_per_lease, count * encoded_bytes_per_record};
   }
 
   // Returns the live bytes of a key. A lease holds a second copy of each attached key.
   static Cost key_cost(std::size_t key_bytes, std::size_t value_bytes, LeaseId lease) {
-    return {bytes_per_key + key_bytes + value_bytes +
-                (lease == LeaseId{} ? 0 : bytes_per_attachment + key_bytes),
-            encoded_bytes_per_record + key_bytes + value_bytes};
+    const std::uint64_t key =
+        bytes_per_key + key_bytes + (lease == LeaseId{} ? 0 : bytes_per_attachment + key_bytes);
+    return Cost{key, key, encoded_bytes_per_record + key_bytes} + value_cost(value_bytes);
   }
 
   // Returns the history bytes of a change. `old_value_bytes` is the size of the value that it
@@ -123,9 +136,10 @@ class Quota {
                           std::optional<std::size_t> old_value_bytes,
                           bool is_delete) {
     const std::uint64_t record = encoded_bytes_per_record + key_bytes;
-    const Cost replaced{bytes_per_change + key_bytes + old_value_bytes.value_or(0),
-                        old_value_bytes ? record + *old_value_bytes : 0};
-    return is_delete ? replaced + Cost{bytes_per_tombstone + key_bytes, record} : replaced;
+    const std::uint64_t key =
+        bytes_per_change + key_bytes + (is_delete ? bytes_per_tombstone + key_bytes : 0);
+    return Cost{key, key, (old_value_bytes ? record : 0) + (is_delete ? record : 0)} +
+           value_cost(old_value_bytes.value_or(0));
   }
 
   // Returns the figures as of the last completed log entry.
@@ -163,11 +177,14 @@ class Quota {
   // revision. Each member may call it at any time; the usage does not change.
   void discard_before(Revision retained);
 
-  // Returns the memory of the compacted changes that discard_before() has not been called for. Not
+  // Returns the cost of the compacted changes that discard_before() has not been called for. Not
   // replicated.
-  std::uint64_t pinned_bytes() const {
-    return totals_before_.empty() ? 0 : (total_before_compacted_ - totals_before_.front()).memory;
+  Cost pinned() const {
+    return totals_before_.empty() ? Cost{} : total_before_compacted_ - totals_before_.front();
   }
+
+  // Returns the memory of the keys and changes so far, while a snapshot is being loaded.
+  std::uint64_t loaded_memory_bytes() const { return keys_.memory + total_.memory; }
 
   // ---- Decisions ----
 
@@ -196,24 +213,37 @@ class Quota {
   // Clears the alarm if that is due, and returns the revision to which the history must be
   // compacted, if any. Call it after update_status() for every entry that was not rejected.
   std::optional<Revision> enforce(const Revisions& revisions) {
-    const bool fits = status_.live_bytes + held_history_bytes() <= status_.limit_bytes;
+    const Cost held = live() + held_history();
+    const bool fits =
+        held.total <= status_.limit_bytes && held.*memory_measure_ <= status_.memory_limit_bytes;
     return status_.is_strict || (fits && !status_.alarms.has_automatic()) ? std::nullopt
                                                                           : reclaim(revisions);
   }
 
  private:
+  using Measure = std::uint64_t Cost::*;
+
+  static Cost value_cost(std::uint64_t bytes) {
+    return {bytes, bytes < large_value_bytes_min ? bytes : memory_per_large_value, bytes};
+  }
+
+  Cost live() const { return keys_ + lease_cost(lease_count_); }
+
   // Also counts the changes of the compacted revision. They stay in memory for watches that start
   // there, and can be large after a range delete.
-  std::uint64_t held_history_bytes() const { return (total_ - total_before_compacted_).memory; }
+  Cost held_history() const { return total_ - total_before_compacted_; }
 
   std::optional<Revision> reclaim(const Revisions& revisions);
+  // Returns the revision to which `limit` requires a compaction, or 0.
+  Revision compaction_for(Measure measure, std::uint64_t limit, bool clears_alarm) const;
 
   Revision oldest() const { return {newest_.value + 1 - totals_before_.size()}; }
 
   Cost total_before(Revision revision) const;
 
   QuotaStatus status_;
-  std::uint64_t limiting_member_id_ = 0;  // The etcd ID of the member that sets the limit.
+  Measure memory_measure_ = &Cost::total;  // Depends on the cluster version.
+  std::uint64_t limiting_member_id_ = 0;   // The etcd ID of the member that sets the limit.
   Cost keys_;
   std::size_t lease_count_ = 0;
 

@@ -22,7 +22,9 @@ Cost StateMachine::growth_of_put(std::string_view key,
                                      value_bytes.value_or(old->value.size()),
                                      lease.value_or(old->metadata.lease)) +
                      quota_.history_growth(key.size(), old->value.size());
-  return Cost{std::max(after.memory, before.memory), std::max(after.encoded, before.encoded)} -
+  return Cost{std::max(after.total, before.total),
+              std::max(after.memory, before.memory),
+              std::max(after.encoded, before.encoded)} -
          before;
 }
 
@@ -30,7 +32,7 @@ bool StateMachine::fits_quota(std::string_view payload) const {
   // Every encoded put takes at least two bytes. Far from the limit, that bound saves the lookups.
   const std::uint64_t bound =
       payload.size() * (2 + (Quota::bytes_per_key + Quota::bytes_per_change) / 2);
-  if (quota_.allows({bound, bound})) {
+  if (quota_.allows({bound, bound, bound})) {
     return true;
   }
   std::optional<Cost> growth;

@@ -108,10 +108,10 @@ bool RangeRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
       return false;
     }
     result_.kvs.push_back({std::string(key),
-                           {options_.keys_only ? SharedBytes() : versioned.value,
+                           {options_.keys_only ? Value() : versioned.value,
                             versioned.mod_revision,
                             versioned.metadata}});
-    const bool counts_value = options_.counts_values && !options_.keys_only;
+    const bool counts_value = options_.loads_values && !options_.keys_only;
     budget.bytes -= std::min<std::uint64_t>(
         budget.bytes, approximate_key_bytes(key.size(), counts_value ? versioned.value.size() : 0));
     --budget.keys;
@@ -132,11 +132,51 @@ bool RangeRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
 }
 
 bool ComparisonRead::advance(const StateMachine& store, WorkBudget& work) {
-  return keys_.advance(store, work, [&](std::string_view, const VersionedValue& versioned) {
-    work.charge_scans(comparison_->value.size() / 512);
-    result_ = satisfies(&versioned, *comparison_);
-    return *result_;
-  });
+  if (batch_bytes_ >= load_batch_bytes) {
+    compare_batch(work);
+  }
+  is_scanned_ =
+      is_scanned_ || result_ == false ||
+      keys_.advance(store, work, [&](std::string_view key, const VersionedValue& versioned) {
+        return visit(key, versioned, work);
+      });
+  if (is_scanned_ && batch_ != nullptr && result_ == true) {
+    compare_batch(work);
+  }
+  return is_scanned_ && work.awaited_load() == nullptr;
+}
+
+bool ComparisonRead::visit(std::string_view key,
+                           const VersionedValue& versioned,
+                           WorkBudget& work) {
+  const Value& value = versioned.value;
+  const bool must_load = value.is_large() && needs_bytes(*comparison_, value);
+  const std::size_t bytes =
+      must_load ? value.size() : std::min(comparison_->value.size(), value.size());
+  visits_ +=
+      WorkBudget::scan_units(key.size() + bytes) + (must_load ? WorkBudget::lookup_units : 0);
+  work.charge_scans(bytes / 512);
+  result_ = must_load || satisfies(&versioned, *comparison_);
+  if (must_load) {
+    batch_ = batch_ != nullptr ? batch_ : std::make_shared<ValueLoad>();
+    batch_->values.push_back(value);
+    batch_bytes_ += bytes;
+  }
+  if (batch_bytes_ >= load_batch_bytes) {
+    compare_batch(work);
+  }
+  return *result_;
+}
+
+void ComparisonRead::compare_batch(WorkBudget& work) {
+  if (work.load_or_yield(batch_)) {
+    result_ = std::ranges::all_of(std::exchange(batch_->values, {}), [this](const Value& value) {
+      const VersionedValue versioned{value, {}};
+      return satisfies(&versioned, *comparison_);
+    });
+    batch_.reset();
+    batch_bytes_ = 0;
+  }
 }
 
 TxnRead::TxnRead(const Txn& txn, const Revisions& revisions)

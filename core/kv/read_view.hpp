@@ -99,7 +99,7 @@ class RangeRead {
     ReadPoint point{};
     RangeMode mode = RangeMode::keys;
     bool keys_only = false;
-    bool counts_values = true;
+    bool loads_values = true;
   };
 
   RangeRead(const KeyRange& range, const Options& options)
@@ -129,7 +129,8 @@ class RangeRead {
   Digest digest_;
 };
 
-// Evaluates one comparison of a transaction at a revision.
+// Evaluates one comparison of a transaction at a revision. It must hold for every key, in any
+// order, so large values are set aside and loaded in batches; see WorkBudget::load_or_yield().
 class ComparisonRead {
  public:
   ComparisonRead(const Comparison& comparison, Revision revision)
@@ -140,10 +141,22 @@ class ComparisonRead {
   // Requires: advance() has returned true.
   bool result() const { return result_ ? *result_ : satisfies(nullptr, *comparison_); }
 
+  // Returns the work so far, in the units of WorkBudget. It depends neither on the slices nor on
+  // where the values are.
+  std::uint64_t visits() const { return visits_; }
+
  private:
+  // Returns false once the comparison has failed.
+  bool visit(std::string_view key, const VersionedValue& versioned, WorkBudget& work);
+  void compare_batch(WorkBudget& work);
+
   const Comparison* comparison_;
   KeyScan keys_;
   std::optional<bool> result_;  // nullopt until a key is found.
+  bool is_scanned_ = false;
+  std::uint64_t visits_ = 0;
+  SharedValueLoad batch_;  // The values that were set aside, or null.
+  std::size_t batch_bytes_ = 0;
 };
 
 // Executes a transaction for which is_read_only() is true.

@@ -87,6 +87,9 @@ Request read_request_in_session(ByteReader& in) {
   return MembersRequest{};
 }
 
+constexpr std::uint8_t add_only_flag = 1;
+constexpr std::uint8_t has_disk_quota_flag = 2;
+
 JoinRequest read_join(ByteReader& in) {
   JoinRequest join;
   join.id.text = in.text();
@@ -97,7 +100,12 @@ JoinRequest read_join(ByteReader& in) {
   join.http_address = in.text();
   join.storage_id = {in.varint()};
   join.stay_learner = in.boolean();
-  join.add_only = in.boolean();
+  const std::uint8_t flags = in.byte();
+  if (flags > (add_only_flag | has_disk_quota_flag)) {
+    in.fail();
+  }
+  join.add_only = (flags & add_only_flag) != 0;
+  join.disk_quota_bytes = (flags & has_disk_quota_flag) != 0 ? in.varint() : 0;
   join.quota_bytes = in.varint();
   join.strict_quota_bytes = in.varint();
   join.member_id = in.varint();
@@ -113,7 +121,11 @@ void write_join(ByteWriter& out, const JoinRequest& join) {
   out.text(join.http_address);
   out.varint(join.storage_id.value);
   out.boolean(join.stay_learner);
-  out.boolean(join.add_only);
+  out.byte(static_cast<std::uint8_t>((join.add_only ? add_only_flag : 0) |
+                                     (join.disk_quota_bytes != 0 ? has_disk_quota_flag : 0)));
+  if (join.disk_quota_bytes != 0) {
+    out.varint(join.disk_quota_bytes);
+  }
   out.varint(join.quota_bytes);
   out.varint(join.strict_quota_bytes);
   out.varint(join.member_id);
@@ -225,6 +237,7 @@ void write_request(ByteWriter& out, const Request& request) {
             write_alarm(out, set.alarm);
             out.boolean(set.is_active);
           },
+          [&](const ValuesRequest&) { ensure(false, "a load of values is never forwarded"); },
           [&](const GetAuthRequest&) { ensure(false, "a read of the users is never forwarded"); },
           [&](const SetAuthRequest& set) {
             write_kind(out, RequestKind::set_auth);

@@ -81,9 +81,8 @@ struct RangeRequest {
   RangeMode mode = RangeMode::keys;
   bool keys_only = false;  // Return empty values, which then do not count toward the size limit.
   Paging paging = Paging::none;
-  // False if the caller does not keep the values, so that only the keys count toward the size
-  // limit.
-  bool counts_values = true;
+  // If false, large values are returned unloaded, and only the keys count toward the size limit.
+  bool loads_values = true;
   // Set to RangeResult::rest_at, instead of `revision`, for a further page, which must be a local
   // read. It may read a compacted revision, and fails with `unavailable` if the pin has ended.
   std::optional<ReadPoint> continue_at{};
@@ -138,7 +137,7 @@ struct SetAuthRequest {
 //
 // The caller continues the watch with a new request from WatchBatch::next_revision. No events are
 // queued for a watcher, so a slow one costs no memory. It misses nothing, or gets the error
-// `compacted`.
+// `compacted`. Large values are returned unloaded, because few of the events may be sent.
 struct WatchRequest {
   KeyRange range;
   // The first revision to report. With 0, the response is an immediate empty batch whose
@@ -161,6 +160,12 @@ struct WatchRequest {
   // so that no step takes long. The caller must join them before it delivers any event.
   bool accepts_parts = false;
   std::uint64_t resume_at = 0;  // Where the previous part of `start_revision` ended, or 0.
+};
+
+// Loads values that an earlier response of the same member returned unloaded. The response is a
+// ValuesResponse.
+struct ValuesRequest {
+  std::vector<Value> values;  // About load_batch_bytes.
 };
 
 // Renews leases for their full TTL. The response is a KeepAliveResponse, or an Error if the client
@@ -202,6 +207,7 @@ struct JoinRequest {
   bool add_only = false;          // Respond once the member is added; it may be started later.
   std::uint64_t quota_bytes = 0;  // As in Member; 0 if unknown.
   std::uint64_t strict_quota_bytes = 0;  // As in Member. Ignored if quota_bytes is 0.
+  std::uint64_t disk_quota_bytes = 0;    // Likewise. Must be 0 in cluster version 1.
   // If not 0, the request may only claim the UnstartedMember with this ID, or update the member
   // that has this ID and `storage_id`. The peer URLs that the cluster has recorded then stay in
   // effect.
@@ -283,7 +289,8 @@ using Request = std::variant<GetRequest,
                              CompactRequest,
                              AlarmRequest,
                              GetAuthRequest,
-                             SetAuthRequest>;
+                             SetAuthRequest,
+                             ValuesRequest>;
 
 // ---- Responses ----
 
@@ -296,7 +303,7 @@ struct AppliedResponse {
 
 // The response to a GetRequest for a key that exists, or to a GetAuthRequest.
 struct GetResponse {
-  SharedBytes value;
+  Value value;
   Revision mod_revision;  // The revision of the put that wrote the value.
 };
 
@@ -349,6 +356,11 @@ struct TxnResponse {
 // from.
 struct WatchResponse {
   WatchBatch batch;
+};
+
+// The response to a ValuesRequest: its values, loaded.
+struct ValuesResponse {
+  std::vector<Value> values;
 };
 
 // The result of one keep-alive. The lease will not expire until at least `ttl` after the request
@@ -523,7 +535,8 @@ using Response = std::variant<AppliedResponse,
                               TxnResponse,
                               WatchResponse,
                               KeepAliveResponse,
-                              LeasesResponse>;
+                              LeasesResponse,
+                              ValuesResponse>;
 
 // Returns an estimate of the memory that a pending request occupies, for enforcing limits.
 std::uint64_t approximate_bytes(const Request& request);

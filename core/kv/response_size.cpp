@@ -4,6 +4,8 @@
 #include "core/overloaded.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <numeric>
 #include <variant>
 
 namespace graftd::kv {
@@ -48,10 +50,15 @@ class ReadEstimator {
     return at_most_maximum(bytes);
   }
 
-  // Comparisons and deletions return no keys, so only the number that they examine matters.
+  // Comparisons and deletions return no keys, but those that they examine are work, and a
+  // comparison of values holds a batch of them.
   std::uint64_t of_txn(const Txn& txn) {
+    std::uint64_t bytes = 0;
     for (const Comparison& comparison : txn.comparisons) {
-      of_range(comparison.range);
+      const std::uint64_t compared = of_range(comparison.range);
+      if (comparison.target == CompareTarget::value && compared >= large_value_bytes_min) {
+        bytes = std::max(bytes, compared);
+      }
     }
     const auto of_operation = Overloaded{
         [&](const RangeOp& op) { return of_range(op.range, {op.limit, {op.revision}, op.mode}); },
@@ -62,7 +69,6 @@ class ReadEstimator {
         [&](const UpdateOp& op) { return op.value ? 0 : of_key(op.key); },  // Copies the value.
         [&](const NestedTxn& op) { return of_txn(op.nested.front()); },
         [](const auto&) { return std::uint64_t{0}; }};
-    std::uint64_t bytes = 0;
     for (const std::vector<Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
       for (const Operation& operation : *operations) {
         bytes += std::visit(of_operation, operation);
@@ -154,6 +160,13 @@ std::uint64_t estimate_response_bytes(const StateMachine& store, const Request& 
                                                    {read.limit, {read.revision}, read.mode});
                  },
                  [&](const TxnRequest& txn) { return estimator.of_txn(txn.txn); },
+                 [](const ValuesRequest& load) {
+                   return std::transform_reduce(load.values.begin(),
+                                                load.values.end(),
+                                                std::uint64_t{0},
+                                                std::plus(),
+                                                std::mem_fn(&Value::size));
+                 },
                  [&](const LeasesRequest& leases) { return estimator.of_leases(leases); },
                  [](const auto&) { return std::uint64_t{0}; }},
       request);

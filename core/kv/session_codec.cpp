@@ -43,17 +43,6 @@ StateRecordChanges Sessions::drain_changes() {
   return changes;
 }
 
-void Sessions::rebase_on(const Sessions& saved) {
-  for (const auto& [id, saved_session] : saved.sessions_) {
-    const auto found = sessions_.find(id);
-    if (found == sessions_.end()) {
-      expired_since_drain_.push_back(id);
-    } else {
-      found->second.saved = true;
-    }
-  }
-}
-
 std::vector<StateRecord> Sessions::records() const {
   std::vector<StateRecord> records;
   records.reserve(sessions_.size() + 1);

@@ -139,11 +139,6 @@ class Sessions {
   // snapshot. The cost depends on the number of changes, not on the number of sessions.
   StateRecordChanges drain_changes();
 
-  // Call after an older snapshot has replaced the one on disk. `saved` holds the sessions of that
-  // older snapshot. Notes which session records are now on disk, so that drain_changes() reports
-  // such a record as deleted once its session has expired in this table.
-  void rebase_on(const Sessions& saved);
-
   // Returns all records, for a full snapshot.
   std::vector<StateRecord> records() const;
 

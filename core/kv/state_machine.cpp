@@ -118,6 +118,20 @@ bool StateMachine::relocate(std::uint64_t part) {
   return first < history_.size();
 }
 
+std::optional<std::string> StateMachine::find_key_of(const Value& value) const {
+  for (auto cursor = keys_.first(); cursor.item() != nullptr; cursor.advance()) {
+    if (cursor.item()->versioned.value.shares_cell_with(value)) {
+      return cursor.item()->key.str();
+    }
+  }
+  for (const KeyChange& change : history_.changes()) {
+    if (change.old_value && change.old_value->value.shares_cell_with(value)) {
+      return change.key.str();
+    }
+  }
+  return std::nullopt;
+}
+
 const VersionedValue* StateMachine::find(std::string_view key) const {
   const VersionedValue* latest = keys_.find(key);
   return is_revision_open() ? history_.find(key, latest, revision_) : latest;
@@ -159,11 +173,8 @@ Digest StateMachine::digest_of(const Revisions& revisions) {
 }
 
 // The overwritten value is moved into the history, not copied.
-void StateMachine::put(Revision revision,
-                       std::uint32_t order,
-                       std::string_view key,
-                       SharedBytes value,
-                       LeaseId lease) {
+void StateMachine::put(
+    Revision revision, std::uint32_t order, std::string_view key, Value value, LeaseId lease) {
   const auto [stored, inserted] = keys_.find_or_insert(key);
   KeyChange change{.key = key, .revision = revision};
   preserve_for_views(change.key, inserted ? nullptr : &stored);
@@ -183,6 +194,7 @@ void StateMachine::put(Revision revision,
     change.old_value = std::move(stored);
   }
   leases_.attach(lease, key);
+  value.make_evictable();
   stored = {.value = std::move(value), .mod_revision = revision, .metadata = metadata};
   digest_ += digest_of_key(key, stored).value;
   record_change(std::move(change), &stored);
@@ -219,8 +231,10 @@ void StateMachine::load(std::string_view key, VersionedValue versioned) {
   const auto [stored, inserted] = keys_.find_or_insert(key);
   if (!inserted) {
     digest_ -= digest_of_key(key, stored).value;
+    quota_.remove_key(Quota::key_cost(key.size(), stored.value.size(), stored.metadata.lease));
   }
   digest_ += digest_of_key(key, versioned).value;
+  quota_.add_key(Quota::key_cost(key.size(), versioned.value.size(), versioned.metadata.lease));
   stored = std::move(versioned);
 }
 
@@ -229,6 +243,8 @@ void StateMachine::load_compacted(KeyVersion version) {
     load(version.key, std::move(version.versioned));
   } else if (const std::optional<VersionedValue> deleted = keys_.extract(version.key)) {
     digest_ -= digest_of_key(version.key, *deleted).value;
+    quota_.remove_key(
+        Quota::key_cost(version.key.size(), deleted->value.size(), deleted->metadata.lease));
   }
 }
 
@@ -244,6 +260,11 @@ bool StateMachine::load_change(KeyVersion version) {
   if (version.deleted ? !change.old_value : version.versioned.metadata.version != puts + 1) {
     return false;
   }
+  const auto old_value_bytes = change.old_value
+                                   ? std::optional<std::size_t>(original_size(*change.old_value))
+                                   : std::nullopt;
+  quota_.add_change(change.revision,
+                    Quota::change_cost(change.key.size(), old_value_bytes, change.deleted));
   const Stamp stamp = std::move(version.stamp);
   load_compacted(std::move(version));
   return history_.load(std::move(change), stamp);
@@ -282,18 +303,9 @@ bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {
       return false;
     }
     leases_.attach(lease, cursor.item()->key);
-    quota_.add_key(
-        Quota::key_cost(cursor.item()->key.size(), cursor.item()->versioned.value.size(), lease));
   }
   if (!history_.finish_loading(revisions.compacted, revisions.current)) {
     return false;
-  }
-  for (const KeyChange& change : history_.changes()) {
-    const auto old_value_bytes = change.old_value
-                                     ? std::optional<std::size_t>(original_size(*change.old_value))
-                                     : std::nullopt;
-    quota_.add_change(change.revision,
-                      Quota::change_cost(change.key.size(), old_value_bytes, change.deleted));
   }
   quota_.on_compacted(revisions.compacted);
   quota_.update_status(leases_.all().size());

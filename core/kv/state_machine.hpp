@@ -19,7 +19,7 @@
 #include <string_view>
 #include <utility>
 
-// core/kv is the replicated state machine: an in-memory key-value store with etcd's data model.
+// core/kv is the replicated state machine: a key-value store with etcd's data model.
 // Every member applies the same committed commands (command.hpp) in log order and reaches the same
 // state, which a hash verifies. The module does no I/O and reads no clock. core/replica drives it
 // and turns client requests (request.hpp) into commands and reads.
@@ -28,6 +28,7 @@
 // all its changes share that revision. Revisions are not log indexes: a no-op or a lease grant uses
 // an index but no revision. Each key has a value, a create revision, a modification revision, a
 // version (its number of puts) and an optional lease. KeyMap (key_map.hpp) holds the current keys.
+// Keys are in memory, and large values on disk (value.hpp).
 //
 // History (history.hpp). The MVCC history is an undo log, in which each change holds the value that
 // it replaced. A key's value at revision R is in its first change after R, or in the KeyMap if
@@ -245,6 +246,10 @@ class StateMachine {
   // the bytes of keys and values become invalid.
   bool relocate(std::uint64_t part);
 
+  // Returns the key that has or had `value`, or nullopt if the store no longer refers to it.
+  // Searches the whole store.
+  std::optional<std::string> find_key_of(const Value& value) const;
+
   // Returns the number of keys that currently exist.
   std::uint64_t size() const { return size_before_open_revision_.value_or(keys_.size()); }
 
@@ -347,7 +352,7 @@ class StateMachine {
   void put(Revision revision,
            std::uint32_t order,
            std::string_view key,
-           SharedBytes value,
+           Value value,
            LeaseId lease = {});
   bool delete_key(Revision revision, std::uint32_t order, std::string_view key);
   void preserve_for_views(const SharedBytes& key, const VersionedValue* old);

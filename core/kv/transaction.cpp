@@ -244,7 +244,7 @@ RangeOp read_range_op(ByteReader& in) {
 
 void write_key_value(ByteWriter& out, const KeyValue& kv) {
   out.text(kv.key);
-  out.text(kv.versioned.value);
+  out.text(kv.versioned.value.view());
   out.varint(kv.versioned.mod_revision.value);
   write_key_metadata(out, kv.versioned.metadata);
 }
@@ -286,8 +286,8 @@ TxnResult read_txn_result(ByteReader& in) { return read_results(in, 0); }
 
 namespace {
 
-template <class Value>
-bool compare(const Value& actual, Relation relation, const Value& expected) {
+template <class T>
+bool compare(const T& actual, Relation relation, const T& expected) {
   switch (relation) {
     case Relation::equal:
       return actual == expected;
@@ -303,12 +303,24 @@ bool compare(const Value& actual, Relation relation, const Value& expected) {
 
 }  // namespace
 
+bool needs_bytes(const Comparison& comparison, const Value& value) {
+  const bool tests_order =
+      comparison.relation == Relation::less || comparison.relation == Relation::greater;
+  return comparison.target == CompareTarget::value &&
+         (tests_order ? !comparison.value.empty() : value.size() == comparison.value.size());
+}
+
 bool satisfies(const VersionedValue* versioned, const Comparison& comparison) {
   std::uint64_t actual = 0;
   switch (comparison.target) {
     case CompareTarget::value:
-      return versioned != nullptr &&
-             compare<std::string_view>(versioned->value, comparison.relation, comparison.value);
+      if (versioned == nullptr) {
+        return false;
+      }
+      return needs_bytes(comparison, versioned->value)
+                 ? compare<std::string_view>(
+                       versioned->value.view(), comparison.relation, comparison.value)
+                 : compare(versioned->value.size(), comparison.relation, comparison.value.size());
     case CompareTarget::version:
       actual = versioned != nullptr ? versioned->metadata.version : 0;
       break;

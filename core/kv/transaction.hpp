@@ -58,7 +58,11 @@ struct Comparison {
   bool operator==(const Comparison&) const = default;
 };
 
-// Evaluates `comparison` for one key. `versioned` is null if the key does not exist.
+// Returns false if `comparison` does not test the value, or if the size of `value` decides it.
+bool needs_bytes(const Comparison& comparison, const Value& value);
+
+// Evaluates `comparison` for one key. `versioned` is null if the key does not exist. Requires: its
+// value is loaded if needs_bytes() is true.
 bool satisfies(const VersionedValue* versioned, const Comparison& comparison);
 
 // An operation that deletes the keys in a range.

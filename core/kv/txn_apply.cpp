@@ -164,7 +164,7 @@ bool TxnExecution::select_operations(const StateMachine& store, WorkBudget& budg
     for (; result.succeeded && frame_.next_comparison < txn.comparisons.size();
          ++frame_.next_comparison) {
       const std::optional<bool> is_true =
-          evaluate(store.keys_, txn.comparisons[frame_.next_comparison], budget);
+          evaluate(store, txn.comparisons[frame_.next_comparison], budget);
       if (!is_true) {
         return false;
       }
@@ -200,37 +200,23 @@ bool TxnExecution::select_operations(const StateMachine& store, WorkBudget& budg
   }
 }
 
-std::optional<bool> TxnExecution::evaluate(const KeyMap& keys,
+std::optional<bool> TxnExecution::evaluate(const StateMachine& store,
                                            const Comparison& comparison,
                                            WorkBudget& budget) {
   if (budget.is_spent()) {
     return std::nullopt;
   }
+  if (!comparison_) {
+    comparison_.emplace(comparison, store.revision_);
+  }
+  if (!comparison_->advance(store, budget)) {
+    return std::nullopt;
+  }
   budget.charge_lookup();
-  auto cursor = keys.lower_bound(next_compared_key_ ? *next_compared_key_ : comparison.range.from);
-  next_compared_key_.reset();
-  const auto is_in_range = [&] {
-    return cursor.item() != nullptr && comparison.range.contains(cursor.item()->key);
-  };
-  if (!is_in_range()) {
-    return satisfies(nullptr, comparison);
-  }
-  while (satisfies(&cursor.item()->versioned, comparison)) {
-    const KeyMap::Item& item = *cursor.item();
-    const std::uint64_t visits = WorkBudget::scan_units(
-        item.key.size() + std::min(comparison.value.size(), item.versioned.value.size()));
-    visits_ += visits;
-    budget.charge_scans(visits);
-    cursor.advance();
-    if (!is_in_range()) {
-      return true;
-    }
-    if (budget.is_spent()) {
-      next_compared_key_ = cursor.item()->key.str();
-      return std::nullopt;
-    }
-  }
-  return false;
+  visits_ += comparison_->visits();
+  const bool is_true = comparison_->result();
+  comparison_.reset();
+  return is_true;
 }
 
 bool TxnExecution::has_too_many_visits(const StateMachine& store) const {
@@ -388,7 +374,7 @@ bool TxnExecution::apply_to_key(StateMachine& store, const Step& step, WorkBudge
     const VersionedValue old = found != nullptr ? *found : VersionedValue{};
     put_key(store,
             step,
-            update->value ? SharedBytes(*update->value) : old.value,
+            update->value ? Value(*update->value) : old.value,
             update->lease.value_or(old.metadata.lease),
             budget);
   } else {
@@ -397,15 +383,13 @@ bool TxnExecution::apply_to_key(StateMachine& store, const Step& step, WorkBudge
   return false;
 }
 
-void TxnExecution::put_key(StateMachine& store,
-                           const Step& step,
-                           const SharedBytes& value,
-                           LeaseId lease,
-                           WorkBudget& budget) {
+void TxnExecution::put_key(
+    StateMachine& store, const Step& step, Value value, LeaseId lease, WorkBudget& budget) {
   const Revision revision = store.revision_.next();
   budget.charge_write(key_.size() + value.size());
   const bool is_placeholder = lease == lease_granted_in_txn && granted_lease_ != LeaseId{};
-  store.put(revision, step.position, key_, value, is_placeholder ? granted_lease_ : lease);
+  store.put(
+      revision, step.position, key_, std::move(value), is_placeholder ? granted_lease_ : lease);
   has_changes_ = true;
 }
 
@@ -427,11 +411,12 @@ void TxnExecution::read_key(const StateMachine& store, const Step& step) {
   auto& result = std::get<RangeResult>(*step.result);
   if (op.mode != RangeMode::count) {
     bytes_read_ += approximate_bytes(key_, *found);
-    if (bytes_read_ > immediate_read_bytes_max) {
+    VersionedValue versioned = *found;
+    if (bytes_read_ > immediate_read_bytes_max || !versioned.value.load_if_resident()) {
       deferred_reads_.push_back({.position = step.position, .op = op});
       return;
     }
-    result.kvs.push_back({key_, *found});
+    result.kvs.push_back({key_, std::move(versioned)});
   }
   result.count = op.mode == RangeMode::keys ? 0 : 1;
 }

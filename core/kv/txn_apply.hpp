@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/kv/command.hpp"
+#include "core/kv/read_view.hpp"
 #include "core/kv/state_machine.hpp"
 #include "core/kv/work_budget.hpp"
 
@@ -46,7 +47,7 @@ class TxnExecution {
 
   // Continues until the transaction is complete or `budget` is spent. Returns the result in the
   // first case, after which it must not be called again. Requires: every call gets the same store,
-  // to which nothing else is applied in between.
+  // to which nothing else is applied in between, and an awaited load of `budget` is complete.
   std::optional<StateMachine::ApplyResult> run(StateMachine& store, WorkBudget& budget);
 
  private:
@@ -68,7 +69,7 @@ class TxnExecution {
   // Functions that take a budget and return a bool return true once their work is complete.
   bool select_operations(const StateMachine& store, WorkBudget& budget);
   // Returns nullopt if the budget was spent first.
-  std::optional<bool> evaluate(const KeyMap& keys,
+  std::optional<bool> evaluate(const StateMachine& store,
                                const Comparison& comparison,
                                WorkBudget& budget);
   bool has_too_many_visits(const StateMachine& store) const;
@@ -84,11 +85,8 @@ class TxnExecution {
   bool advance_key(const KeyMap& keys);
   // Applies `step` to key_. Returns true if the step may cover later keys too.
   bool apply_to_key(StateMachine& store, const Step& step, WorkBudget& budget);
-  void put_key(StateMachine& store,
-               const Step& step,
-               const SharedBytes& value,
-               LeaseId lease,
-               WorkBudget& budget);
+  void put_key(
+      StateMachine& store, const Step& step, Value value, LeaseId lease, WorkBudget& budget);
   void delete_key(StateMachine& store, const Step& step, WorkBudget& budget);
   void read_key(const StateMachine& store, const Step& step);
   StateMachine::ApplyResult finish(StateMachine& store);
@@ -101,9 +99,9 @@ class TxnExecution {
   TxnResult result_;
   Frame frame_;
   std::vector<Frame> outer_frames_;
-  std::optional<std::string> next_compared_key_;  // Set while a comparison is interrupted.
-  std::vector<const Operation*> operations_;      // In execution order, with nesting flattened.
-  std::uint64_t visits_ = 0;                      // The same on all members, whatever their slices.
+  std::optional<ComparisonRead> comparison_;  // Set while a comparison is interrupted.
+  std::vector<const Operation*> operations_;  // In execution order, with nesting flattened.
+  std::uint64_t visits_ = 0;                  // The same on all members, whatever their slices.
 
   bool is_writing_ = false;
   bool has_changes_ = false;

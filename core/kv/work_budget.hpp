@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/kv/value.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -18,10 +20,10 @@ class WorkBudget {
 
   static constexpr std::uint64_t scan_units(std::uint64_t bytes) { return 1 + bytes / 512; }
 
-  // Creates a budget that is never spent.
+  // Creates a budget that is never spent, for a caller that may also wait for the disk.
   WorkBudget() = default;
 
-  explicit WorkBudget(std::uint64_t units) : units_(units) {}
+  explicit WorkBudget(std::uint64_t units) : units_(units), may_block_(false) {}
 
   bool is_spent() const { return units_ == 0; }
 
@@ -37,10 +39,28 @@ class WorkBudget {
   // Accounts for putting or deleting a key, which copies or hashes `bytes`.
   void charge_write(std::size_t bytes) { charge(32 + bytes / 128); }
 
+  // Returns true if the values of `load` are loaded on return. Otherwise spends the budget, and the
+  // operation must not continue before awaited_load() is complete. A budget that is never spent
+  // waits, and throws DamagedValueError.
+  bool load_or_yield(const SharedValueLoad& load) {
+    if (may_block_) {
+      Value::load_all(load->values);
+    } else if (!std::ranges::all_of(load->values, &Value::load_if_resident)) {
+      units_ = 0;
+      awaited_load_ = load;
+    }
+    return awaited_load_ == nullptr;
+  }
+
+  // Returns the load that the owner of the budget must start, or null.
+  const SharedValueLoad& awaited_load() const { return awaited_load_; }
+
  private:
   void charge(std::uint64_t units) { units_ -= std::min(units, units_); }
 
   std::uint64_t units_ = std::numeric_limits<std::uint64_t>::max();
+  bool may_block_ = true;
+  SharedValueLoad awaited_load_;
 };
 
 }  // namespace graftd::kv

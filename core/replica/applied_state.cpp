@@ -179,17 +179,12 @@ kv::StateMachine AppliedState::restore(Index index,
                                        kv::StateMachine store,
                                        kv::Sessions sessions,
                                        Instant now) {
-  ensure(index > index_, "a snapshot never takes the applied state backward");
+  ensure(index >= index_, "a snapshot never takes the applied state backward");
   index_ = index;
   txn_.reset();
   sessions_ = std::move(sessions);
   sync_session_clock(now);
   return std::exchange(store_, std::move(store));
-}
-
-void AppliedState::rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions) {
-  sessions_.rebase_on(sessions);
-  store_.leases().rebase_on(store.leases());
 }
 
 kv::SnapshotDelta AppliedState::drain_unsaved(kv::SnapshotMetadata metadata) {

@@ -51,12 +51,6 @@ class AppliedState {
   // store, which the caller should free incrementally.
   kv::StateMachine restore(Index index, kv::StateMachine store, kv::Sessions sessions, Instant now);
 
-  // Declares that the snapshot on disk now holds `store` and `sessions`, so that the next
-  // incremental save (drain_unsaved()) is computed against them. Call it when a snapshot from the
-  // leader was written to disk but not installed, because the log caught up meanwhile. The applied
-  // state is unchanged.
-  void rebase_unsaved(const kv::StateMachine& store, const kv::Sessions& sessions);
-
   // Returns the changes since the previous call, as the disk write that brings the snapshot on disk
   // up to date. `metadata` must describe the current state.
   kv::SnapshotDelta drain_unsaved(kv::SnapshotMetadata metadata);

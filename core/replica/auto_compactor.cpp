@@ -53,9 +53,16 @@ bool AutoCompactor::has_room_for_pins() const {
   constexpr std::uint64_t pinned_bytes_min = 16 << 20;
   const kv::Quota& quota = state_.store().quota();
   const kv::QuotaStatus& status = quota.status();
-  const std::uint64_t margin = std::max(status.memory_limit_bytes / 4, pinned_bytes_min);
-  return status.memory_limit_bytes == 0 ||
-         status.memory_bytes + quota.pinned_bytes() <= status.memory_limit_bytes + margin;
+  const kv::Cost pinned = quota.pinned();
+  const auto fits = [&](std::uint64_t bytes, std::uint64_t limit) {
+    return limit == 0 || bytes <= limit + std::max(limit / 4, pinned_bytes_min);
+  };
+  // Pinned values keep deleted files open.
+  return (raft_.disk_space() == DiskSpace::enough ||
+          pinned.total - pinned.memory <= pinned_bytes_min) &&
+         fits(status.memory_bytes + pinned.memory, status.memory_limit_bytes) &&
+         fits(status.used_bytes() + (status.is_strict ? pinned.encoded : pinned.total),
+              status.limit_bytes);
 }
 
 void AutoCompactor::update_samples(Instant now) {

@@ -43,6 +43,13 @@ struct SnapshotWritten {
   bool lacks_space = false;
 };
 
+// The input that reports the end of a load. If it has failed, a value is damaged: nothing that
+// depends on the value proceeds, and the owner of the replica must stop it.
+struct ValuesLoaded {
+  kv::SharedValueLoad load;
+  bool has_failed = false;
+};
+
 // The input that reports a change in the free space of the data directory's disk. Safety does not
 // depend on this hint, because raft::Persisted alone determines what is durable.
 struct DiskSpaceChange {
@@ -67,6 +74,7 @@ using Input = std::variant<Tick,
                            ClientRequest,
                            raft::Persisted,
                            SnapshotWritten,
+                           ValuesLoaded,
                            DiskSpaceChange,
                            raft::PeerLinkChange,
                            raft::MessageArriving,
@@ -92,7 +100,9 @@ struct ClientResponse {
   Digest cluster_hash{};  // The hash of the cluster ID.
   // Set if the response to a paged request was cut short; see kv::Paging::pinned.
   RevisionPin pin{};
-  StageTimes stages{};  // The time between the steps that accepted and answered the request.
+  StageTimes stages{};       // The time between the steps that accepted and answered the request.
+  bool loads_values = true;  // The Loop loads the values in `body` before it delivers the response.
+  bool is_write = false;
 };
 
 // Whether a member is in contact with a leader. Clients can ask to be rejected if it is not.
@@ -112,8 +122,12 @@ struct Effects : raft::Effects {
   // replaces the log. At most one runs at a time, in the background; SnapshotWritten reports its
   // end.
   std::optional<kv::SnapshotWrite> snapshot_write;
+  // Each needs no log write, and ends with a ValuesLoaded, in any order.
+  std::vector<kv::SharedValueLoad> loads;
 
-  bool empty() const { return raft::Effects::empty() && responses.empty() && !snapshot_write; }
+  bool empty() const {
+    return raft::Effects::empty() && responses.empty() && !snapshot_write && loads.empty();
+  }
 };
 
 // The context of one call of Replica::step(): the current time, and the batch that receives the

@@ -28,6 +28,12 @@ kv::Error future_revision_error(Revision requested, const Revisions& revisions) 
               std::to_string(revisions.current.value) + ")"};
 }
 
+kv::Error damaged_value_error() {
+  return {
+      kv::ErrorCode::unavailable,
+      "a value on this member's disk is damaged; use another member, and see this member's log"};
+}
+
 std::string quota_advice(const kv::QuotaStatus& quota) {
   const char* cure =
       quota.is_strict && quota.is_mostly_history() ? "most of it is history, so compact the history"

@@ -30,4 +30,7 @@ kv::Error recovering_error(bool has_leader);
 // Returns the error that ends a watch because its member has lost the leader.
 kv::Error leader_lost_error();
 
+// Returns the error for a read that needs a value which this member cannot load.
+kv::Error damaged_value_error();
+
 }  // namespace graftd::replica

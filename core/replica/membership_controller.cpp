@@ -48,6 +48,7 @@ Member make_joined_member(const kv::JoinRequest& join,
   if (join.quota_bytes != 0) {
     desired.quota_bytes = join.quota_bytes;
     desired.strict_quota_bytes = join.strict_quota_bytes;
+    desired.disk_quota_bytes = join.disk_quota_bytes;
   }
   if (join.storage_id.value != 0) {
     if (existing != nullptr && existing->storage_id.value != 0 &&

@@ -58,6 +58,8 @@ struct Options : raft::Options {
   std::uint64_t snapshot_chunk_bytes_max = 512 << 10;
   // The number of chunks that may be sent to a follower but not be durable there yet.
   std::uint64_t snapshot_window_chunks = 16;
+  // A member loads and receives no snapshot that needs more memory than this; see kv::Cost::memory.
+  std::uint64_t store_memory_max = UINT64_MAX;
 
   // Limits on client sessions (core/kv/sessions.hpp). The leader's values are stored in each entry,
   // so they apply on all members. At the limit, the session that has been idle longest expires.

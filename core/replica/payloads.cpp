@@ -86,6 +86,17 @@ std::string encode_response(const kv::Response& response, const StageTimes& stag
   return data;
 }
 
+std::vector<kv::Value*> values_of(ChunkPayload& chunk) {
+  std::vector<kv::Value*> values;
+  for (kv::KeyValue& kv : chunk.kvs) {
+    values.push_back(&kv.versioned.value);
+  }
+  for (kv::KeyVersion& change : chunk.changes) {
+    values.push_back(&change.versioned.value);
+  }
+  return values;
+}
+
 void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk) {
   request.done = chunk.metadata.has_value();
   request.items = chunk.kvs.size() + chunk.changes.size();
@@ -104,7 +115,7 @@ void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk)
   for (const kv::KeyVersion& change : chunk.changes) {
     kv::write_version_header(out, change);
     if (!change.deleted) {
-      out.text(change.versioned.value);
+      out.text(change.versioned.value.view());
     }
   }
   out.boolean(chunk.metadata.has_value());

@@ -62,4 +62,7 @@ using MessagePayload =
 // none. Returns nullopt if the data is malformed or contradicts the fields that describe it.
 std::optional<MessagePayload> decode_payload(const raft::MessageBody& body);
 
+// Returns all values in `chunk`, which must be loaded before it is encoded.
+std::vector<kv::Value*> values_of(ChunkPayload& chunk);
+
 }  // namespace graftd::replica

@@ -85,8 +85,8 @@ void QuotaMonitor::log_forced_compaction(StepContext& ctx) {
 // clears that alarm, so the leader of an idle cluster appends one.
 void QuotaMonitor::clear_idle_alarm(StepContext& ctx) {
   const kv::QuotaStatus& status = state_.store().quota().status();
-  if (status.live_bytes < status.resume_bytes() && ctx.now.mono >= next_alarm_check_ &&
-      raft_.is_leader() && !raft_.is_transferring() && raft_.disk_space() != DiskSpace::none &&
+  if (status.can_resume() && ctx.now.mono >= next_alarm_check_ && raft_.is_leader() &&
+      !raft_.is_transferring() && raft_.disk_space() != DiskSpace::none &&
       raft_.log().last_index() == state_.index()) {
     raft_.propose(ctx, kv::encode_command(kv::Noop{}), "");
   }
@@ -102,10 +102,10 @@ void QuotaMonitor::log(StepContext& ctx, std::string level, std::string message,
                                  {"history_bytes", std::to_string(status.history_bytes)},
                                  {"compacted_revision",
                                   std::to_string(state_.store().revisions().compacted.value)}}};
-  if (!hint.empty() && status.is_memory_scarcer()) {
+  if (!hint.empty() && status.memory_percent() > status.used_percent()) {
     line.fields.emplace_back("memory_limit_bytes", std::to_string(status.memory_limit_bytes));
     line.fields.emplace_back("memory_bytes", std::to_string(status.memory_bytes));
-    hint += "; memory runs out before the quota does";
+    hint += "; memory runs out before the quota does, so the smallest member needs more of it";
   }
   if (!hint.empty()) {
     line.fields.emplace_back("hint", std::move(hint));
@@ -122,18 +122,22 @@ std::optional<kv::Error> QuotaMonitor::check_join(const kv::JoinRequest& join) c
     return quota == 0 || used - used / 100 <= quota;
   };
   const bool fits_memory = fits(status.memory_bytes, join.quota_bytes);
+  const std::uint64_t quota = status.is_strict || join.strict_quota_bytes != 0
+                                  ? join.strict_quota_bytes
+                                  : std::max(join.quota_bytes, join.disk_quota_bytes);
   if ((existing != nullptr && existing->storage_id == join.storage_id) ||
-      (fits_memory && (!status.is_strict || fits(status.used_bytes(), join.strict_quota_bytes)))) {
+      (fits_memory && fits(status.used_bytes(), quota))) {
     return std::nullopt;
   }
-  return kv::Error{kv::ErrorCode::conflict,
-                   "server " + join.id.text + " is too small for this cluster: its quota is " +
-                       std::to_string(fits_memory ? join.strict_quota_bytes : join.quota_bytes) +
-                       " bytes, but the store holds " +
-                       std::to_string(fits_memory ? status.used_bytes() : status.memory_bytes) +
-                       " bytes, of which " + std::to_string(status.history_bytes) +
-                       " are history; give the server more memory or a larger quota, or "
-                       "delete keys and compact first"};
+  return kv::Error{
+      kv::ErrorCode::conflict,
+      "server " + join.id.text + " is too small for this cluster: its quota is " +
+          std::to_string(fits_memory ? quota : join.quota_bytes) + " bytes, but the store holds " +
+          std::to_string(fits_memory ? status.used_bytes() : status.memory_bytes) +
+          " bytes, of which " +
+          std::to_string(fits_memory ? status.history_bytes : status.memory_history_bytes) +
+          " are history; give the server more memory or a larger quota, or "
+          "delete keys and compact first"};
 }
 
 void QuotaMonitor::fill_status(kv::StatusResponse& response) const {

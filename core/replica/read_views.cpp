@@ -30,12 +30,12 @@ void ReadViews::start(StepContext& ctx, PendingId pending_id, const HashKey& has
   const kv::Request& request = pending_.at(pending_id).request;
   if (const auto* txn = std::get_if<kv::TxnRequest>(&request)) {
     const Revisions revisions = state_.store().revisions();
-    return open(ctx,
-                {pending_id,
-                 kv::TxnRead(txn->txn, revisions),
-                 kv::result_budget(txn->paging == kv::Paging::pinned),
-                 revisions.current,
-                 state_.index()});
+    return run_slice(ctx,
+                     {pending_id,
+                      kv::TxnRead(txn->txn, revisions),
+                      kv::result_budget(txn->paging == kv::Paging::pinned),
+                      revisions.current,
+                      state_.index()});
   }
   start_range(ctx, pending_id, hash_key);
 }
@@ -61,7 +61,7 @@ void ReadViews::start_range(StepContext& ctx, PendingId pending_id, const HashKe
   }
   View view{pending_id,
             kv::RangeRead(range.range,
-                          {range.limit, point, range.mode, range.keys_only, range.counts_values}),
+                          {range.limit, point, range.mode, range.keys_only, range.loads_values}),
             kv::result_budget(range.paging == kv::Paging::pinned),
             revisions.current,
             state_.index(),
@@ -75,20 +75,25 @@ void ReadViews::start_range(StepContext& ctx, PendingId pending_id, const HashKe
     view.read = kv::UsageRead(
         range.range, revisions.current, {.limit = range.limit, .skipped = range.skipped});
   }
-  open(ctx, std::move(view));
+  run_slice(ctx, std::move(view));
 }
 
-void ReadViews::open(StepContext& ctx, View&& view) {
-  if (run_slice(ctx, view)) {
-    return;
-  }
+void ReadViews::enqueue(StepContext& ctx, View&& view) {
   if (views_.empty()) {
     next_slice_at_ = ctx.now.mono + options_.read_slice_pause;
   }
-  view.pin = responder_.pins().pin(
-      std::visit([](const auto& read) { return read.revision(); }, view.read));
-  pending_.set_phase(view.pending_id, phase::Scanning{});
   views_.push_back(std::move(view));
+}
+
+void ReadViews::on_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
+  const auto waiting = loading_views_.extract(loaded.load);
+  if (waiting.empty() || !pending_.contains(waiting.mapped().pending_id)) {
+    return;
+  }
+  if (loaded.has_failed) {
+    return responder_.respond(ctx, waiting.mapped().pending_id, damaged_value_error());
+  }
+  enqueue(ctx, std::move(waiting.mapped()));
 }
 
 void ReadViews::run_next_slice(StepContext& ctx) {
@@ -99,27 +104,30 @@ void ReadViews::run_next_slice(StepContext& ctx) {
     return;
   }
   next_slice_at_ = ctx.now.mono + options_.read_slice_pause;
-  if (run_slice(ctx, views_.front())) {
-    views_.pop_front();
-  } else {
-    views_.splice(views_.end(), views_, views_.begin());
-  }
+  View view = std::move(views_.front());
+  views_.pop_front();
+  run_slice(ctx, std::move(view));
 }
 
-bool ReadViews::run_slice(StepContext& ctx, View& view) {
+void ReadViews::run_slice(StepContext& ctx, View&& view) {
   const kv::StateMachine& store = state_.store();
   kv::WorkBudget work(options_.read_slice_work);
-  const auto advance = [&](auto& read) {
-    if (read.revision() < store.history().retained()) {
-      responder_.respond(ctx, view.pending_id, view_lost_error());
-    } else if (read.advance(store, work, view.budget)) {
-      responder_.respond(ctx, view.pending_id, finish(view));
-    } else {
-      return false;
-    }
-    return true;
-  };
-  return std::visit(advance, view.read);
+  const Revision revision = std::visit([](const auto& read) { return read.revision(); }, view.read);
+  if (revision < store.history().retained()) {
+    return responder_.respond(ctx, view.pending_id, view_lost_error());
+  }
+  if (std::visit([&](auto& read) { return read.advance(store, work, view.budget); }, view.read)) {
+    return responder_.respond(ctx, view.pending_id, finish(view));
+  }
+  if (view.pin == nullptr) {
+    view.pin = responder_.pins().pin(revision);
+    pending_.set_phase(view.pending_id, phase::Scanning{});
+  }
+  if (work.awaited_load() == nullptr) {
+    return enqueue(ctx, std::move(view));
+  }
+  ctx.out.loads.push_back(work.awaited_load());
+  loading_views_.emplace(work.awaited_load(), std::move(view));
 }
 
 kv::Response ReadViews::finish(View& view) const {

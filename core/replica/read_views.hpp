@@ -8,6 +8,7 @@
 #include "core/replica/responder.hpp"
 
 #include <list>
+#include <map>
 #include <optional>
 #include <variant>
 
@@ -36,6 +37,9 @@ class ReadViews {
   // Runs one slice of the read whose turn it is, if there is one.
   void run_next_slice(StepContext& ctx);
 
+  // Continues or fails the read that waits for this load, if there is one.
+  void on_loaded(StepContext& ctx, const ValuesLoaded& loaded);
+
   // Returns the time at which run_next_slice() should be called, or nullopt if no read is waiting.
   std::optional<Instant> next_deadline() const {
     return views_.empty() ? std::nullopt : std::optional(next_slice_at_);
@@ -54,9 +58,9 @@ class ReadViews {
   };
 
   void start_range(StepContext& ctx, PendingId pending_id, const HashKey& hash_key);
-  void open(StepContext& ctx, View&& view);
-  // Returns true if the read is complete and has been answered.
-  bool run_slice(StepContext& ctx, View& view);
+  // Answers the read if this slice completes it, and otherwise keeps `view`.
+  void run_slice(StepContext& ctx, View&& view);
+  void enqueue(StepContext& ctx, View&& view);
   kv::Response finish(View& view) const;
 
   const Options& options_;
@@ -64,6 +68,7 @@ class ReadViews {
   PendingRequests& pending_;
   Responder& responder_;
   std::list<View> views_;  // In the order of their next turns.
+  std::map<kv::SharedValueLoad, View> loading_views_;
   Instant next_slice_at_{};
 };
 

@@ -98,14 +98,15 @@ class Replica::Impl {
   void on_message(StepContext& ctx, raft::ReceivedMessage& received);
   void on_peer_link_change(StepContext& ctx, const raft::PeerLinkChange& link);
   void on_snapshot_written(StepContext& ctx, const SnapshotWritten& written);
+  void on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded);
   void on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change);
   void on_external_event(StepContext& ctx, event::Body body);
   void warn_clock_skew(StepContext& ctx, const raft::Message& message);
 
   // The route of a request.
   void on_client_request(StepContext& ctx, ClientRequest client_request);
-  // Returns the response to a status request or a local member list, and nullopt for all others.
-  std::optional<kv::Response> describe_member(const kv::Request& request, Instant now) const;
+  // Returns the response to a request with Route::immediate, and nullopt for all others.
+  std::optional<kv::Response> serve_immediately(const kv::Request& request, Instant now) const;
   void on_forward_request(StepContext& ctx,
                           const raft::Message& message,
                           Duration timeout,
@@ -121,6 +122,8 @@ class Replica::Impl {
 
   // The work that follows every input.
   void advance(StepContext& ctx, bool is_tick);
+  // Returns the index up to which entries can be applied now.
+  Index last_applicable() const;
   void apply_committed(StepContext& ctx);
   // Returns false if `entry` is only partly applied.
   bool apply_entry(StepContext& ctx, const Entry& entry, kv::WorkBudget& budget);
@@ -164,6 +167,7 @@ class Replica::Impl {
   const Index initial_last_index_ = raft_.log().last_index();
   const Term initial_last_term_ = raft_.log().last_term();
   SlicedEntry sliced_entry_;
+  kv::SharedValueLoad apply_load_;        // Set while the partly applied entry waits for values.
   Index sliced_commit_index_;             // The commit index at the last apply_committed().
   std::optional<Instant> next_slice_;     // When unfinished work continues.
   bool has_caught_up_ = false;            // It has recovered, or is_caught_up() has been true.
@@ -208,6 +212,7 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
           [&](ClientRequest& request) { on_client_request(ctx, std::move(request)); },
           [&](const raft::Persisted& persisted) { raft_.on_persisted(ctx, persisted); },
           [&](const SnapshotWritten& written) { on_snapshot_written(ctx, written); },
+          [&](const ValuesLoaded& loaded) { on_values_loaded(ctx, loaded); },
           [&](const DiskSpaceChange& change) { on_disk_space_change(ctx, change); },
           [&](const raft::PeerLinkChange& change) { on_peer_link_change(ctx, change); },
           [&](const raft::MessageArriving& arriving) { raft_.on_message_arriving(ctx, arriving); },
@@ -226,7 +231,9 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
 
 Instant Replica::Impl::deadline() const {
   // The snapshot check waits for a partly applied entry, so its time may have passed.
-  const Instant due = std::min(raft_.deadline(), next_slice_.value_or(snapshots_.next_deadline()));
+  const Instant snapshot_check =
+      state_.index() < raft_.commit_index() ? Instant::max() : snapshots_.next_deadline();
+  const Instant due = std::min(raft_.deadline(), next_slice_.value_or(snapshot_check));
   return std::min({due,
                    next_discard_.value_or(due),
                    pending_.next_deadline().value_or(due),
@@ -401,12 +408,23 @@ void Replica::Impl::on_peer_link_change(StepContext& ctx, const raft::PeerLinkCh
 
 void Replica::Impl::on_snapshot_written(StepContext& ctx, const SnapshotWritten& written) {
   snapshots_.on_snapshot_written(ctx, written, [&] {
+    apply_load_.reset();
     for (const PendingId pending_id : pending_.proposed_up_to(state_.index())) {
       if (proposer_.abandon(ctx, pending_id)) {
         dispatch(ctx, pending_id);
       }
     }
   });
+}
+
+// An entry whose values are damaged stays unapplied, because any result could differ from that of
+// the other members.
+void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
+  if (loaded.load == apply_load_ && !loaded.has_failed) {
+    apply_load_.reset();
+  }
+  read_views_.on_loaded(ctx, loaded);
+  snapshot_sender_.on_loaded(ctx, loaded);
 }
 
 void Replica::Impl::on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change) {
@@ -486,8 +504,11 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
 
 // ---- The route of a request ----
 
-std::optional<kv::Response> Replica::Impl::describe_member(const kv::Request& request,
-                                                           Instant now) const {
+std::optional<kv::Response> Replica::Impl::serve_immediately(const kv::Request& request,
+                                                             Instant now) const {
+  if (const auto* load = std::get_if<kv::ValuesRequest>(&request)) {
+    return kv::ValuesResponse{load->values};
+  }
   if (const auto* query = std::get_if<kv::StatusRequest>(&request)) {
     kv::StatusResponse response = status(now);
     response.revisions = visible_revisions();
@@ -511,7 +532,7 @@ void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_req
     return responder_.respond_to_client(ctx, client_request.id, stale_auth_error());
   }
   if (std::optional<kv::Response> response =
-          describe_member(client_request.request, ctx.now.mono)) {
+          serve_immediately(client_request.request, ctx.now.mono)) {
     responder_.respond_to_client(ctx, client_request.id, *std::move(response));
     ctx.out.responses.back().revisions = visible_revisions();
     return;
@@ -664,6 +685,7 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                  [&](const kv::TransferRequest& transfer) {
                    membership_.start_transfer(ctx, pending_id, transfer);
                  },
+                 [](const kv::ValuesRequest&) { ensure(false, "values are loaded immediately"); },
                  [&](const kv::MembersRequest&) {
                    responder_.respond(ctx, pending_id, members(ctx.now.mono));
                  },
@@ -720,7 +742,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
                       : std::nullopt;
   quota_.advance(ctx);
   snapshots_.advance(ctx, snapshot_sender_.log_needed_after(now));
-  snapshot_sender_.advance(ctx);
+  snapshot_sender_.advance(ctx, !snapshots_.replacement_index());
   if (const std::optional<LeaderView> previous = leader_.update_view(now)) {
     on_leader_view_changed(ctx, *previous);
   }
@@ -741,7 +763,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   }
   expire_requests(ctx);
   proposer_.advance(ctx);
-  if (state_.index() >= raft_.commit_index() && !txn_results_.has_work() &&
+  if (state_.index() >= last_applicable() && !txn_results_.has_work() &&
       !snapshot_sender_.has_work()) {
     next_slice_.reset();
   } else if (is_tick || !next_slice_) {
@@ -749,13 +771,19 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   }
 }
 
+Index Replica::Impl::last_applicable() const {
+  const Index commit = raft_.commit_index();
+  return apply_load_ != nullptr ? state_.index()
+                                : std::min(commit, snapshots_.replacement_index().value_or(commit));
+}
+
 void Replica::Impl::apply_committed(StepContext& ctx) {
   sliced_commit_index_ = raft_.commit_index();
-  if (state_.index() >= raft_.commit_index()) {
+  if (state_.index() >= last_applicable()) {
     return;
   }
   kv::WorkBudget budget(options_.apply_slice_work);
-  const Index last = state_.is_applying() ? state_.index().next() : raft_.commit_index();
+  const Index last = state_.is_applying() ? state_.index().next() : last_applicable();
   const auto has_work = [&] { return state_.index() < last && !budget.is_spent(); };
   while (has_work()) {
     event::Apply event{.first = state_.index().next(),
@@ -778,6 +806,10 @@ void Replica::Impl::apply_committed(StepContext& ctx) {
       event.state_hash = state_.state_hash();
       recorder_.record(ctx, std::move(event));
     }
+  }
+  if (budget.awaited_load() != nullptr) {
+    apply_load_ = ctx.out.loads.emplace_back(budget.awaited_load());
+    apply_load_->is_urgent = true;
   }
   state_.sync_session_clock(ctx.now.mono);
 }

@@ -1,7 +1,9 @@
 #include "core/replica/replica_loop.hpp"
 
 #include "core/ensure.hpp"
+#include "core/replica/errors.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace graftd::replica {
@@ -17,9 +19,7 @@ constexpr std::size_t spare_capacity_max = 256;
 // Passes each item of `queue` to `callback`, which may add new items to `queue`; those stay queued.
 // `spare` provides the new storage for `queue` and receives the old one.
 template <class Item>
-void drain_to(std::vector<Item>& queue,
-              std::vector<Item>& spare,
-              const std::function<void(Item)>& callback) {
+void drain_to(std::vector<Item>& queue, std::vector<Item>& spare, const auto& callback) {
   if (queue.empty()) {
     return;
   }
@@ -45,6 +45,57 @@ void set_persist_duration(std::vector<event::Event>& events, Duration elapsed) {
   }
 }
 
+// Calls `visit` with each value in a response, always in the same order. Watch events are not
+// visited, because they are never loaded here.
+template <class Visit>
+struct ValueWalk {
+  Visit visit;
+
+  void operator()(kv::Value& value) { visit(value); }
+
+  void operator()(kv::KeyValue& kv) { visit(kv.versioned.value); }
+
+  void operator()(kv::GetResponse& get) { visit(get.value); }
+
+  void operator()(kv::ValuesResponse& loaded) { (*this)(loaded.values); }
+
+  void operator()(kv::RangeResult& range) { (*this)(range.kvs); }
+
+  void operator()(kv::TxnResponse& txn) { (*this)(txn.result.results); }
+
+  void operator()(kv::NestedTxnResult& nested) { (*this)(nested.result.front().results); }
+
+  void operator()(kv::RangeResponse& range) {
+    (*this)(range.result);
+    (*this)(range.inspection);
+  }
+
+  void operator()(kv::Changes& changes) {
+    for (kv::WatchEvent& change : changes.events) {
+      if (change.current) {
+        visit(change.current->value);
+      }
+    }
+  }
+
+  template <class Item>
+  void operator()(std::vector<Item>& items) {
+    std::ranges::for_each(items, std::ref(*this));
+  }
+
+  template <class... Types>
+  void operator()(std::variant<Types...>& any) {
+    std::visit(*this, any);
+  }
+
+  void operator()(auto& /*without_values*/) {}
+};
+
+template <class Visit>
+void for_each_value(kv::Response& response, Visit visit) {
+  ValueWalk<Visit>{visit}(response);
+}
+
 }  // namespace
 
 Loop::Loop(Replica& replica, Callbacks callbacks)
@@ -54,6 +105,10 @@ Loop::Loop(Replica& replica, Callbacks callbacks)
 }
 
 void Loop::step(Input&& input) {
+  if (const auto* loaded = std::get_if<ValuesLoaded>(&input);
+      loaded != nullptr && respond_with(*loaded)) {
+    return;
+  }
   const LeaderContact contact = replica_.leader_contact();
   replica_.step(callbacks_.now(), std::move(input), next_);
   limit_events();
@@ -90,10 +145,63 @@ void Loop::flush() {
   flush_due_ = false;
   drain_to(next_.messages, spare_messages_, callbacks_.send);
   callbacks_.on_applied();
-  drain_to(next_.responses, spare_responses_, callbacks_.respond);
+  drain_to(next_.responses, spare_responses_, [this](ClientResponse&& response) {
+    respond(std::move(response));
+  });
+  for (kv::SharedValueLoad& load : std::exchange(next_.loads, {})) {
+    start_load(std::move(load));
+  }
   if (!writing_) {
     start_batch();
   }
+}
+
+void Loop::start_load(kv::SharedValueLoad load) {
+  if (std::ranges::all_of(load->values, &kv::Value::load_if_cached)) {
+    return step(ValuesLoaded{std::move(load)});
+  }
+  callbacks_.load_values(std::move(load));
+}
+
+// After one miss the other values are probably cold too, so they are not tried here.
+void Loop::respond(ClientResponse&& response) {
+  std::vector<kv::Value> missing;
+  if (response.loads_values) {
+    for_each_value(response.body, [&](kv::Value& value) {
+      if (!value.is_loaded() && !(missing.empty() && value.load_if_cached())) {
+        missing.push_back(value);
+      }
+    });
+  }
+  if (missing.empty()) {
+    return callbacks_.respond(std::move(response));
+  }
+  auto load = std::make_shared<kv::ValueLoad>(kv::ValueLoad{std::move(missing)});
+  loading_responses_.emplace(load, std::move(response));
+  callbacks_.load_values(std::move(load));
+}
+
+bool Loop::respond_with(const ValuesLoaded& loaded) {
+  const auto waiting = loading_responses_.extract(loaded.load);
+  if (waiting.empty()) {
+    return false;
+  }
+  ClientResponse& response = waiting.mapped();
+  if (!loaded.has_failed) {
+    auto next = loaded.load->values.begin();
+    for_each_value(response.body, [&](kv::Value& value) {
+      if (!value.is_loaded()) {
+        value = std::move(*next++);
+      }
+    });
+  } else if (response.is_write) {
+    response.body =
+        kv::UnknownOutcome{"the transaction was applied, but " + damaged_value_error().message};
+  } else {
+    response.body = damaged_value_error();
+  }
+  callbacks_.respond(std::move(response));
+  return true;
 }
 
 void Loop::start_batch() {

@@ -4,6 +4,7 @@
 #include "core/replica/replica.hpp"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -33,12 +34,19 @@ struct Callbacks {
   // Runs in each flush before responses are delivered, so that the owner can react to newly applied
   // entries first. It also runs if no entry was applied.
   std::function<void()> on_applied = [] {};
+  // Starts to load values in the background. When that ends, the owner must pass ValuesLoaded to
+  // Loop::step(). Any number of loads may be in flight.
+  std::function<void(kv::SharedValueLoad)> load_values = {};
 };
 
 // Drives a Replica: passes inputs to it and executes its effects through Callbacks, in the order
 // that Raft's safety requires (core/raft/effects.hpp). Responses and messages that do not depend on
 // the disk are sent at the next flush. Votes, acknowledgments, events and snapshot writes wait
 // until the log write of their batch is durable.
+//
+// The Loop also loads the values that the replica or a response needs: at once if the kernel has
+// cached them, and otherwise through Callbacks::load_values. Only that response waits for the disk,
+// if necessary beyond the deadline of its request.
 //
 // Only one log write is in flight at a time. The effects of further inputs accumulate in the next
 // batch meanwhile, which yields group commit and pipelining. Not thread-safe.
@@ -66,6 +74,10 @@ class Loop {
 
  private:
   void limit_events();
+  void start_load(kv::SharedValueLoad load);
+  void respond(ClientResponse&& response);
+  // Returns false if no response waits for that load.
+  bool respond_with(const ValuesLoaded& loaded);
   void start_batch();
   void finish_batch(Duration elapsed);
 
@@ -82,6 +94,7 @@ class Loop {
   Effects next_;                        // The effects that accumulate for the next batch.
   std::optional<event::TraceGap> gap_;  // The range of dropped events that is not reported yet.
   Batch batch_;
+  std::map<kv::SharedValueLoad, ClientResponse> loading_responses_;
   std::vector<raft::Message> spare_messages_;    // Empty; kept to reuse its capacity.
   std::vector<ClientResponse> spare_responses_;  // Empty; kept to reuse its capacity.
   raft::Persisted persisted_;  // The input to give the replica when the write in flight completes.

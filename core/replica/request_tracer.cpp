@@ -20,10 +20,16 @@ std::span<const kv::WatchEvent> traced_events(const std::vector<kv::WatchEvent>&
   return {events.data(), std::min(events.size(), traced_keys_max)};
 }
 
+// A trace is not worth a disk read, so it omits a value that has left the memory.
+std::string preview_of(kv::Value value) {
+  return std::string(value.load_if_resident() ? value.view().substr(0, traced_value_bytes_max)
+                                              : "");
+}
+
 event::WrittenKey to_written_key(const kv::WatchEvent& event) {
   event::WrittenKey key{.key = event.key.str()};
   if (event.current) {
-    key.value = event.current->value.view().substr(0, traced_value_bytes_max);
+    key.value = preview_of(event.current->value);
     key.value_bytes = event.current->value.size();
     key.lease = event.current->metadata.lease;
   } else {
@@ -171,7 +177,7 @@ void RequestTracer::trace_response(event::Context& ctx,
                    // The response to a GetAuthRequest is secret.
                    if (traits_of(request.request).subject == Subject::keys) {
                      traced.index = {get_response.mod_revision.value};
-                     traced.value = get_response.value.view().substr(0, traced_value_bytes_max);
+                     traced.value = preview_of(get_response.value);
                    }
                  },
                  [&](const kv::TxnResponse& txn) {

@@ -49,7 +49,13 @@ struct TraitsTable {
   }
 
   RequestTraits operator()(const kv::RangeRequest& range) const {
-    return key_read("list", range.consistency, by_range, range.paging);
+    RequestTraits traits = key_read("list", range.consistency, by_range, range.paging);
+    traits.loads_values = range.loads_values && !range.keys_only;
+    return traits;
+  }
+
+  RequestTraits operator()(const kv::ValuesRequest&) const {
+    return {"values", keys, reads, immediate, no_disk, by_size, repeatable};
   }
 
   RequestTraits operator()(const kv::PutRequest& put) const {
@@ -68,7 +74,16 @@ struct TraitsTable {
   }
 
   RequestTraits operator()(const kv::WatchRequest&) const {
-    return {"watch", keys, reads, local, no_disk, unqueued, repeatable};
+    return {"watch",
+            keys,
+            reads,
+            local,
+            no_disk,
+            unqueued,
+            repeatable,
+            kv::Paging::none,
+            nullptr,
+            false};
   }
 
   RequestTraits operator()(const kv::CompactRequest&) const {

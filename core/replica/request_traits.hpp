@@ -59,6 +59,7 @@ struct RequestTraits {
   kv::Paging paging = kv::Paging::none;
   // The session key of a write in a session, or null. Points into the request.
   const kv::SessionKey* session = nullptr;
+  bool loads_values = true;  // False if the client receives the response's values unloaded.
 };
 
 // Returns the traits of `request`. For a transaction, this may inspect every operation.

@@ -108,14 +108,16 @@ void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response res
     ctx.out.messages.push_back(std::move(message));
     return;
   }
-  if (traits_of(request.request).paging == kv::Paging::none &&
-      revision_of_rest(response) != Revision{}) {
+  const RequestTraits traits = traits_of(request.request);
+  if (traits.paging == kv::Paging::none && revision_of_rest(response) != Revision{}) {
     response = result_too_large(request.request);
   }
   tracer_.trace_response(ctx, request, response);
   const Revision pinned = revision_to_pin(request.request, response);
   respond_to_client(ctx, request.id, std::move(response));
   ctx.out.responses.back().stages = request.stages;
+  ctx.out.responses.back().loads_values = traits.loads_values;
+  ctx.out.responses.back().is_write = traits.access == Access::writes;
   if (pinned != Revision{}) {
     ctx.out.responses.back().pin = pins_.pin(pinned);
   } else if (const auto* leases = std::get_if<kv::LeasesRequest>(&request.request);

@@ -264,11 +264,18 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
   if (!valid || !chunk.metadata) {
     return valid;
   }
-  return snapshot.store.finish_loading(chunk.metadata->revisions, std::move(snapshot.leases)) &&
+  return chunk.metadata->position.index > state_.index() &&
+         snapshot.store.finish_loading(chunk.metadata->revisions, std::move(snapshot.leases)) &&
          kv::compute_state_hash(snapshot.store, snapshot.sessions) == chunk.metadata->state_hash;
 }
 
 void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
+  std::ranges::for_each(values_of(chunk), &kv::Value::make_evictable);
+  if (incoming_->store.quota().loaded_memory_bytes() > options_.store_memory_max) {
+    return reject(ctx,
+                  "the keys do not fit in this member's memory; raise its memory limit to that of "
+                  "the leader");
+  }
   if (!load_chunk(chunk)) {
     reject(ctx,
            "the snapshot failed verification; if this repeats, restart the leader, whose memory "
@@ -315,8 +322,12 @@ void SnapshotManager::on_chunk_written(StepContext& ctx,
   }
 }
 
-// The snapshot is durable. If the log has caught up with it in the meantime, the applied state
-// stays: its unsaved changes include everything after this snapshot.
+std::optional<Index> SnapshotManager::replacement_index() const {
+  const std::optional<IncomingSnapshot>& snapshot = superseded_ ? superseded_ : incoming_;
+  return snapshot && snapshot->metadata ? std::optional(snapshot->metadata->position.index)
+                                        : std::nullopt;
+}
+
 void SnapshotManager::install(StepContext& ctx,
                               IncomingSnapshot snapshot,
                               const std::function<void()>& on_restored) {
@@ -329,29 +340,34 @@ void SnapshotManager::install(StepContext& ctx,
     return adopt_superseded(ctx);
   }
   raft_.on_snapshot_installed(ctx, to_raft_metadata(metadata), metadata.state_hash, snapshot.from);
+  replace_state(ctx, snapshot);
+  on_restored();
+  raft_.send_snapshot_reply(
+      ctx, snapshot.from, {.transfer_id = snapshot.transfer_id, .match = metadata.position.index});
+}
+
+void SnapshotManager::replace_state(StepContext& ctx, IncomingSnapshot& snapshot) {
+  const kv::SnapshotMetadata& metadata = *snapshot.metadata;
   snapshot.store.restore_metadata(metadata.configuration, metadata.alarms);
   replaced_stores_.push_back(state_.restore(metadata.position.index,
                                             std::move(snapshot.store),
                                             std::move(snapshot.sessions),
                                             ctx.now.mono));
   unsaved_bytes_ = 0;
-  on_restored();
-  raft_.send_snapshot_reply(
-      ctx, snapshot.from, {.transfer_id = snapshot.transfer_id, .match = metadata.position.index});
 }
 
 // Until the log is applied up to the snapshot, those entries must not be compacted, and a save
-// would write an older state over the snapshot.
+// would write an older state over the snapshot. The two states are then equal, but the values of
+// the applied one are in files that the snapshot has made obsolete.
 void SnapshotManager::adopt_superseded(StepContext& ctx) {
   const Position position = superseded_->metadata->position;
-  if (state_.index() < position.index || state_.is_applying()) {
+  if (state_.index() < position.index) {
     return;
   }
   raft_.on_snapshot_written(position);
-  state_.rebase_unsaved(superseded_->store, superseded_->sessions);
+  replace_state(ctx, *superseded_);
   raft_.send_snapshot_reply(
       ctx, superseded_->from, {.transfer_id = superseded_->transfer_id, .match = position.index});
-  replaced_stores_.push_back(std::move(superseded_->store));
   superseded_.reset();
 }
 

@@ -87,6 +87,10 @@ class SnapshotManager {
   // Returns true while a snapshot is being received.
   bool is_receiving() const { return incoming_.has_value(); }
 
+  // Returns the index of a completely received snapshot that is yet to replace the applied state,
+  // or nullopt. No later entry may be applied meanwhile.
+  std::optional<Index> replacement_index() const;
+
   // Returns true while received chunks wait for the disk.
   bool is_writing_chunks() const {
     return incoming_ && incoming_->loaded_chunks > incoming_->durable_chunks;
@@ -147,6 +151,7 @@ class SnapshotManager {
                IncomingSnapshot snapshot,
                const std::function<void()>& on_restored);
   void adopt_superseded(StepContext& ctx);
+  void replace_state(StepContext& ctx, IncomingSnapshot& snapshot);
 
   const NodeId self_;
   const Options& options_;
@@ -160,7 +165,7 @@ class SnapshotManager {
   Revision saved_compacted_;  // The compacted revision of the latest snapshot.
   std::optional<DiskWrite> in_flight_;
   std::optional<IncomingSnapshot> incoming_;
-  // A received snapshot that is on disk but is not installed, because the log has all its entries.
+  // A received snapshot that is on disk, and waits until its entries are applied from the log.
   std::optional<IncomingSnapshot> superseded_;
   bool has_partial_snapshot_ = false;  // The disk holds chunks, but not their last one.
   std::uint64_t last_incoming_id_ = 0;

@@ -37,8 +37,8 @@ bool SnapshotSender::Transfer::can_send() const {
   for (const SentChunk& chunk : unacknowledged) {
     bytes += chunk.request.data.size();
   }
-  return must_resend() ||
-         (unacknowledged.size() < window && bytes < in_flight_bytes_max && !has_sent_all);
+  return must_resend() || (unacknowledged.size() < window && bytes < in_flight_bytes_max &&
+                           !has_sent_all && load == nullptr);
 }
 
 void SnapshotSender::Transfer::on_progress(Instant now) {
@@ -46,7 +46,7 @@ void SnapshotSender::Transfer::on_progress(Instant now) {
   check_round = 0;
 }
 
-void SnapshotSender::advance(StepContext& ctx) {
+void SnapshotSender::advance(StepContext& ctx, bool may_start) {
   const std::vector<NodeId> awaiting = raft_.peers_awaiting_snapshot();
   const auto is_awaiting = [&](const NodeId& peer) {
     return std::ranges::find(awaiting, peer) != awaiting.end();
@@ -64,15 +64,17 @@ void SnapshotSender::advance(StepContext& ctx) {
   }
   std::erase_if(backoffs_, [&](const auto& backoff) { return !is_awaiting(backoff.first); });
   for (const NodeId& peer : awaiting) {
-    if (!transfers_.contains(peer) && ctx.now.mono >= backoffs_[peer].until &&
+    if (may_start && !transfers_.contains(peer) && ctx.now.mono >= backoffs_[peer].until &&
         raft_.is_recently_active(peer, ctx.now.mono) && can_take_snapshot(raft_, state_)) {
       start(ctx, peer);
     }
   }
   for (auto& [peer, transfer] : transfers_) {
     detect_loss(ctx, peer, transfer);
-    if (transfer.can_send()) {
-      send_chunk(ctx, peer, transfer);
+    if (transfer.must_resend()) {
+      send_chunk(ctx, peer, transfer, transfer.unacknowledged.front());
+    } else if (transfer.can_send()) {
+      prepare_chunk(ctx, peer, transfer);
     }
   }
 }
@@ -180,18 +182,49 @@ ChunkPayload SnapshotSender::next_chunk(Transfer& transfer) {
   return chunk;
 }
 
-void SnapshotSender::send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
-  const bool is_new = !transfer.must_resend();
-  if (is_new) {
-    const ChunkPayload payload = next_chunk(transfer);  // Can move the position.
-    raft::InstallSnapshotRequest request{
-        .transfer_id = transfer.id,
-        .chunk = transfer.acknowledged + transfer.unacknowledged.size(),
-        .position = transfer.metadata.position};
-    set_chunk(request, payload);
-    transfer.unacknowledged.push_back({std::move(request), ctx.now.mono});
+void SnapshotSender::prepare_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
+  transfer.next = next_chunk(transfer);
+  const std::vector<kv::Value*> values = values_of(transfer.next);
+  if (std::ranges::all_of(values, &kv::Value::load_if_resident)) {
+    return send_new_chunk(ctx, peer, transfer);
   }
-  SentChunk& chunk = is_new ? transfer.unacknowledged.back() : transfer.unacknowledged.front();
+  transfer.load = ctx.out.loads.emplace_back(std::make_shared<kv::ValueLoad>());
+  for (kv::Value* value : values) {
+    transfer.load->values.push_back(std::move(*value));
+  }
+}
+
+void SnapshotSender::on_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
+  const auto found = std::ranges::find(
+      transfers_, loaded.load, [](const auto& entry) { return entry.second.load; });
+  if (found == transfers_.end() || raft_.progress_of(found->first) == nullptr) {
+    return;
+  }
+  auto& [peer, transfer] = *found;
+  if (loaded.has_failed) {
+    return finish(ctx, peer, "a value on this member's disk is damaged");
+  }
+  for (auto next = loaded.load->values.begin(); kv::Value * value : values_of(transfer.next)) {
+    *value = std::move(*next++);
+  }
+  transfer.load.reset();
+  send_new_chunk(ctx, peer, transfer);
+}
+
+void SnapshotSender::send_new_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
+  raft::InstallSnapshotRequest request{
+      .transfer_id = transfer.id,
+      .chunk = transfer.acknowledged + transfer.unacknowledged.size(),
+      .position = transfer.metadata.position};
+  set_chunk(request, std::exchange(transfer.next, {}));
+  transfer.unacknowledged.push_back({std::move(request), ctx.now.mono});
+  send_chunk(ctx, peer, transfer, transfer.unacknowledged.back());
+}
+
+void SnapshotSender::send_chunk(StepContext& ctx,
+                                const NodeId& peer,
+                                Transfer& transfer,
+                                SentChunk& chunk) {
   chunk.may_be_lost = false;
   chunk.request.acknowledged = transfer.acknowledged;
   transfer.sent_bytes += chunk.request.data.size();
@@ -261,10 +294,13 @@ std::optional<Index> SnapshotSender::log_needed_after(Instant now) {
 
 Revision SnapshotSender::oldest_pinned(Instant now) const {
   Revision needed{json_safe_limit};
-  // An extension is optional, so it keeps only a limited amount of compacted history in memory.
+  // An extension is optional, so it keeps only a limited amount of compacted history.
   const kv::Quota& quota = state_.store().quota();
-  const bool has_room = quota.pinned_bytes() <= std::max(quota.status().memory_limit_bytes / 4,
-                                                         options_.follower_log_bytes_max());
+  const auto fits = [&](std::uint64_t bytes, std::uint64_t limit) {
+    return bytes <= std::max(limit / 4, options_.follower_log_bytes_max());
+  };
+  const bool has_room = fits(quota.pinned().memory, quota.status().memory_limit_bytes) &&
+                        fits(quota.pinned().total, quota.status().limit_bytes);
   for (const auto& [peer, transfer] : transfers_) {
     const raft::Progress* progress = raft_.progress_of(peer);
     const bool needs_history =

@@ -41,8 +41,11 @@ class SnapshotSender {
       : options_(options), raft_(raft), state_(state), recorder_(recorder) {}
 
   // Starts a transfer to each follower that needs one, ends those that are no longer needed, and
-  // sends at most one chunk of each. Call it after every input.
-  void advance(StepContext& ctx);
+  // sends at most one chunk of each. Call it after every input. `may_start` is false while the
+  // store is about to be replaced.
+  void advance(StepContext& ctx, bool may_start);
+  // Sends the chunk that waits for this load, if there is one.
+  void on_loaded(StepContext& ctx, const ValuesLoaded& loaded);
 
   // Returns true if advance() would send a chunk now.
   bool has_work() const;
@@ -95,6 +98,8 @@ class SnapshotSender {
     Instant waiting_since{};
     std::uint64_t check_round = 0;  // The heartbeat round that follows overdue chunks, or 0.
     std::uint64_t sent_bytes = 0;
+    kv::SharedValueLoad load{};  // Set while the values of `next` are being loaded.
+    ChunkPayload next{};
 
     bool must_resend() const;
     bool can_send() const;
@@ -114,7 +119,9 @@ class SnapshotSender {
   void set_target(Transfer& transfer);
   bool needs_extension(const Transfer& transfer) const;
   ChunkPayload next_chunk(Transfer& transfer);
-  void send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
+  void prepare_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
+  void send_new_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
+  void send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer, SentChunk& chunk);
 
   const Options& options_;
   raft::Raft& raft_;

@@ -72,7 +72,7 @@ void Authorizer::post_error(kv::Error error, ResponseCallback done) {
 void Authorizer::refresh_state(Instant deadline, AuthCallback done) {
   auto on_response = [this, done = std::move(done)](const replica::ClientResponse& response) {
     if (const auto* found = std::get_if<kv::GetResponse>(&response.body)) {
-      service_.update_state(AuthSource::cluster, {found->mod_revision, found->value});
+      service_.update_state(AuthSource::cluster, {found->mod_revision, found->value.bytes()});
     } else if (const auto* error = std::get_if<kv::Error>(&response.body)) {
       return done(*error);
     } else {

@@ -123,6 +123,18 @@ class Authorizer {
     callbacks_.send_to_replica(std::move(request), now() + timeout, {}, std::move(done));
   }
 
+  // Loads values that the client of `account` has been allowed to read. The request waits for its
+  // turn for as long as the client does.
+  void load_values(std::vector<kv::Value> values,
+                   std::shared_ptr<net::ClientAccount> account,
+                   ResponseCallback done) {
+    callbacks_.send_to_replica(
+        kv::ValuesRequest{std::move(values)},
+        now() + std::chrono::hours(1),
+        {.op_id = {}, .account = std::move(account), .purpose = RequestPurpose::next_page},
+        std::move(done));
+  }
+
   // Passes `done` a response that has only this member's term and revisions, or an error. It needs
   // no leader, but fails until the node has loaded its data.
   void read_header(Instant deadline, ResponseCallback done);

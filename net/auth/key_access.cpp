@@ -61,6 +61,8 @@ struct EmptyKeyExcluder {
 
   bool operator()(kv::LeasesRequest&) const { return true; }
 
+  bool operator()(kv::ValuesRequest&) const { return true; }
+
   bool operator()(kv::OpenSessionRequest&) const { return true; }
 
   bool operator()(kv::JoinRequest&) const { return true; }
@@ -159,6 +161,7 @@ struct AccessCollector {
             [](const kv::MembersRequest&) {},
             [](const kv::StatusRequest&) {},
             [](const kv::AlarmRequest&) {},
+            [](const kv::ValuesRequest&) {},  // The read that returned them was authorized.
             [](const kv::GetAuthRequest&) {},
             [](const kv::SetAuthRequest&) {},
             [](const kv::CompactRequest&) {}},

@@ -110,7 +110,7 @@ void read_contenders(ServiceContext& context,
                      ContendersCallback done) {
   const bool is_first = !request.continue_at;
   request.paging = kv::Paging::pinned;
-  request.counts_values = false;
+  request.loads_values = false;
   // These are stored keys, which may be far longer than the name in the request.
   const auto key_bytes = [](const std::optional<kv::KeyValue>& kv) {
     return kv ? kv->key.size() : 0;
@@ -146,6 +146,29 @@ void read_contenders(ServiceContext& context,
                  std::move(on_page),
                  ServiceContext::request_timeout,
                  is_first ? auth::RequestPurpose::ordinary : auth::RequestPurpose::next_page);
+}
+
+// Like read_contenders(), and loads the value of the oldest one.
+void read_leader(ServiceContext& context,
+                 kv::RangeRequest request,
+                 const ContendersCallback& done) {
+  const auto load = [self = context.shared_from_this(), done](Contenders found) {
+    if (found.range() == nullptr || !found.oldest ||
+        found.oldest->versioned.value.load_if_resident()) {
+      return done(found);
+    }
+    const auto on_loaded = [found, done](const replica::ClientResponse& result) {
+      Contenders complete = found;
+      if (const auto* loaded = std::get_if<kv::ValuesResponse>(&result.body)) {
+        complete.oldest->versioned.value = loaded->values.front();
+      } else {
+        complete.result = result;
+      }
+      done(complete);
+    };
+    self->authorizer().load_values({found.oldest->versioned.value}, self->account(), on_loaded);
+  };
+  read_contenders(context, std::move(request), {}, load);
 }
 
 // One contender for a lock or an election. It creates its key, waits until no older key remains
@@ -447,10 +470,9 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     const kv::ReadConsistency consistency =
         revision == Revision{} ? kv::ReadConsistency::linearizable : kv::ReadConsistency::local;
     is_watching_ = false;
-    read_contenders(context(),
-                    {.range = *candidates_, .revision = revision, .consistency = consistency},
-                    {},
-                    if_alive([this](const Contenders& candidates) { on_candidates(candidates); }));
+    read_leader(context(),
+                {.range = *candidates_, .revision = revision, .consistency = consistency},
+                if_alive([this](const Contenders& candidates) { on_candidates(candidates); }));
   }
 
   void on_candidates(const Contenders& candidates) {
@@ -478,13 +500,15 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
   void send_leader(const kv::KeyValue& leader,
                    const replica::ClientResponse& result,
                    Revision revision) {
-    SharedResponse response(
-        leader_field, wire_format(), context().watch_feed()->encoded_events(), account().budget());
-    response.add({.revision = leader.versioned.mod_revision, .key = leader.key}, [&] {
+    const service::EncodedEventId id{.revision = leader.versioned.mod_revision,
+                                     .encoding = event_encoding(wire_format()),
+                                     .key = leader.key};
+    SharedResponse response(leader_field, wire_format());
+    response.add(context().watch_feed()->encoded_events().get(id, account().budget(), [&] {
       pb::KeyValue message;
       write_key_value(message, leader);
-      return message;
-    });
+      return encode_field(leader_field, wire_format(), message);
+    }));
     pb::LeaderResponse head;
     context().write_header(*head.mutable_header(), result, revision);
     send_parts(response.finish(head));
@@ -537,23 +561,21 @@ void handle_proclaim(ServiceContext& context,
 void handle_leader(ServiceContext& context,
                    const pb::LeaderRequest& request,
                    const Responder<pb::LeaderResponse>& respond) {
-  read_contenders(
-      context,
-      {.range = waiter_range(request.name())},
-      {},
-      [self = context.shared_from_this(), respond](const Contenders& candidates) {
-        if (candidates.range() == nullptr) {
-          return respond(to_grpc_status(candidates.result.body));
-        }
-        if (!candidates.oldest) {
-          return respond(grpc::Status{grpc::StatusCode::unknown, "election: no leader"});
-        }
-        pb::LeaderResponse response;
-        self->write_header(
-            *response.mutable_header(), candidates.result, candidates.range()->revision);
-        write_key_value(*response.mutable_kv(), *candidates.oldest);
-        respond(std::move(response));
-      });
+  read_leader(context,
+              {.range = waiter_range(request.name())},
+              [self = context.shared_from_this(), respond](const Contenders& candidates) {
+                if (candidates.range() == nullptr) {
+                  return respond(to_grpc_status(candidates.result.body));
+                }
+                if (!candidates.oldest) {
+                  return respond(grpc::Status{grpc::StatusCode::unknown, "election: no leader"});
+                }
+                pb::LeaderResponse response;
+                self->write_header(
+                    *response.mutable_header(), candidates.result, candidates.range()->revision);
+                write_key_value(*response.mutable_kv(), *candidates.oldest);
+                respond(std::move(response));
+              });
 }
 
 void handle_resign(ServiceContext& context,

@@ -28,14 +28,19 @@ std::strong_ordering compare_by(pb::RangeRequest::SortTarget target,
     case pb::RangeRequest::MOD:
       return a.versioned.mod_revision <=> b.versioned.mod_revision;
     case pb::RangeRequest::VALUE:
-      return a.versioned.value <=> b.versioned.value;
+      return a.versioned.value.view() <=> b.versioned.value.view();
     default:
       return a.key <=> b.key;
   }
 }
 
-// Returns the memory of `kv` in a container, without its value.
-std::size_t reference_bytes(const kv::KeyValue& kv) { return sizeof kv + 48 + kv.key.size(); }
+constexpr std::size_t item_overhead = sizeof(kv::KeyValue) + 48;
+
+// Returns the memory of `kv` in a container. A small value is shared with the store.
+std::size_t reference_bytes(const kv::KeyValue& kv) {
+  const kv::Value& value = kv.versioned.value;
+  return item_overhead + kv.key.size() + (value.is_large() && value.is_loaded() ? value.size() : 0);
+}
 
 }  // namespace
 
@@ -113,14 +118,32 @@ RangeOutput::RangeOutput(const RangeOptions& options,
   }
 }
 
-kv::RangeRequest RangeOutput::next_request() const {
+kv::Request RangeOutput::next_request() const {
+  if (is_measured() && is_sorted()) {
+    kv::ValuesRequest load;
+    std::size_t bytes = 0;
+    for (auto kv = sorted_.begin(); kv != sorted_.end() && bytes < kv::load_batch_bytes; ++kv) {
+      load.values.push_back(kv->versioned.value);
+      bytes += reference_bytes(*kv) + kv->versioned.value.size();
+    }
+    return load;
+  }
   kv::RangeRequest request = (is_measured() ? *sending_ : measuring_).pages.next_request();
   request.keys_only = !options_.needs_values();
-  request.counts_values = is_measured();
+  request.loads_values = is_measured() || options_.sort_target == pb::RangeRequest::VALUE;
   return request;
 }
 
-void RangeOutput::add_page(const kv::RangeResult& page) {
+void RangeOutput::add_page(const kv::Response& response) {
+  if (const auto* loaded = std::get_if<kv::ValuesResponse>(&response)) {
+    for (const kv::Value& value : loaded->values) {
+      kv::KeyValue kv = take_first_sorted();
+      kv.versioned.value = value;
+      hold(kv);
+    }
+    return;
+  }
+  const kv::RangeResult& page = std::get<kv::RangeResponse>(response).result;
   if (is_measured()) {
     page_.reserve(page.kvs.size());
     select(*sending_, page, [this](const kv::KeyValue& kv) { hold(kv); });
@@ -138,35 +161,40 @@ void RangeOutput::measure(const kv::KeyValue& kv) {
         return;
       }
       protobuf_bytes_ -= key_value_field_bytes(*last, options_.keys_only);
-      held_bytes_ -= reference_bytes(*last);
+      sorted_bytes_ -= reference_bytes(*last);
       sorted_.erase(last);
     }
     sorted_.insert(kv);
-    held_bytes_ += reference_bytes(kv);
+    sorted_bytes_ += reference_bytes(kv);
   }
   protobuf_bytes_ += key_value_field_bytes(kv, options_.keys_only);
 }
 
 void RangeOutput::hold(const kv::KeyValue& kv) {
   page_.push_back(kv);
-  held_bytes_ += reference_bytes(kv) + kv.versioned.value.size();
+  page_bytes_ += item_overhead + kv.key.size() + kv.versioned.value.size();
+}
+
+kv::KeyValue RangeOutput::take_first_sorted() {
+  sorted_bytes_ -= reference_bytes(*sorted_.begin());
+  return std::move(sorted_.extract(sorted_.begin()).value());
 }
 
 const kv::KeyValue* RangeOutput::front() const {
-  if (!sorted_.empty()) {
-    return &*sorted_.begin();
+  if (!page_.empty()) {
+    return &page_[next_in_page_];
   }
-  return next_in_page_ < page_.size() ? &page_[next_in_page_] : nullptr;
+  return !sorted_.empty() && sorted_.begin()->versioned.value.is_loaded() ? &*sorted_.begin()
+                                                                          : nullptr;
 }
 
 void RangeOutput::pop_front() {
-  if (!sorted_.empty()) {
-    held_bytes_ -= reference_bytes(*sorted_.begin());
-    sorted_.erase(sorted_.begin());
+  if (page_.empty()) {
+    take_first_sorted();
   } else if (++next_in_page_ == page_.size()) {
     page_ = std::vector<kv::KeyValue>();
     next_in_page_ = 0;
-    held_bytes_ = 0;
+    page_bytes_ = 0;
   }
 }
 

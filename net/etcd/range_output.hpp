@@ -76,7 +76,7 @@ class PageCursor {
 // A gRPC message starts with its size, so a range of several pages is read twice at its pinned
 // revision: first to measure it, and then page by page as the client receives it. Only one page is
 // held at a time. A sorted range is read once, and holds its keys (at most `limit` of them), whose
-// values are shared with the store.
+// values are loaded page by page too, unless the keys are sorted by them.
 class RangeOutput {
  public:
   // `first_page` is the store's result for `read`.
@@ -87,15 +87,15 @@ class RangeOutput {
 
   // Returns the request for the page that add_page() needs. Requires: !is_measured(), or
   // needs_page().
-  kv::RangeRequest next_request() const;
-  void add_page(const kv::RangeResult& page);
+  kv::Request next_request() const;
+  void add_page(const kv::Response& response);
 
   // Returns the size of the measured keys as a repeated protobuf field.
   std::uint64_t protobuf_bytes() const { return protobuf_bytes_; }
 
-  // Returns the approximate memory that this object holds, without the values of a sorted range.
+  // Returns the approximate memory that this object holds.
   std::size_t held_bytes() const {
-    return held_bytes_ + measuring_.pages.held_bytes() +
+    return page_bytes_ + sorted_bytes_ + measuring_.pages.held_bytes() +
            (sending_ ? sending_->pages.held_bytes() : 0);
   }
 
@@ -114,7 +114,9 @@ class RangeOutput {
   void pop_front();
 
   // Returns true if front() is null only because the next page is missing.
-  bool needs_page() const { return front() == nullptr && sending_ && sending_->pages.has_next(); }
+  bool needs_page() const {
+    return front() == nullptr && (!sorted_.empty() || (sending_ && sending_->pages.has_next()));
+  }
 
  private:
   // One pass over the range.
@@ -137,6 +139,7 @@ class RangeOutput {
   void select(Pass& pass, const kv::RangeResult& page, const Callback& take) const;
   void measure(const kv::KeyValue& kv);
   void hold(const kv::KeyValue& kv);
+  kv::KeyValue take_first_sorted();
 
   RangeOptions options_;
   Pass measuring_;
@@ -145,7 +148,8 @@ class RangeOutput {
   std::size_t next_in_page_ = 0;
   std::multiset<kv::KeyValue, SortOrder> sorted_;  // Equal keys stay in key order.
   std::uint64_t protobuf_bytes_ = 0;
-  std::size_t held_bytes_ = 0;
+  std::size_t page_bytes_ = 0;
+  std::size_t sorted_bytes_ = 0;
 };
 
 }  // namespace graftd::etcd

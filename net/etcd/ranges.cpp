@@ -109,7 +109,9 @@ class RangeStreamHandler final : public ResultHandler {
     if (std::exchange(needs_page_, false)) {
       kv::RangeRequest request = pages_->next_request();
       request.keys_only = keys_only_;
-      read_page(std::move(request), [this](const kv::RangeResult& page) { send_page(page); });
+      read_page(std::move(request), [this](const kv::Response& page) {
+        send_page(std::get<kv::RangeResponse>(page).result);
+      });
     }
   }
 
@@ -156,7 +158,7 @@ kv::KeyRange to_key_range(const std::string& key, const std::string& end) {
 void write_key_value(pb::KeyValue& out, const kv::KeyValue& kv) {
   const kv::VersionedValue& versioned = kv.versioned;
   out.set_key(kv.key);
-  out.set_value(versioned.value.data(), versioned.value.size());
+  out.set_value(versioned.value.view().data(), versioned.value.size());
   out.set_create_revision(static_cast<std::int64_t>(versioned.metadata.create_revision.value));
   out.set_mod_revision(static_cast<std::int64_t>(versioned.mod_revision.value));
   out.set_version(static_cast<std::int64_t>(versioned.metadata.version));

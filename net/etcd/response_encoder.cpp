@@ -88,7 +88,7 @@ void append_json_key_value(std::string& out, const kv::KeyValue& kv, bool keys_o
   append_number("create_revision", versioned.metadata.create_revision.value);
   append_number("mod_revision", versioned.mod_revision.value);
   append_number("version", versioned.metadata.version);
-  append_field("value", keys_only ? "" : net::encode_base64(versioned.value));
+  append_field("value", keys_only ? "" : net::encode_base64(versioned.value.view()));
   append_number("lease", versioned.metadata.lease.value);
   out += '}';
 }

@@ -47,15 +47,16 @@ void ResultHandler::send_response(const replica::ClientResponse& result, bool wa
   measure_response();
 }
 
-void ResultHandler::read_page(kv::RangeRequest request, PageCallback on_page) {
+void ResultHandler::read_page(kv::Request request, PageCallback on_page) {
   const bool checks_socket = ++pages_read_ % pages_per_disconnect_check == 0 && sent_bytes_ == 0;
   if (checks_socket ? account().is_abandoned() : account().is_gone()) {
     return fail({grpc::StatusCode::unavailable, "graftd: the connection is being closed"});
   }
   const auto on_response = [this,
                             on_page = std::move(on_page)](const replica::ClientResponse& result) {
-    if (const auto* page = std::get_if<kv::RangeResponse>(&result.body)) {
-      on_page(page->result);
+    if (std::holds_alternative<kv::RangeResponse>(result.body) ||
+        std::holds_alternative<kv::ValuesResponse>(result.body)) {
+      on_page(result.body);
     } else {
       fail(to_grpc_status(result.body));
     }
@@ -79,7 +80,7 @@ void ResultHandler::measure_response() {
                  "graftd: the range has too many keys to sort; set a limit: " +
                      account().describe_refusal(net::Resource::memory)});
   }
-  read_page(range->next_request(), [this, range](const kv::RangeResult& page) {
+  read_page(range->next_request(), [this, range](const kv::Response& page) {
     range->add_page(page);
     measure_response();
   });
@@ -100,7 +101,7 @@ void ResultHandler::send_next_piece() {
       std::min<std::uint64_t>({expected_bytes, response_encoder_.held_bytes(), piece_bytes_max}));
   RangeOutput* range = response_encoder_.encode(wire_format(), piece, piece_bytes_max);
   if (range != nullptr && piece.empty()) {
-    return read_page(range->next_request(), [this, range](const kv::RangeResult& page) {
+    return read_page(range->next_request(), [this, range](const kv::Response& page) {
       range->add_page(page);
       send_next_piece();
     });

@@ -13,8 +13,9 @@ namespace graftd::etcd {
 // response in pieces as the client receives it. Destroying the handler releases the pin.
 class ResultHandler : public Handler {
  protected:
-  // Receives a page of a range. The argument is valid only during the call.
-  using PageCallback = std::function<void(const kv::RangeResult&)>;
+  // Receives a page of a range or of values, never an error. The argument is valid only during the
+  // call.
+  using PageCallback = std::function<void(const kv::Response&)>;
 
   // Returns the encoder to which the subclass adds the fields of its only response.
   ResponseEncoder& response() { return response_encoder_; }
@@ -29,7 +30,7 @@ class ResultHandler : public Handler {
   void send_response(const replica::ClientResponse& result, bool was_applied);
 
   // Reads a further page, and ends the call with an error if that fails.
-  void read_page(kv::RangeRequest request, PageCallback on_page);
+  void read_page(kv::Request request, PageCallback on_page);
 
  private:
   void on_writable() override;

@@ -19,25 +19,22 @@ void append_protobuf_varint(std::string& out, std::size_t number) {
 
 }  // namespace
 
-void SharedResponse::add_encoded(service::EncodedEventId id,
-                                 const std::function<std::string()>& encode_value) {
-  const bool is_json = format_ == WireFormat::json;
-  if (is_json && !parts_.empty()) {
+void SharedResponse::add(net::SharedOutput value) {
+  if (format_ == WireFormat::json && !parts_.empty()) {
     parts_.push_back(service::shared_comma());
   }
-  id.encoding = is_json ? service::EventEncoding::etcd_json : service::EventEncoding::etcd_protobuf;
-  parts_.push_back(cache_.get(id, budget_, encode_value));
+  parts_.push_back(std::move(value));
 }
 
 // A protobuf message is the concatenation of its fields, each with a tag and a length.
-std::string SharedResponse::encode(const ProtoMessage& value) const {
-  if (format_ == WireFormat::json) {
+std::string encode_field(const SharedField& field, WireFormat format, const ProtoMessage& value) {
+  if (format == WireFormat::json) {
     return to_json(value);
   }
   constexpr int length_delimited = 2;
   const std::size_t size = value.ByteSizeLong();
   std::string bytes;
-  append_protobuf_varint(bytes, static_cast<std::size_t>(field_.number << 3 | length_delimited));
+  append_protobuf_varint(bytes, static_cast<std::size_t>(field.number << 3 | length_delimited));
   append_protobuf_varint(bytes, size);
   bytes.reserve(bytes.size() + size);
   value.AppendToString(&bytes);

@@ -17,36 +17,30 @@ struct SharedField {
   bool is_repeated = false;
 };
 
+// Returns `value` as one value of `field`.
+std::string encode_field(const SharedField& field, WireFormat format, const ProtoMessage& value);
+
+// Returns the encoding under which the results of encode_field() are shared.
+constexpr service::EventEncoding event_encoding(WireFormat format) {
+  return format == WireFormat::json ? service::EventEncoding::etcd_json
+                                    : service::EventEncoding::etcd_protobuf;
+}
+
 // Assembles a response from fields of its own and the shared values of one field.
 class SharedResponse {
  public:
-  // `cache` and `budget` must outlive this object.
-  SharedResponse(SharedField field,
-                 WireFormat format,
-                 service::EncodedEvents& cache,
-                 net::ClientBudget& budget)
-      : field_(field), format_(format), cache_(cache), budget_(budget) {}
+  SharedResponse(SharedField field, WireFormat format) : field_(field), format_(format) {}
 
-  // Appends the value `id`, whose `encoding` is ignored. Calls `build` only if the value has not
-  // been encoded yet.
-  template <class Build>
-  // NOLINTNEXTLINE(performance-unnecessary-value-param): the check misses the move in a template.
-  void add(service::EncodedEventId id, const Build& build) {
-    add_encoded(std::move(id), [&] { return encode(build()); });
-  }
+  // Appends a result of encode_field().
+  void add(net::SharedOutput value);
 
   // Returns the response that has the fields of `head`, followed by the added values. Requires:
   // `head` has at least one field.
   net::OutputParts finish(const ProtoMessage& head);
 
  private:
-  void add_encoded(service::EncodedEventId id, const std::function<std::string()>& encode_value);
-  std::string encode(const ProtoMessage& value) const;
-
-  const SharedField field_;
-  const WireFormat format_;
-  service::EncodedEvents& cache_;
-  net::ClientBudget& budget_;
+  SharedField field_;
+  WireFormat format_;
   std::vector<net::SharedOutput> parts_;
 };
 

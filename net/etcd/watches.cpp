@@ -33,7 +33,8 @@ constexpr std::int64_t no_watch = -1;
 
 constexpr SharedField events_field{pb::WatchResponse::kEventsFieldNumber, "events", true};
 
-pb::Event to_proto_event(const kv::WatchEvent& source, bool prev_kv) {
+template <WireFormat Format>
+std::string encode_event(const kv::WatchEvent& source) {
   pb::Event event;
   if (source.current) {
     write_key_value(*event.mutable_kv(), {source.key.str(), *source.current});
@@ -42,10 +43,10 @@ pb::Event to_proto_event(const kv::WatchEvent& source, bool prev_kv) {
     event.mutable_kv()->set_key(source.key.str());
     event.mutable_kv()->set_mod_revision(static_cast<std::int64_t>(source.revision.value));
   }
-  if (prev_kv && source.previous) {
+  if (source.previous) {
     write_key_value(*event.mutable_prev_kv(), {source.key.str(), *source.previous});
   }
-  return event;
+  return encode_field(events_field, Format, event);
 }
 
 service::WatchOptions to_watch_options(const pb::WatchCreateRequest& request,
@@ -79,12 +80,13 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     net::Charge charge;
   };
 
-  // The events of one watch, of which the first `sent` have gone out in fragments.
+  // The events of one watch, of which the first `encoded` are in `response` or in earlier
+  // fragments.
   struct Sending {
     service::WatchOutput output;
-    std::size_t sent = 0;
+    SharedResponse response;  // What has been encoded but not sent.
+    std::size_t encoded = 0;
     std::pair<net::Charge, net::Charge> charges{};
-    std::unique_ptr<SharedResponse> response{};  // A large one that is only partly encoded.
     std::size_t response_bytes = 0;
   };
 
@@ -128,6 +130,10 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   bool step() {
     start_requests();
     if (!is_writable()) {
+      return false;
+    }
+    if (const std::optional<kv::Error>& error = watches_->load_error()) {
+      finish(to_grpc_status(*error));
       return false;
     }
     if (sending_) {
@@ -299,55 +305,52 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
                       bytes_max,
                       account().budget().options().flag));
     }
-    sending_ = Sending{.output = std::move(output)};
+    sending_ = Sending{std::move(output), {events_field, wire_format()}};
     send_events();
   }
 
   // Sends the events in sending_, or their next fragment. Clients join consecutive fragments, so no
-  // other response may come between them. Returns true.
+  // other response may come between them. Returns false if the next event waits for the disk.
   bool send_events() {
-    const service::WatchOutput& output = sending_->output;
     constexpr std::size_t encoded_per_step_max = 1024;
-    SharedResponse response = sending_->response != nullptr
-                                  ? std::move(*std::exchange(sending_->response, nullptr))
-                                  : SharedResponse(events_field,
-                                                   wire_format(),
-                                                   context().watch_feed()->encoded_events(),
-                                                   account().budget());
-    std::size_t bytes = std::exchange(sending_->response_bytes, 0);
-    const std::size_t first = sending_->sent;
+    const service::WatchOutput& output = sending_->output;
+    const service::EventEncoder encoder{event_encoding(wire_format()),
+                                        wire_format() == WireFormat::json
+                                            ? encode_event<WireFormat::json>
+                                            : encode_event<WireFormat::protobuf>};
+    const std::size_t first = sending_->encoded;
     const std::size_t fragment_bytes =
         std::min(fragment_bytes_max, context().options().request_bytes_max);
-    for (std::size_t& index = sending_->sent; index < output.events.size(); ++index) {
-      if (index - first == encoded_per_step_max) {
-        watches_->count_encoded(encoded_per_step_max);
-        sending_->response = std::make_unique<SharedResponse>(std::move(response));
-        sending_->response_bytes = bytes;
-        if (!sending_->charges.first) {
-          sending_->charges = watches_->charge_for(output.events);
-        }
-        return true;
-      }
-      const kv::WatchEvent& event = *output.events[index];
-      const std::size_t size = service::event_size(event, output.prev_kv);
+    std::size_t& bytes = sending_->response_bytes;
+    for (std::size_t& index = sending_->encoded; index < output.events.size(); ++index) {
+      const std::size_t size = service::event_size(*output.events[index], output.prev_kv);
       if (output.allows_fragments && bytes > 0 && bytes + size > fragment_bytes) {
         break;
       }
+      const bool must_yield = index - first == encoded_per_step_max;
+      net::SharedOutput event = must_yield ? nullptr : watches_->encode(output, index, encoder);
+      if (event == nullptr) {
+        watches_->count_encoded(index - first);
+        charge_for_sending();
+        return must_yield;
+      }
       bytes += size;
-      const bool prev_kv =
-          output.prev_kv && event.previous && event.revision != output.without_prev_kv;
-      response.add({.revision = event.revision, .order = event.order, .prev_kv = prev_kv},
-                   [&] { return to_proto_event(event, prev_kv); });
+      sending_->response.add(std::move(event));
     }
     pb::WatchResponse head = make_response(output.id, latest_state(), output.revision);
-    head.set_fragment(sending_->sent < output.events.size());
-    if (!head.fragment()) {
-      sending_.reset();
-    } else if (!sending_->charges.first) {
-      sending_->charges = watches_->charge_for(output.events);
-    }
-    send_parts(response.finish(head));
+    head.set_fragment(sending_->encoded < output.events.size());
+    net::OutputParts response =
+        std::exchange(sending_->response, {events_field, wire_format()}).finish(head);
+    bytes = 0;
+    head.fragment() ? charge_for_sending() : sending_.reset();
+    send_parts(std::move(response));
     return true;
+  }
+
+  void charge_for_sending() {
+    if (!sending_->charges.first) {
+      sending_->charges = watches_->charge_for(sending_->output.events);
+    }
   }
 
   // Reports the error that has ended the watch `id`, or with no_watch has prevented its creation.

@@ -57,7 +57,7 @@ void append_change(std::string& out, const RouteContext& route, const kv::WatchE
       append_field(out, "lease", event.current->metadata.lease.value);
     }
     if (!route.format.keys_only) {
-      append_bytes_field(out += ',', "value", event.current->value);
+      append_bytes_field(out += ',', "value", event.current->value.view());
     }
   }
   out += '}';

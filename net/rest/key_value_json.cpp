@@ -54,7 +54,7 @@ void append_key_value(std::string& out, const kv::KeyValue& kv, bool keys_only) 
   append_bytes_field(out, "key", kv.key);
   if (!keys_only) {
     out += ',';
-    append_bytes_field(out, "value", versioned.value);
+    append_bytes_field(out, "value", versioned.value.view());
   }
   append_field(out, "mod_revision", versioned.mod_revision.value);
   append_field(out, "create_revision", versioned.metadata.create_revision.value);

@@ -1,5 +1,6 @@
 #include "net/rest/responses.hpp"
 
+#include "core/ensure.hpp"
 #include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
 #include "net/etcd_version.hpp"
@@ -311,7 +312,7 @@ http::Response render_get(const RouteContext& route, const kv::GetResponse& get)
     response.body = get.value.view();
     return response;
   }
-  return render_key_object(route.key, get.value);
+  return render_key_object(route.key, get.value.bytes());
 }
 
 http::Response render_applied(const RouteContext& route, const kv::AppliedResponse& applied) {
@@ -397,6 +398,10 @@ http::Response render_response(const RouteContext& route,
             return renewal.ttl != Duration{} ? render_keep_alive(renewal) : render_not_found(route);
           },
           [&](const kv::LeasesResponse& body) { return render_leases(route, body); },
+          [](const kv::ValuesResponse&) {
+            ensure(false, "no route responds with bare values");
+            return http::Response();
+          },
       },
       result.body);
   response.route = route.id;

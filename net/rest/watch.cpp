@@ -20,7 +20,7 @@ namespace {
 constexpr Duration progress_interval_min = std::chrono::milliseconds(100);
 constexpr std::size_t watch_chunk_bytes_max = 1 << 20;
 
-std::string render_event(const kv::WatchEvent& event, bool prev_kv) {
+std::string render_event(const kv::WatchEvent& event) {
   std::string out;
   if (event.current) {
     append_key_value(out, {event.key.str(), *event.current}, false);
@@ -30,7 +30,7 @@ std::string render_event(const kv::WatchEvent& event, bool prev_kv) {
     append_bytes_field(out, "key", event.key);
     out += ",\"deleted\":true";
   }
-  if (prev_kv) {
+  if (event.previous) {
     out += ",\"prev_kv\":";
     append_key_value(out, {event.key.str(), *event.previous}, false);
   }
@@ -139,7 +139,7 @@ bool WatchStream::step() {
   if (!write_chunk_) {
     return false;
   }
-  if (error_) {
+  if (error_ || (error_ = watch_->load_error())) {
     const http::Response failure = render_failure(*error_);
     watch_->meter().on_error(failure.error.value());
     // An error cannot follow an incomplete message, so the client then sees only the end.
@@ -148,12 +148,8 @@ bool WatchStream::step() {
     write({.bytes = is_within_message ? "" : render_watch_error(format_, failure), .last = true});
     return false;
   }
-  if (sent_ > 0) {
-    if (watch_->defer_if_throttled()) {
-      return false;
-    }
-    send_events();
-    return true;
+  if (!sending_.events.empty()) {
+    return !watch_->defer_if_throttled() && send_events();
   }
   std::optional<service::WatchOutput> output = watch_->next();
   const bool has_events = output && !output->events.empty();
@@ -172,7 +168,8 @@ bool WatchStream::step() {
   return true;
 }
 
-void WatchStream::send_events() {
+// Returns false if the next event waits for the disk.
+bool WatchStream::send_events() {
   service::EncodedEvents& cache = feed_->encoded_events();
   const std::vector<service::SharedEvent>& events = sending_.events;
   const service::EventEncoding opening =
@@ -181,6 +178,11 @@ void WatchStream::send_events() {
   std::vector<net::SharedOutput>& parts = chunk.parts.shared;
   for (std::size_t bytes = 0; sent_ < events.size() && bytes < watch_chunk_bytes_max; ++sent_) {
     const kv::WatchEvent& event = *events[sent_];
+    net::SharedOutput encoded =
+        watch_->encode(sending_, sent_, {service::EventEncoding::native, render_event});
+    if (encoded == nullptr) {
+      break;
+    }
     if (sent_ > 0 && events[sent_ - 1]->revision == event.revision) {
       parts.push_back(service::shared_comma());
     } else {
@@ -188,11 +190,7 @@ void WatchStream::send_events() {
                                 account_->budget(),
                                 [&] { return render_opening(format_, event.revision); }));
     }
-    const bool prev_kv = sending_.prev_kv && event.previous;
-    parts.push_back(
-        cache.get({.revision = event.revision, .order = event.order, .prev_kv = prev_kv},
-                  account_->budget(),
-                  [&] { return render_event(event, prev_kv); }));
+    parts.push_back(std::move(encoded));
     bytes += parts.back()->size();
     if (sent_ + 1 == events.size() || events[sent_ + 1]->revision != event.revision) {
       parts.push_back(message_ending(format_));
@@ -205,7 +203,11 @@ void WatchStream::send_events() {
   } else if (!sending_charges_.first) {
     sending_charges_ = watch_->charge_for(events);
   }
+  if (parts.empty()) {
+    return false;
+  }
   write(std::move(chunk));
+  return true;
 }
 
 // A browser dispatches no event for a message without data, but remembers its ID.

@@ -58,7 +58,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
  private:
   bool step();
   // Sends the events in sending_, or the next MiB of them.
-  void send_events();
+  bool send_events();
   void send_progress(Revision revision);
 
   void write(http::Chunk chunk) { std::exchange(write_chunk_, nullptr)(std::move(chunk)); }

@@ -14,7 +14,7 @@ namespace {
 
 // Pieces are small because concurrent reads and writes wait while one is assembled.
 constexpr std::uint64_t read_bytes_target = 64 << 10;
-// The number of keys is limited too, because a key has to be traced back through the history,
+// The number of keys is limited, because a key has to be traced back through the history,
 // change by change.
 constexpr std::uint64_t read_keys_max = 500;
 // Below the 4 MiB that gRPC clients accept by default.
@@ -185,22 +185,27 @@ void BackupStream::after(Duration delay, std::function<void()> action) {
 }
 
 kv::Request BackupStream::next_request() const {
+  if (std::vector<kv::Value> values = writer_->missing_values(); !values.empty()) {
+    return kv::ValuesRequest{std::move(values)};
+  }
   if (unread_keys_) {
     return kv::RangeRequest{.range = *unread_keys_,
-                            .limit = keys_per_read_,
+                            .limit = read_keys_max,
                             .consistency = kv::ReadConsistency::local,
                             .paging = kv::Paging::pinned,
+                            .loads_values = false,
                             .continue_at = kv::ReadPoint{writer_->base_revision().value()}};
   }
-  return kv::WatchRequest{
-      .range = kv::prefix_range(""),
-      // An empty read lets other requests run between the pieces of a revision.
-      .start_revision = is_writing_changes() ? Revision{json_safe_limit} : next_revision_,
-      .respond_immediately = true,
-      .is_continuation = true,
-      .bytes_max = read_bytes_target,
-      .accepts_parts = true,
-      .resume_at = resume_at_};
+  return kv::WatchRequest{.range = kv::prefix_range(""),
+                          // An empty read lets other requests run between the pieces of a revision.
+                          .start_revision = is_writing_changes() || next_revision_ > revision()
+                                                ? Revision{json_safe_limit}
+                                                : next_revision_,
+                          .respond_immediately = true,
+                          .is_continuation = true,
+                          .bytes_max = read_bytes_target,
+                          .accepts_parts = true,
+                          .resume_at = resume_at_};
 }
 
 void BackupStream::read(StartCallback done) {
@@ -216,6 +221,8 @@ void BackupStream::read(StartCallback done) {
     const auto* watch = std::get_if<kv::WatchResponse>(&result.body);
     if (const auto* range = std::get_if<kv::RangeResponse>(&result.body)) {
       self->add_keys(range->result);
+    } else if (const auto* loaded = std::get_if<kv::ValuesResponse>(&result.body)) {
+      self->writer_->add_values(loaded->values);
     } else if (watch == nullptr || !self->add_changes(watch->batch)) {
       self->end_turn();
       const replica::ClientResponse failure = unavailable(
@@ -228,13 +235,9 @@ void BackupStream::read(StartCallback done) {
 }
 
 void BackupStream::add_keys(const kv::RangeResult& result) {
-  std::uint64_t bytes = 1;
   for (const kv::KeyValue& kv : result.kvs) {
     writer_->add(kv);
-    bytes += kv::approximate_bytes(kv.key, kv.versioned);
   }
-  keys_per_read_ =
-      std::clamp<std::uint64_t>(result.kvs.size() * read_bytes_target / bytes, 1, read_keys_max);
   if (result.more) {
     unread_keys_->from = *kv::single_key_range(result.kvs.back().key).to;
   } else if (writer_->write_keys()) {
@@ -247,7 +250,7 @@ void BackupStream::add_keys(const kv::RangeResult& result) {
 
 // Returns false if the two passes differ.
 bool BackupStream::add_changes(const kv::WatchBatch& batch) {
-  if (!is_writing_changes()) {
+  if (!is_writing_changes() && next_revision_ <= revision()) {
     unwritten_.insert(unwritten_.end(), batch.events.begin(), batch.events.end());
     next_revision_ = batch.next_revision;
     resume_at_ = batch.resume_at;
@@ -260,7 +263,7 @@ bool BackupStream::add_changes(const kv::WatchBatch& batch) {
     bytes += kv::approximate_bytes(unwritten_.front().key, unwritten_.front().current);
     writer_->add(unwritten_.front());
   }
-  if (!unwritten_.empty() || next_revision_ <= revision()) {
+  if (!unwritten_.empty() || next_revision_ <= revision() || !writer_->missing_values().empty()) {
     return true;
   }
   const bool is_consistent = writer_->end_pass();

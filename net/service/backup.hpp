@@ -90,7 +90,6 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
 
   // The position within a pass.
   std::optional<kv::KeyRange> unread_keys_;
-  std::uint64_t keys_per_read_ = 16;  // Adapts to the size of the keys and values.
   Revision next_revision_;
   std::uint64_t resume_at_ = 0;
   std::deque<kv::WatchEvent> unwritten_;  // Complete revisions, unless resume_at_ is set.

@@ -31,6 +31,11 @@ net::SharedOutput EncodedEvents::get(const EncodedEventId& id,
   return bytes;
 }
 
+net::SharedOutput EncodedEvents::find(const EncodedEventId& id) const {
+  const auto entry = entries_.find(id);
+  return entry != entries_.end() ? entry->second.lock() : nullptr;
+}
+
 void EncodedEvents::release_unused() {
   newest_.clear();
   newest_bytes_ = 0;

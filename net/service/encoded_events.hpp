@@ -45,6 +45,9 @@ class EncodedEvents {
                         net::ClientBudget& budget,
                         const std::function<std::string()>& encode);
 
+  // Returns the bytes of the event `id`, or null.
+  net::SharedOutput find(const EncodedEventId& id) const;
+
   // Frees the entries that no connection references.
   void release_unused();
 

@@ -30,6 +30,30 @@ constexpr int steps_per_turn = 64;
 
 constexpr Duration token_check_interval = std::chrono::seconds(10);
 
+bool sends_previous(const WatchOutput& output, const kv::WatchEvent& event) {
+  return output.prev_kv && event.previous && event.revision != output.without_prev_kv;
+}
+
+kv::WatchEvent event_to_send(const WatchOutput& output, std::size_t index) {
+  kv::WatchEvent event = *output.events[index];
+  if (!sends_previous(output, event)) {
+    event.previous.reset();
+  }
+  return event;
+}
+
+std::vector<kv::Value*> unloaded_values(std::span<kv::WatchEvent> events) {
+  std::vector<kv::Value*> values;
+  for (kv::WatchEvent& event : events) {
+    for (std::optional<kv::VersionedValue>* version : {&event.current, &event.previous}) {
+      if (*version && !(*version)->value.is_loaded()) {
+        values.push_back(&(*version)->value);
+      }
+    }
+  }
+  return values;
+}
+
 }  // namespace
 
 WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
@@ -395,6 +419,73 @@ std::optional<WatchOutput> WatchSet::next_events() {
                      .without_prev_kv = watch.options.without_prev_kv};
 }
 
+net::SharedOutput WatchSet::encode(const WatchOutput& output,
+                                   std::size_t index,
+                                   EventEncoder encoder) {
+  if (is_loading_) {
+    return nullptr;
+  }
+  if (!loaded_events_.empty()) {
+    net::SharedOutput bytes = std::move(loaded_events_.front());
+    loaded_events_.pop_front();
+    return bytes;
+  }
+  const kv::WatchEvent& shared = *output.events[index];
+  if (net::SharedOutput bytes = feed_->encoded_events().find(
+          {shared.revision, shared.order, encoder.encoding, sends_previous(output, shared)})) {
+    return bytes;
+  }
+  kv::WatchEvent event = event_to_send(output, index);
+  if (std::ranges::all_of(unloaded_values({&event, 1}), &kv::Value::load_if_resident)) {
+    return encode_loaded(event, encoder);
+  }
+  load_events(output, index, encoder);
+  return nullptr;
+}
+
+net::SharedOutput WatchSet::encode_loaded(const kv::WatchEvent& event, EventEncoder encoder) {
+  return feed_->encoded_events().get(
+      {event.revision, event.order, encoder.encoding, event.previous.has_value()},
+      account_->budget(),
+      [&] { return encoder.encode(event); });
+}
+
+// The events are encoded as soon as they are loaded, so that no stream keeps a copy of its own.
+void WatchSet::load_events(const WatchOutput& output, std::size_t first, EventEncoder encoder) {
+  std::vector<kv::WatchEvent> events;
+  for (std::size_t i = first, bytes = 0; i < output.events.size() && bytes < kv::load_batch_bytes;
+       ++i) {
+    bytes += held_event_overhead + event_size(events.emplace_back(event_to_send(output, i)), true);
+  }
+  std::vector<kv::Value> values;
+  for (const kv::Value* value : unloaded_values(events)) {
+    values.push_back(*value);
+  }
+  const auto charge = std::make_shared<net::Charge>(
+      account_->charge(net::Resource::memory, events.size() * held_event_overhead));
+  auto on_loaded = [this, weak = weak_from_this(), events = std::move(events), encoder, charge](
+                       const replica::ClientResponse& result) mutable {
+    if (weak.expired()) {
+      return;
+    }
+    feed_->schedule(*this);
+    const auto* loaded = std::get_if<kv::ValuesResponse>(&result.body);
+    if (loaded == nullptr) {
+      load_error_ = std::get<kv::Error>(result.body);
+      return;
+    }
+    for (auto next = loaded->values.begin(); kv::Value * value : unloaded_values(events)) {
+      *value = *next++;
+    }
+    for (const kv::WatchEvent& event : std::exchange(events, {})) {
+      loaded_events_.push_back(encode_loaded(event, encoder));
+    }
+    is_loading_ = false;
+  };
+  is_loading_ = true;
+  feed_->authorizer_.load_values(std::move(values), account_, std::move(on_loaded));
+}
+
 void WatchSet::count_encoded(std::size_t events) {
   feed_->work_left_ -= event_work * static_cast<std::int64_t>(events);
 }
@@ -425,7 +516,7 @@ void WatchSet::add_load(net::LoadTables& tables, Instant now) {
   if (client == nullptr || watches_.empty()) {
     return;
   }
-  const bool awaits_client = !ready_.empty() && !is_read_requested_;
+  const bool awaits_client = !ready_.empty() && !is_read_requested_ && !is_loading_;
   stalled_since_ = awaits_client ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
   const Revision end = feed_->header().revisions.current.next();
   for (const auto& [id, watch] : watches_) {

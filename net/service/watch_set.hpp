@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -33,6 +34,12 @@ struct WatchOutput {
   // `compacted`, a denial, or an error of the member. The watch stays in the set until it is
   // removed, but has no further output.
   std::optional<kv::Error> error{};
+};
+
+// How a stream encodes an event, whose values are loaded and include only what is to be sent.
+struct EventEncoder {
+  EventEncoding encoding;
+  std::string (*encode)(const kv::WatchEvent& event);
 };
 
 // The watches of one stream. The set charges them to the client's connection, checks the client's
@@ -81,6 +88,14 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   // Returns the next output, or nullopt if there is none yet. Call it only from the step function,
   // and only if the stream can send the result at once.
   std::optional<WatchOutput> next();
+
+  // Returns the bytes of output.events[index], which all streams share. Call it for each event in
+  // order. Returns null while values are being read from the disk: the stream must then send
+  // nothing else, and ask again when the set runs, unless there is a load_error().
+  net::SharedOutput encode(const WatchOutput& output, std::size_t index, EventEncoder encoder);
+
+  // Returns the error that must end the stream because values could not be loaded, if any.
+  const std::optional<kv::Error>& load_error() const { return load_error_; }
 
   // Returns true if the connection must not produce output now. The set then runs again later.
   bool defer_if_throttled();
@@ -145,6 +160,9 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::optional<WatchOutput> next_progress();
   std::optional<WatchOutput> next_events();
 
+  void load_events(const WatchOutput& output, std::size_t first, EventEncoder encoder);
+  net::SharedOutput encode_loaded(const kv::WatchEvent& event, EventEncoder encoder);
+
   void request_read();
   // Returns the read that the set needs now, if any. The feed calls it when it is this set's turn.
   std::optional<kv::WatchRequest> start_read();
@@ -183,6 +201,9 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   bool needs_events_ = false;       // The stream is waiting for the first ready watch's events.
   Read read_;
   std::optional<Read> finished_read_;
+  bool is_loading_ = false;
+  std::list<net::SharedOutput> loaded_events_;  // The next results of encode().
+  std::optional<kv::Error> load_error_;
 
   // Since when add_load() has always found events that the client did not take.
   std::optional<Instant> stalled_since_;

@@ -153,8 +153,8 @@ std::string_view verify(std::string_view file, SnapshotFile::Checksum checksum) 
 
 }  // namespace
 
-SnapshotFile::SnapshotFile(std::string_view bytes, Checksum checksum)
-    : bolt_(verify(bytes, checksum)) {
+SnapshotFile::SnapshotFile(std::string_view bytes, Checksum checksum, kv::Value::File file)
+    : bytes_(bytes), file_(std::move(file)), bolt_(verify(bytes, checksum)) {
   read_meta();
   read_keys();
   const kv::Leases leases = read_leases();
@@ -281,6 +281,18 @@ std::map<std::string, std::string> SnapshotFile::read_small_bucket(std::string_v
   return pairs;
 }
 
+// In etcd's records, only the lease follows the value. With any other order, it stays in memory.
+void SnapshotFile::leave_in_file(kv::Value& value, std::string_view record) const {
+  constexpr std::size_t lease_field_bytes_max = 11;
+  record.remove_prefix(record.size() -
+                       std::min(record.size(), value.size() + lease_field_bytes_max));
+  const std::size_t position = record.rfind(value.view());
+  value.make_evictable();
+  if (position != std::string_view::npos) {
+    value.evict_to(file_, static_cast<std::uint64_t>(&record[position] - bytes_.data()));
+  }
+}
+
 kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
   const Revisions revisions = jump_to ? Revisions{*jump_to, *jump_to} : summary_.revisions;
   const auto throw_gap = [](Revision revision) {
@@ -296,6 +308,9 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
       return;
     }
     kv::KeyVersion version = to_version(row);
+    if (file_ != nullptr && version.versioned.value.is_large()) {
+      leave_in_file(version.versioned.value, value);
+    }
     if (jump_to || row.revision < revisions.compacted) {
       return store.load_compacted(std::move(version));
     }

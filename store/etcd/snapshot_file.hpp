@@ -72,8 +72,9 @@ class SnapshotFile {
   enum class Checksum : std::uint8_t { require, verify_if_present, ignore };
 
   // Reads the whole file once, and keeps about 60 bytes for each key while it does. `bytes` must
-  // outlive this object.
-  SnapshotFile(std::string_view bytes, Checksum checksum);
+  // outlive this object. If `file` is set, it has the same bytes, and load() leaves large values
+  // there.
+  SnapshotFile(std::string_view bytes, Checksum checksum, kv::Value::File file = nullptr);
 
   const Summary& summary() const { return summary_; }
 
@@ -88,6 +89,7 @@ class SnapshotFile {
   kv::StateMachine load(std::optional<Revision> jump_to) const;
 
  private:
+  void leave_in_file(kv::Value& value, std::string_view record) const;
   void read_meta();
   void read_keys();
   void read_alarms();
@@ -95,6 +97,8 @@ class SnapshotFile {
   std::map<std::string, std::string> read_small_bucket(std::string_view name) const;
   kv::Leases read_leases() const;
 
+  std::string_view bytes_;
+  kv::Value::File file_;
   BoltFile bolt_;
   Summary summary_;
 };

@@ -150,18 +150,50 @@ void SnapshotWriter::add_row(Revision revision,
                              std::string_view key,
                              const kv::VersionedValue* value) {
   row_position_ = std::exchange(row_revision_, revision) == revision ? row_position_ + 1 : 0;
-  etcd_records::KeyValue record;
-  record.set_key(std::string(key));
-  if (value != nullptr) {
-    record.set_create_revision(value->metadata.create_revision.value);
-    record.set_mod_revision(value->mod_revision.value);
-    record.set_version(value->metadata.version);
-    record.set_value(std::string(value->value.view()));
-    record.set_lease(value->metadata.lease.value);
+  queued_rows_.push_back({row_name(revision, row_position_) + (value != nullptr ? "" : "t"),
+                          std::string(key),
+                          value != nullptr ? std::optional(*value) : std::nullopt});
+  write_rows();
+}
+
+void SnapshotWriter::write_rows() {
+  for (; !queued_rows_.empty(); queued_rows_.pop_front()) {
+    auto& [name, key, value] = queued_rows_.front();
+    if (value && !is_first_pass() && !value->value.load_if_resident()) {
+      return;
+    }
+    etcd_records::KeyValue record;
+    record.set_key(std::move(key));
+    if (value) {
+      record.set_create_revision(value->metadata.create_revision.value);
+      record.set_mod_revision(value->mod_revision.value);
+      record.set_version(value->metadata.version);
+      record.set_value(is_first_pass() ? std::string(value->value.size(), '\0')
+                                       : value->value.bytes().str());
+      record.set_lease(value->metadata.lease.value);
+    }
+    bolt_.add(std::move(name), record.SerializeAsString());
+    collect_output();
   }
-  bolt_.add(row_name(revision, row_position_) + (value != nullptr ? "" : "t"),
-            record.SerializeAsString());
-  collect_output();
+}
+
+std::vector<kv::Value> SnapshotWriter::missing_values() const {
+  std::vector<kv::Value> values;
+  std::size_t bytes = 0;
+  for (auto row = queued_rows_.begin(); row != queued_rows_.end() && bytes < kv::load_batch_bytes;
+       ++row) {
+    bytes += values.emplace_back(row->value ? row->value->value : kv::Value()).size();
+  }
+  return values;
+}
+
+void SnapshotWriter::add_values(const std::vector<kv::Value>& loaded) {
+  for (std::size_t i = 0; i < loaded.size(); ++i) {
+    if (std::optional<kv::VersionedValue>& value = queued_rows_.at(i).value) {
+      value->value = loaded[i];
+    }
+  }
+  write_rows();
 }
 
 void SnapshotWriter::add_bucket(const std::string& name,
@@ -212,6 +244,7 @@ void SnapshotWriter::add_manifest() {
 }
 
 bool SnapshotWriter::end_pass() {
+  ensure(queued_rows_.empty(), "a pass ends after all its rows are written");
   // etcdutl takes the store's revision from the last row. A revision jump has no changes, so it
   // gets the empty row with which etcdutl records its own jumps.
   if (base_revision() && row_revision_ < manifest_.revisions.current) {

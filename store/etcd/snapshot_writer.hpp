@@ -36,7 +36,8 @@ struct Manifest {
 //
 // The caller passes the same content twice. It adds the keys at the compacted revision, calls
 // write_keys() until none remain, adds the changes from that revision on in the order of a watch,
-// and calls end_pass(). Only the second pass produces output. Not thread-safe.
+// and calls end_pass(). Only the second pass produces output and needs the bytes of values, which
+// the caller must load whenever missing_values() is not empty. Not thread-safe.
 class SnapshotWriter {
  public:
   explicit SnapshotWriter(Manifest manifest);
@@ -50,11 +51,16 @@ class SnapshotWriter {
 
   // Adds the next key at base_revision().
   void add(const kv::KeyValue& kv);
-  // Writes about 64 KiB of the added keys, oldest first. Returns true if more remain.
+  // Writes one batch of the added keys, oldest first. Returns true if more remain.
   bool write_keys();
   // Adds the next change, unless it is newer than the snapshot.
   void add(const kv::WatchEvent& event);
+  // Returns the next batch of values without which the added rows cannot be written.
+  std::vector<kv::Value> missing_values() const;
+  // Writes the rows of `loaded`, which is the loaded result of missing_values().
+  void add_values(const std::vector<kv::Value>& loaded);
   // Returns false if this is the second pass and its content had another size than the first.
+  // Requires: no values are missing.
   bool end_pass();
 
   bool is_first_pass() const { return !layout_; }
@@ -68,6 +74,13 @@ class SnapshotWriter {
   std::string take_output() { return std::exchange(output_, {}); }
 
  private:
+  struct QueuedRow {
+    std::string name;
+    std::string key;
+    std::optional<kv::VersionedValue> value;
+  };
+
+  void write_rows();
   void add_row(Revision revision, std::string_view key, const kv::VersionedValue* value);
   void add_bucket(const std::string& name, const std::map<std::string, std::string>& pairs);
   void add_manifest();
@@ -78,6 +91,7 @@ class SnapshotWriter {
   std::optional<BoltWriter::Layout> layout_;
   BoltWriter bolt_{{}};
   std::deque<kv::KeyValue> unwritten_keys_;  // A heap, because a sort would stall the caller.
+  std::deque<QueuedRow> queued_rows_;        // The first one waits for its value.
   Revision row_revision_;
   std::uint64_t row_position_ = 0;
   std::vector<kv::Stamp> stamps_;  // Of the revisions up to row_revision_ that are in no row yet.

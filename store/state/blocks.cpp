@@ -14,6 +14,9 @@ namespace {
 // The garbage of consecutive versions shares one BlockUsage::FutureGarbage up to this size.
 constexpr std::uint64_t future_garbage_step = 256 << 10;
 
+// Added to the size of a value if its location and hash follow. No size in format 1 has this bit.
+constexpr std::uint64_t in_file_flag = std::uint64_t{1} << 32;
+
 Digest checksum_of_keys(const Block& block) {
   Digest checksum = digest_of(block.keys);
   for (const std::uint64_t number :
@@ -29,18 +32,37 @@ Digest checksum_of_keys(const Block& block) {
 
 }  // namespace
 
-void append_version(Block& block, const kv::KeyVersion& version) {
-  const SharedBytes& value = version.versioned.value;
-  block.oldest =
-      block.keys.empty() ? version.revision() : std::min(block.oldest, version.revision());
+void write_block(Statement& statement,
+                 ValueFiles& files,
+                 BlockId id,
+                 const std::vector<StoredVersion>& versions) {
+  std::vector<kv::Value> loaded;
+  for (const StoredVersion& version : versions) {
+    if (version.versioned.value.is_large() && !version.location) {
+      loaded.push_back(version.versioned.value);
+    }
+  }
+  kv::Value::load_all(loaded);
+  Block block{
+      .generation = id.generation, .number = id.number, .oldest = versions.front().revision()};
   ByteWriter out(block.keys);
-  kv::write_version_header(out, version);
-  out.varint(value.size());
-  block.values += value.view();
-  block.values_checksum = digest_of(value, block.values_checksum);
-}
-
-void write_block(Statement& statement, const Block& block) {
+  for (auto next_loaded = loaded.begin(); const StoredVersion& version : versions) {
+    const kv::Value& value = version.versioned.value;
+    block.oldest = std::min(block.oldest, version.revision());
+    kv::write_version_header(out, version);
+    if (!value.is_large()) {
+      out.varint(value.size());
+      block.values += value.view();
+      block.values_checksum = digest_of(value, block.values_checksum);
+      continue;
+    }
+    const ValueLocation location =
+        version.location ? *version.location : files.append(id, value, next_loaded++->view());
+    out.varint(in_file_flag + value.size());
+    out.varint(location.file);
+    out.varint(location.offset);
+    out.fixed64(value.content_hash().value);
+  }
   statement
       .bind(block.generation,
             block.number,
@@ -66,11 +88,21 @@ Block read_block(Statement& query, std::uint64_t generation) {
   return block;
 }
 
+StoredVersion BlockEntry::to_version(std::string_view value) const {
+  const auto size = static_cast<std::uint32_t>(value_bytes);
+  return {header.with_value(location ? kv::Value(nullptr, 0, size, value_hash) : value), location};
+}
+
 std::vector<BlockEntry> decode_entries(const Block& block) {
   std::vector<BlockEntry> entries;
   ByteReader in(block.keys);
   while (in.remaining() > 0) {
     entries.push_back({.header = kv::read_version_header(in), .value_bytes = in.varint()});
+    if (BlockEntry& entry = entries.back(); entry.value_bytes >= in_file_flag) {
+      entry.value_bytes %= in_file_flag;
+      entry.location = {.file = in.varint(), .offset = in.varint()};
+      entry.value_hash = {in.fixed64()};
+    }
   }
   if (!in.ok()) {
     throw_block_error(block, "cannot be read");
@@ -78,22 +110,33 @@ std::vector<BlockEntry> decode_entries(const Block& block) {
   return entries;
 }
 
-std::vector<kv::KeyVersion> decode_versions(const Block& block) {
+std::vector<StoredVersion> decode_versions(const Block& block) {
   const std::vector<BlockEntry> entries = decode_entries(block);
-  std::vector<kv::KeyVersion> versions;
+  std::vector<StoredVersion> versions;
   versions.reserve(entries.size());
   std::string_view values = block.values;
   Digest checksum;
   for (const BlockEntry& entry : entries) {
-    const std::string_view value = values.substr(0, entry.value_bytes);
+    const std::string_view value = values.substr(0, entry.location ? 0 : entry.value_bytes);
     values.remove_prefix(value.size());
-    versions.push_back(entry.header.with_value(value));
-    checksum = digest_of(versions.back().versioned.value, checksum);
+    versions.push_back(entry.to_version(value));
+    checksum = entry.location ? checksum : digest_of(versions.back().versioned.value, checksum);
   }
   if (!values.empty() || checksum != block.values_checksum) {
     throw_block_error(block, "has values that do not match their checksum");
   }
   return versions;
+}
+
+std::vector<StoredVersion> read_versions(PreparedStatements& statements, BlockId id) {
+  Statement& query = statements.read_blocks.bind(id.generation, id.number);
+  const std::optional<Block> block =
+      query.step() ? std::optional(read_block(query, id.generation)) : std::nullopt;
+  query.reset();
+  if (!block || block->number != id.number) {
+    throw_block_error({.number = id.number}, "has disappeared");
+  }
+  return decode_versions(*block);
 }
 
 void BlockUsage::add(const kv::KeyVersion& version) {
@@ -118,22 +161,24 @@ void BlockUsage::add(const BlockUsage& later) {
 }
 
 void BlockWriter::add(const kv::KeyVersion& version) {
-  append_version(block_, version);
+  const kv::Value& value = version.versioned.value;
+  versions_.push_back({version});
   usage_.add(version);
-  if (block_.keys.size() + block_.values.size() >= block_bytes) {
+  row_bytes_ += kv::stored_bytes(version.key.size(), 0);
+  (value.is_large() ? file_bytes_ : row_bytes_) += value.size();
+  if (row_bytes_ >= block_bytes || file_bytes_ >= block_file_bytes) {
     flush();
   }
 }
 
 void BlockWriter::flush() {
-  if (block_.keys.empty()) {
+  if (versions_.empty()) {
     return;
   }
-  block_.number = usage_.next_number++;
-  write_block(statements_.insert_block, block_);
-  block_.values_checksum = {};
-  block_.keys.clear();
-  block_.values.clear();
+  write_block(statements_.insert_block, files_, {generation_, usage_.next_number++}, versions_);
+  versions_.clear();
+  written_row_bytes_ += std::exchange(row_bytes_, 0);
+  file_bytes_ = 0;
 }
 
 }  // namespace graftd::store::state

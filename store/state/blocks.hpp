@@ -2,6 +2,7 @@
 
 #include "core/kv/key_version.hpp"
 #include "store/state/tables.hpp"
+#include "store/state/value_files.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -14,27 +15,38 @@
 // Every put and delete is appended once, as a kv::KeyVersion, and startup replays the versions in
 // order. They are batched into blocks because a row for each would waste up to half of each page
 // and cost more CPU time than the rest of a small put. The keys of a block are stored before its
-// values, so that garbage collection (garbage_collector.hpp) can read them alone.
+// values, so that garbage collection (garbage_collector.hpp) can read them alone. Large values are
+// in files (value_files.hpp), except in blocks of format 1.
 
 namespace graftd::store::state {
 
-// A block is complete once it reaches this size, so its last version can make it larger.
+// A block is complete once its row, or its values in files, reach these sizes, so its last version
+// can make it larger.
 constexpr std::size_t block_bytes = std::size_t{256} << 10;
+constexpr std::size_t block_file_bytes = std::size_t{1} << 20;
 
 // One row of the `block` table.
 struct Block {
   std::uint64_t generation = 0;
   std::uint64_t number = 0;  // Later blocks have higher numbers. There may be gaps.
   Revision oldest{};         // The lowest revision of the block's versions.
-  Digest values_checksum{};  // Combines the hashes of the values, in order.
-  std::string keys{};        // The header and the length of the value of each version.
-  std::string values{};      // The concatenated values.
+  Digest values_checksum{};  // Combines the hashes of `values`, in order.
+  std::string keys{};        // Each version as a BlockEntry.
+  std::string values{};      // The concatenated values that are not in files.
 };
 
-// Appends `version` to `block`. The value is not hashed again.
-void append_version(Block& block, const kv::KeyVersion& version);
-// Executes `statement`, which must be `insert_block` or `update_block`, for `block`.
-void write_block(Statement& statement, const Block& block);
+// A version, and where its value is if that is in a file.
+struct StoredVersion : kv::KeyVersion {
+  std::optional<ValueLocation> location{};
+};
+
+// Executes `statement`, which must be `insert_block` or `update_block`, for a block of `versions`.
+// Appends each large value that has no location to `files`. Throws kv::DamagedValueError.
+void write_block(Statement& statement,
+                 ValueFiles& files,
+                 BlockId id,
+                 const std::vector<StoredVersion>& versions);
+
 // Returns the block in the current row of `query`, which must be one of the statements that select
 // blocks. Reads the values only if `query` selects them. Throws CorruptionError if the keys do not
 // match their checksum.
@@ -44,13 +56,21 @@ Block read_block(Statement& query, std::uint64_t generation);
 struct BlockEntry {
   kv::VersionHeader header;
   std::uint64_t value_bytes = 0;
+  std::optional<ValueLocation> location{};
+  Digest value_hash{};  // Only with a location.
+
+  // Returns the version with `value` or, if it has a location, with a value for
+  // ValueFiles::adopt().
+  StoredVersion to_version(std::string_view value) const;
 };
 
 // Returns the entries of `block`, which point into it. Throws CorruptionError.
 std::vector<BlockEntry> decode_entries(const Block& block);
 // Returns the versions of `block`. Throws CorruptionError, also if the values do not match their
 // checksum.
-std::vector<kv::KeyVersion> decode_versions(const Block& block);
+std::vector<StoredVersion> decode_versions(const Block& block);
+// Reads and decodes one block. Throws CorruptionError.
+std::vector<StoredVersion> read_versions(PreparedStatements& statements, BlockId id);
 
 // The size of a sequence of blocks, and how much of it each compaction turns into garbage.
 struct BlockUsage {
@@ -73,11 +93,12 @@ struct BlockUsage {
 // Appends versions to the blocks of one generation, in the caller's transaction.
 class BlockWriter {
  public:
-  // The first block gets the number `first_number`. `statements` must outlive the writer.
-  BlockWriter(PreparedStatements& statements, std::uint64_t generation, std::uint64_t first_number)
+  // `statements` and `files` must outlive the writer.
+  BlockWriter(PreparedStatements& statements, ValueFiles& files, BlockId first)
       : statements_(statements),
-        block_{.generation = generation},
-        usage_{.next_number = first_number} {}
+        files_(files),
+        generation_(first.generation),
+        usage_{.next_number = first.number} {}
 
   // Adds `version` to the current block, and writes the block once it is complete.
   void add(const kv::KeyVersion& version);
@@ -87,10 +108,19 @@ class BlockWriter {
   // Returns the usage of the versions that this writer has added.
   const BlockUsage& usage() const { return usage_; }
 
+  // Returns the approximate size of the rows that this writer has written.
+  std::uint64_t row_bytes() const { return written_row_bytes_; }
+
  private:
   PreparedStatements& statements_;
-  Block block_;
+  ValueFiles& files_;
+  std::uint64_t generation_;
   BlockUsage usage_;
+  std::uint64_t written_row_bytes_ = 0;
+  // The current block.
+  std::vector<StoredVersion> versions_;
+  std::uint64_t row_bytes_ = 0;
+  std::uint64_t file_bytes_ = 0;
 };
 
 }  // namespace graftd::store::state

@@ -72,9 +72,10 @@ struct GarbageCollector::Collection {
 };
 
 GarbageCollector::GarbageCollector(PreparedStatements& statements,
+                                   ValueFiles& files,
                                    std::uint64_t generation,
                                    BlockUsage usage)
-    : statements_(statements), generation_(generation), usage_(std::move(usage)) {}
+    : statements_(statements), files_(files), generation_(generation), usage_(std::move(usage)) {}
 
 GarbageCollector::~GarbageCollector() = default;
 
@@ -86,7 +87,37 @@ bool GarbageCollector::is_due(Revision compacted, std::uint64_t garbage_bytes_mi
   if (garbage_bytes_min == 0) {
     return new_garbage_bytes_ + kept_garbage_bytes_ > 0;
   }
-  return new_garbage_bytes_ > std::max(garbage_bytes_min, usage_.bytes / 4);
+  // Each value in a file takes memory until it is collected, however large the other values are.
+  const bool has_many_values =
+      files_.usage().values > collected_values_ + collected_values_ / 2 + 65'536;
+  return new_garbage_bytes_ > std::max(garbage_bytes_min, has_many_values ? 0 : usage_.bytes / 4);
+}
+
+// Rewriting fuller blocks and files costs more writes, so it waits until garbage dominates.
+bool GarbageCollector::is_mostly_garbage() const {
+  const std::uint64_t gaps = files_.usage().garbage_bytes;
+  return kept_garbage_bytes_ + new_garbage_bytes_ + gaps > (usage_.bytes + gaps) / 3 * 2;
+}
+
+bool GarbageCollector::move_values_step(std::uint64_t garbage_bytes_min) {
+  const std::uint64_t usual_percent = is_mostly_garbage() ? 50 : 75;
+  const auto sparse =
+      files_.find_sparse_file(generation_, garbage_bytes_min == 0 ? 3 : usual_percent);
+  if (!sparse) {
+    return false;
+  }
+  Transaction transaction(statements_.database);
+  for (const std::uint64_t block : sparse->blocks) {
+    std::vector<StoredVersion> versions = read_versions(statements_, {generation_, block});
+    for (StoredVersion& version : versions) {
+      if (version.location && version.location->file == sparse->number) {
+        version.versioned.value = files_.release(*std::exchange(version.location, std::nullopt));
+      }
+    }
+    write_block(statements_.update_block, files_, {generation_, block}, versions);
+  }
+  files_.commit(transaction);
+  return true;
 }
 
 bool GarbageCollector::step(Revision compacted, std::uint64_t garbage_bytes_min) {
@@ -94,11 +125,14 @@ bool GarbageCollector::step(Revision compacted, std::uint64_t garbage_bytes_min)
   std::unique_ptr<Collection> collection = std::move(collection_);
   if (!collection) {
     if (!is_due(compacted, garbage_bytes_min)) {
-      return false;
+      return move_values_step(garbage_bytes_min);
     }
-    // Rewriting fuller blocks costs more writes, so it waits until garbage dominates the file.
-    const bool is_mostly_garbage = kept_garbage_bytes_ + new_garbage_bytes_ > usage_.bytes / 3 * 2;
-    const std::uint64_t usual_ratio = is_mostly_garbage ? 2 : 4;
+    // Constant collections must not starve the moves. On a full disk, however, a move would fail.
+    if (garbage_bytes_min > 0 && files_.usage().garbage_bytes > usage_.bytes &&
+        move_values_step(garbage_bytes_min)) {
+      return true;
+    }
+    const std::uint64_t usual_ratio = is_mostly_garbage() ? 2 : 4;
     collection = std::make_unique<Collection>(
         Collection{.compacted = compacted,
                    .new_garbage_bytes = new_garbage_bytes_,
@@ -111,6 +145,7 @@ bool GarbageCollector::step(Revision compacted, std::uint64_t garbage_bytes_min)
   if (collection->is_sweeping && sweep_step(*collection)) {
     new_garbage_bytes_ -= collection->new_garbage_bytes;
     kept_garbage_bytes_ = collection->kept_garbage_bytes;
+    collected_values_ = files_.usage().values;
     usage_.future_garbage.push_front(
         {collection->compacted.next(), collection->next_garbage_bytes});
   } else {
@@ -161,7 +196,7 @@ bool GarbageCollector::sweep_step(Collection& collection) {
     is_complete = !block;
     rewritten_bytes += block ? sweep(collection, *block) : 0;
   }
-  transaction.commit();
+  files_.commit(transaction);
   usage_.bytes -= std::exchange(collection.removed_bytes, 0);
   return is_complete;
 }
@@ -184,6 +219,11 @@ std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block
     const std::uint64_t freed_bytes = is_value_garbage[i] ? entries[i].value_bytes : 0;
     garbage_bytes += freed_bytes;
     (is_garbage[i] ? garbage_bytes : needed_bytes) += entry_bytes(entries[i]) - freed_bytes;
+    // A rewrite copies no value that is in a file. Such values still count a little, because
+    // releasing a few of their neighbors would not let the file go.
+    if (entries[i].location && !is_garbage[i] && !is_value_garbage[i]) {
+      needed_bytes -= entries[i].value_bytes / 8 * 7;
+    }
   }
   if (garbage_bytes == 0 ||
       needed_bytes * collection.rewrite_ratio > needed_bytes + garbage_bytes) {
@@ -196,18 +236,17 @@ std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block
     return 0;
   }
   collection.removed_bytes += garbage_bytes;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (entries[i].location && (is_garbage[i] || is_value_garbage[i])) {
+      files_.release(*entries[i].location);
+    }
+  }
   if (needed_bytes == 0) {
     statements_.delete_block.bind(generation_, block.number).run();
     return 0;
   }
-  Statement& query = statements_.read_blocks.bind(generation_, block.number);
-  if (!query.step()) {
-    throw CorruptionError("a block has disappeared");
-  }
-  const Block complete = read_block(query, generation_);
-  query.reset();
-  std::vector<kv::KeyVersion> versions = decode_versions(complete);
-  Block rewritten{.generation = generation_, .number = block.number};
+  std::vector<StoredVersion> versions = read_versions(statements_, {generation_, block.number});
+  std::vector<StoredVersion> kept;
   for (std::size_t i = 0; i < versions.size(); ++i) {
     if (versions[i].revision() < collection.compacted) {
       versions[i].replaced_bytes = 0;  // Must not count as new garbage after a restart.
@@ -217,10 +256,10 @@ std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block
       kv::replace_with_placeholder(versions[i].versioned);
     }
     if (!is_garbage.at(i)) {
-      append_version(rewritten, versions[i]);
+      kept.push_back(std::move(versions[i]));
     }
   }
-  write_block(statements_.update_block, rewritten);
+  write_block(statements_.update_block, files_, {generation_, block.number}, kept);
   return needed_bytes;
 }
 

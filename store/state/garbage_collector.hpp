@@ -19,11 +19,17 @@ namespace graftd::store::state {
 // and rewrites each block that holds mostly garbage. It proceeds oldest first, so no step changes
 // the state that a restart would load.
 //
+// That leaves gaps in the value files. Between collections, the surviving values of files that hold
+// mostly garbage are appended to the current one, and their blocks are updated in place.
+//
 // A collection needs about 30 bytes of memory for each key. Not thread-safe.
 class GarbageCollector {
  public:
-  // `usage` describes the stored blocks of `generation`. `statements` must outlive this object.
-  GarbageCollector(PreparedStatements& statements, std::uint64_t generation, BlockUsage usage);
+  // `usage` describes the stored blocks of `generation`. The references must outlive this object.
+  GarbageCollector(PreparedStatements& statements,
+                   ValueFiles& files,
+                   std::uint64_t generation,
+                   BlockUsage usage);
   ~GarbageCollector();
   GarbageCollector(const GarbageCollector&) = delete;
   GarbageCollector& operator=(const GarbageCollector&) = delete;
@@ -36,15 +42,18 @@ class GarbageCollector {
 
   // Performs one bounded step of a collection, in a transaction of its own. `compacted` is the
   // compacted revision on disk. Starts no collection for less than `garbage_bytes_min`; if that is
-  // 0, removes all garbage, whatever it costs. Returns false if there was nothing to do. After a
-  // SqliteError, the next call starts the collection over. Throws CorruptionError if a block is
-  // corrupt.
+  // 0, removes all garbage, whatever it costs. Returns false if there was nothing to do. After an
+  // exception, the next call starts the collection over. Throws CorruptionError if a block is
+  // corrupt, and kv::DamagedValueError.
   bool step(Revision compacted, std::uint64_t garbage_bytes_min);
 
  private:
   struct Collection;
 
   bool is_due(Revision compacted, std::uint64_t garbage_bytes_min);
+  bool is_mostly_garbage() const;
+  // Returns false if no file is worth emptying.
+  bool move_values_step(std::uint64_t garbage_bytes_min);
   // Returns the next block that has versions up to the compacted revision, without its values.
   std::optional<Block> next_block(Collection& collection);
   // These two return true when their pass is complete.
@@ -54,10 +63,12 @@ class GarbageCollector {
   std::uint64_t sweep(Collection& collection, const Block& block);
 
   PreparedStatements& statements_;
+  ValueFiles& files_;
   std::uint64_t generation_;
   BlockUsage usage_;
   std::uint64_t new_garbage_bytes_ = 0;   // Estimated, since the last collection began.
   std::uint64_t kept_garbage_bytes_ = 0;  // In blocks that the last collection did not rewrite.
+  std::uint64_t collected_values_ = 0;  // The number of values in files after the last collection.
   std::unique_ptr<Collection> collection_;
 };
 

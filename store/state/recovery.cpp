@@ -1,5 +1,6 @@
 #include "store/state/recovery.hpp"
 
+#include "core/json_writer.hpp"
 #include "core/kv/snapshot.hpp"
 #include "store/data_directory.hpp"
 #include "store/database_file.hpp"
@@ -13,6 +14,7 @@
 #include <future>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -76,6 +78,35 @@ BlockBatch read_block_batch(Statement& query, std::uint64_t generation) {
   return batch;
 }
 
+// Verifies the large values of a block, and keeps none of them in memory.
+void verify_values(VerifiedState& state, BlockId block, std::vector<StoredVersion>& versions) {
+  try {
+    std::vector<kv::Value> copies;
+    bool is_outdated = false;
+    for (StoredVersion& version : versions) {
+      kv::Value& value = version.versioned.value;
+      if (version.location) {
+        state.files.adopt(block, *version.location, copies.emplace_back(value));
+      } else if (value.is_large()) {
+        value = {nullptr, 0, static_cast<std::uint32_t>(value.size()), value.content_hash()};
+        is_outdated = true;
+      }
+    }
+    if (is_outdated) {
+      state.outdated_blocks.push_back(block.number);
+    }
+    kv::Value::load_all(copies);
+  } catch (const kv::DamagedValueError& error) {
+    const auto damaged = std::ranges::find_if(versions, [&](const StoredVersion& version) {
+      return version.versioned.value.shares_cell_with(error.value);
+    });
+    throw StoreError(fmt::format("a value of key {} is damaged: {}{}",
+                                 quote_key(damaged->key),
+                                 error.what(),
+                                 damage_advice));
+  }
+}
+
 // Does not use the database.
 void load_block(VerifiedState& state, const Block& block) {
   const Revisions& revisions = state.row.metadata.revisions;
@@ -83,7 +114,9 @@ void load_block(VerifiedState& state, const Block& block) {
     return;  // Left by an interrupted save. The next save deletes it.
   }
   state.usage.next_number = block.number + 1;
-  for (kv::KeyVersion& version : decode_versions(block)) {
+  std::vector<StoredVersion> versions = decode_versions(block);
+  verify_values(state, {block.generation, block.number}, versions);
+  for (kv::KeyVersion& version : versions) {
     state.usage.add(version);
     const Revision revision = version.revision();
     if (revision < revisions.compacted) {
@@ -95,26 +128,61 @@ void load_block(VerifiedState& state, const Block& block) {
   }
 }
 
+// Returns about the most memory that loading takes. It needs little itself, because it follows only
+// a sample of the short keys.
+std::uint64_t estimate_memory(VerifiedState& state) {
+  std::unordered_map<std::uint64_t, std::uint64_t> key_bytes;  // By the hash of each sampled key.
+  std::uint64_t bytes = 0;
+  std::uint64_t peak = 0;
+  Statement& query = state.statements.read_blocks;
+  query.reset();
+  for (query.bind(state.row.generation, std::uint64_t{0}); query.step();) {
+    const Block block = read_block(query, state.row.generation);
+    for (const BlockEntry& entry : decode_entries(block)) {
+      const kv::VersionHeader& header = entry.header;
+      const kv::Cost cost =
+          kv::Quota::key_cost(header.key.size(), entry.value_bytes, header.metadata.lease);
+      const std::uint64_t hash = hash_content(header.key).value;
+      const std::uint64_t weight = header.key.size() < 1024 ? 32 : 1;
+      const bool is_history = header.revision >= state.row.metadata.revisions.compacted;
+      bytes += is_history ? cost.memory : 0;
+      if (hash % weight == 0) {
+        bytes -= std::exchange(key_bytes[hash], header.deleted ? 0 : weight * cost.memory);
+        bytes += key_bytes[hash];
+      }
+      peak = std::max(peak, bytes);
+    }
+  }
+  return peak;
+}
+
 // Replays all blocks, and returns the result of SQLite's quick_check. In a large database, a second
 // thread reads ahead and runs the check.
-std::optional<std::string> load_blocks(VerifiedState& state, LoadProgress& progress) {
+std::optional<std::string> load_blocks(VerifiedState& state,
+                                       LoadProgress& progress,
+                                       std::uint64_t memory_max) {
   const std::uint64_t generation = state.row.generation;
   Statement& query = state.statements.read_blocks.bind(generation, std::uint64_t{0});
   BlockBatch batch = read_block_batch(query, generation);
   const std::launch policy = batch.is_last ? std::launch::deferred : std::launch::async;
-  const auto load_batch = [&] {
+  const auto load_batch = [&](auto& reader) {
     for (const Block& block : batch.blocks) {
       load_block(state, block);
       progress.loaded_bytes += block.keys.size() + block.values.size();
+      if (state.state_machine.quota().loaded_memory_bytes() > memory_max) {
+        reader.wait();
+        state.state_machine = {};
+        throw StoreTooLargeError(std::max(estimate_memory(state), memory_max));
+      }
     }
   };
   while (!batch.is_last) {
     auto next = std::async(policy, [&] { return read_block_batch(query, generation); });
-    load_batch();
+    load_batch(next);
     batch = next.get();
   }
   auto page_error = std::async(policy, [&] { return state.database.quick_check(); });
-  load_batch();
+  load_batch(page_error);
   return page_error.get();
 }
 
@@ -156,6 +224,25 @@ void check_origin(const DataDirectory& directory,
   }
 }
 
+// The last blocks go first, because SQLite can then shorten the file without moving many pages.
+void upgrade_blocks(VerifiedState& state) {
+  constexpr std::uint64_t transaction_bytes = 8 << 20;
+  const ScopedBulkWrite bulk_write;
+  for (std::vector<std::uint64_t>& blocks = state.outdated_blocks; !blocks.empty();) {
+    Transaction transaction(state.database);
+    for (std::uint64_t bytes = 0; bytes < transaction_bytes && !blocks.empty(); blocks.pop_back()) {
+      const BlockId id{state.row.generation, blocks.back()};
+      const std::vector<StoredVersion> versions = read_versions(state.statements, id);
+      write_block(state.statements.update_block, state.files, id, versions);
+      bytes += block_bytes + kv::stored_bytes(versions.back());
+    }
+    state.files.commit(transaction);
+    while (state.database.query_integer("PRAGMA freelist_count") > 0) {
+      state.database.execute("PRAGMA incremental_vacuum(512)");
+    }
+  }
+}
+
 }  // namespace
 
 SnapshotRow read_snapshot_row(Statement& query) {
@@ -187,9 +274,10 @@ void create_state_database(DataDirectory& directory, const raft::Identity& ident
   });
 }
 
-std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& directory,
+std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
                                                      const raft::Identity& identity,
-                                                     Position log_base) {
+                                                     Position log_base,
+                                                     std::uint64_t memory_max) {
   const LoadProgress::Scope loading(directory.load_progress(), "state.db");
   check_header(directory);
   std::unique_ptr<VerifiedState> state;
@@ -199,12 +287,12 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
       [&] {
         Database database(directory.real_path_of("state.db"), Journal::rollback, throttled_vfs());
         check_format(database);
-        state = std::make_unique<VerifiedState>(std::move(database));
+        state = std::make_unique<VerifiedState>(directory, std::move(database));
         state->row = read_snapshot_row(state->statements.read_snapshot);
         check_origin(directory, state->row, identity, log_base);
         read_records(*state);
         const std::optional<std::string> page_error =
-            load_blocks(*state, directory.load_progress());
+            load_blocks(*state, directory.load_progress(), memory_max);
         finish_loading(*state);
         check_state_hash(*state);
         if (page_error) {
@@ -213,6 +301,35 @@ std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& direct
       },
       [&](const std::string& problem) { throw_corruption(directory, problem); });
   return state;
+}
+
+std::unique_ptr<VerifiedState> open_and_upgrade_state(DataDirectory& directory,
+                                                      const raft::Identity& identity,
+                                                      Position log_base,
+                                                      std::uint64_t memory_max) {
+  auto state = open_and_verify_state(directory, identity, log_base, memory_max);
+  state->files.delete_orphans();
+  if (state->outdated_blocks.empty()) {
+    return state;
+  }
+  try {
+    state->state_machine = {};
+    upgrade_blocks(*state);
+  } catch (const std::runtime_error& error) {
+    throw NoSpaceError(
+        fmt::format("cannot move the values of {} to files: {}; no data is lost, so make sure that "
+                    "the disk works and has 64 MiB free, and try again",
+                    directory.path_of("state.db"),
+                    error.what()));
+  }
+  state.reset();
+  return open_and_verify_state(directory, identity, log_base, memory_max);
+}
+
+std::string quote_key(std::string_view key) {
+  std::string quoted;
+  append_ascii_json_string(quoted, key);
+  return quoted;
 }
 
 }  // namespace graftd::store::state

@@ -19,18 +19,22 @@ namespace graftd::store::state {
 // to `database`.
 struct VerifiedState {
   // Takes ownership of the open state.db. It verifies nothing; open_and_verify_state() does that.
-  explicit VerifiedState(Database opened) : database(std::move(opened)) {}
+  VerifiedState(DataDirectory& directory, Database opened)
+      : database(std::move(opened)), files(directory) {}
 
   VerifiedState(const VerifiedState&) = delete;
   VerifiedState& operator=(const VerifiedState&) = delete;
 
   Database database;
   PreparedStatements statements{database};
+  ValueFiles files;
   SnapshotRow row;  // Describes the loaded snapshot and names the node that owns it.
   kv::StateMachine state_machine;
   kv::Sessions sessions;
   kv::Leases leases;  // Used only during loading, then moved into `state_machine`.
   BlockUsage usage;
+  // The blocks of format 1 that contain large values. Those values cannot be loaded.
+  std::vector<std::uint64_t> outdated_blocks;
 };
 
 // Creates state.db with an empty snapshot that belongs to the node `identity`. Durable on return;
@@ -40,12 +44,25 @@ void create_state_database(DataDirectory& directory, const raft::Identity& ident
 // Runs the query PreparedStatements::read_snapshot and verifies its row. Throws CorruptionError.
 SnapshotRow read_snapshot_row(Statement& query);
 
-// Opens state.db, loads the whole snapshot into memory and verifies it. Changes the file only by
-// rolling back an interrupted transaction.
-// Throws StoreError if the file is corrupt, belongs to a node or directory other than `identity`,
-// or ends before `log_base`, the position just before the Raft log's first entry.
-std::unique_ptr<VerifiedState> open_and_verify_state(const DataDirectory& directory,
+// Opens state.db, loads the snapshot except for its large values, and verifies all of it. Changes
+// the file only by rolling back an interrupted transaction. Throws StoreError if the file is
+// corrupt, belongs to a node or directory other than `identity`, or ends before `log_base`, the
+// position just before the Raft log's first entry. Throws StoreTooLargeError if the snapshot needs
+// more than `memory_max` bytes.
+std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
                                                      const raft::Identity& identity,
-                                                     Position log_base);
+                                                     Position log_base,
+                                                     std::uint64_t memory_max);
+
+// Like open_and_verify_state(), and then deletes unreferenced value files and moves the large
+// values of format 1 to files. That proceeds in small transactions, so it needs little free space
+// and continues after a crash.
+std::unique_ptr<VerifiedState> open_and_upgrade_state(DataDirectory& directory,
+                                                      const raft::Identity& identity,
+                                                      Position log_base,
+                                                      std::uint64_t memory_max = UINT64_MAX);
+
+// Returns `key` as an ASCII JSON string, for messages.
+std::string quote_key(std::string_view key);
 
 }  // namespace graftd::store::state

@@ -41,12 +41,6 @@ kv::Snapshot release_snapshot(VerifiedState& state) {
   return {state.row.metadata, std::move(state.state_machine), std::move(state.sessions)};
 }
 
-std::string quote(std::string_view key) {
-  std::string quoted;
-  append_ascii_json_string(quoted, key);
-  return quoted;
-}
-
 std::string without_advice(const StoreError& error) {
   const std::string message = error.what();
   return message.substr(0, message.find(damage_advice));
@@ -117,7 +111,7 @@ FinalState apply_log(kv::Snapshot snapshot,
     skip_to(log.last_index);
   }
   for (const std::string& key : doubtful_keys) {
-    on_loss(fmt::format("a transaction on key {} may have depended on lost data", quote(key)));
+    on_loss(fmt::format("a transaction on key {} may have depended on lost data", quote_key(key)));
   }
   result.store = std::move(state.store());
   return result;
@@ -259,8 +253,9 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
 // at its last revision.
 class StateSalvage {
  public:
-  StateSalvage(const DataDirectory& directory, const LossCallback& on_loss)
-      : state_(open_damaged(directory, "state.db", Journal::rollback)), on_loss_(on_loss) {}
+  StateSalvage(DataDirectory& directory, const LossCallback& on_loss)
+      : state_(directory, open_damaged(directory, "state.db", Journal::rollback)),
+        on_loss_(on_loss) {}
 
   // Without the row that describes the snapshot, the result is at log index 0.
   kv::Snapshot run() {
@@ -332,7 +327,7 @@ class StateSalvage {
       return;  // Left by an interrupted save, or found again in a damaged tree.
     }
     state_.usage.next_number = block.number + 1;
-    std::vector<kv::KeyVersion> versions;
+    std::vector<StoredVersion> versions;
     bool has_values = true;
     try {
       Statement row(state_.database, "SELECT vals FROM block WHERE rowid = ?");
@@ -341,18 +336,19 @@ class StateSalvage {
     } catch (const std::runtime_error&) {
       has_values = false;
       for (const BlockEntry& entry : decode_entries(block)) {
-        versions.push_back(entry.header.with_value(""));
+        versions.push_back(entry.to_version(""));
       }
     }
-    for (kv::KeyVersion& version : versions) {
+    for (StoredVersion& version : versions) {
+      const bool has_value = version.location ? is_intact_in_file(version) : has_values;
       latest_ = std::max(latest_, version.revision());
       lost_keys_.erase(version.key.str());
       // A placeholder remains the latest version if the change that replaced it is lost.
-      if ((!has_values || kv::is_placeholder(version.versioned)) &&
+      if ((!has_value || kv::is_placeholder(version.versioned)) &&
           !std::exchange(version.deleted, true)) {
         lost_keys_.insert(version.key.str());
       }
-      if (has_values && version.revision() == state_.row.metadata.revisions.current) {
+      if (has_value && version.revision() == state_.row.metadata.revisions.current) {
         kv::load_predecessor(state_.state_machine, version);
         state_.state_machine.load_change(std::move(version));
       } else {
@@ -361,10 +357,20 @@ class StateSalvage {
     }
   }
 
+  bool is_intact_in_file(const StoredVersion& version) {
+    try {
+      state_.files.adopt({}, *version.location, version.versioned.value);
+      kv::Value(version.versioned.value).load();
+      return true;
+    } catch (const kv::DamagedValueError&) {
+      return false;
+    }
+  }
+
   void report_lost_keys(Revision revision) {
     for (const std::string& key : lost_keys_) {
       on_loss_(fmt::format(
-          "the value that key {} had at revision {} is lost", quote(key), revision.value));
+          "the value that key {} had at revision {} is lost", quote_key(key), revision.value));
     }
     if (has_unknown_keys_ || lost_keys_.empty()) {
       on_loss_(
@@ -382,17 +388,17 @@ class StateSalvage {
 };
 
 // Verifies state.db on its own, because the log may be too damaged to say whose it is.
-kv::Snapshot read_snapshot(const DataDirectory& directory) {
+kv::Snapshot read_snapshot(DataDirectory& directory) {
   raft::Identity owner;
   try {
-    VerifiedState state(Database(directory.real_path_of("state.db"), Journal::rollback));
+    VerifiedState state(directory, Database(directory.real_path_of("state.db"), Journal::rollback));
     const SnapshotRow row = read_snapshot_row(state.statements.read_snapshot);
     owner = {.node = row.node, .storage_id = row.storage_id};
   } catch (const std::runtime_error& error) {
     throw StoreError(
         fmt::format("{} cannot be read: {}", directory.path_of("state.db"), error.what()));
   }
-  return release_snapshot(*open_and_verify_state(directory, owner, {}));
+  return release_snapshot(*open_and_upgrade_state(directory, owner, {}));
 }
 
 // In a copy of a running node, the journal may belong to another moment than state.db, and a
@@ -416,7 +422,7 @@ FinalState read_final_state(DataDirectory& directory) {
   const Position base{.index = {log.last_index.value - log.entries.size()}};
   const bool has_snapshot = directory.contains("state.db") || base.index != Index{};
   return apply_log(has_snapshot
-                       ? release_snapshot(*open_and_verify_state(directory, log.identity, base))
+                       ? release_snapshot(*open_and_upgrade_state(directory, log.identity, base))
                        : kv::Snapshot{},
                    log,
                    true,
@@ -428,6 +434,8 @@ FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_
   bool is_intact = true;
   try {
     snapshot = read_copied_snapshot(directory);
+  } catch (const NoSpaceError&) {
+    throw;
   } catch (const StoreError& error) {
     on_loss(without_advice(error));
     is_intact = false;

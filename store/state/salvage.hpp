@@ -7,7 +7,7 @@
 #include <string>
 
 // Reads the whole state of a stopped node, for `graftd export`. The files may be modified, so
-// the directory must be a copy.
+// the directory must be a copy. Its value files may be hard links, and the result keeps them open.
 
 namespace graftd::store::state {
 

@@ -93,6 +93,7 @@ struct StateStore::Impl {
         verified(std::move(verified_)),
         collector(std::in_place,
                   verified->statements,
+                  verified->files,
                   verified->row.generation,
                   std::move(verified->usage)) {
     // Each spill of the cache would need two more fsyncs of the journal.
@@ -120,6 +121,7 @@ struct StateStore::Impl {
     BlockUsage usage{};  // The blocks that were written.
   };
 
+  bool try_writing(const std::function<void()>& action);
   std::optional<std::uint64_t> commit(const kv::SnapshotWrite& write);
   void on_committed(const kv::SnapshotWrite& write, WriteResult result);
   bool run_maintenance(std::uint64_t garbage_bytes_min);
@@ -142,6 +144,25 @@ struct StateStore::Impl {
   std::chrono::steady_clock::time_point last_commit_at{};  // When the previous commit() began.
 };
 
+// Returns false if `action` has found the disk full. Its last transaction is then rolled back.
+bool StateStore::Impl::try_writing(const std::function<void()>& action) {
+  try {
+    action();
+    return true;
+  } catch (const SqliteError& error) {
+    if (!error.is_no_space()) {
+      throw;
+    }
+    verified->files.roll_back();
+  } catch (const NoSpaceError&) {
+    verified->files.roll_back();
+  } catch (const kv::DamagedValueError&) {
+    verified->files.roll_back();
+    throw;
+  }
+  return false;
+}
+
 // Returns nullopt, with the stored snapshot unchanged, if the disk is full.
 std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& write) {
   // Only small local snapshots are throttled: their changes can wait in memory, whereas the leader
@@ -160,22 +181,20 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
     bulk_write.emplace();
   }
   WriteResult result;
-  try {
+  const bool is_written = try_writing([&] {
     if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
         chunk != nullptr && chunk->first) {
       // The new snapshot may need the space of an abandoned one.
       has_stale_generations = std::exchange(incoming.receiving, false) || has_stale_generations;
-      while (delete_stale_generations()) {
+      while (delete_stale_generations() || verified->files.delete_unused_file()) {
       }
     }
     collect_overdue_garbage(version_bytes);
     Transaction transaction(verified->database);
     result = std::visit([this](const auto& content) { return save(content); }, write);
-    transaction.commit();
-  } catch (const SqliteError& error) {
-    if (!error.is_no_space()) {
-      throw;
-    }
+    verified->files.commit(transaction);
+  });
+  if (!is_written) {
     return std::nullopt;
   }
   const std::uint64_t bytes = result.bytes;
@@ -186,19 +205,15 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
 // Also returns false if the disk is full; a later call retries.
 bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
   const ScopedThrottle throttle(maintenance_sleep_max);
-  try {
-    return collect_garbage(garbage_bytes_min) || vacuum_step(garbage_bytes_min > 0);
-  } catch (const SqliteError& error) {
-    if (!error.is_no_space()) {
-      throw;
-    }
-    return false;
-  }
+  bool has_more = false;
+  try_writing(
+      [&] { has_more = collect_garbage(garbage_bytes_min) || vacuum_step(garbage_bytes_min > 0); });
+  return has_more;
 }
 
 bool StateStore::Impl::collect_garbage(std::uint64_t garbage_bytes_min) {
   const bool has_more =
-      delete_stale_generations() ||
+      verified->files.delete_unused_file() || delete_stale_generations() ||
       collector->step(verified->row.metadata.revisions.compacted, garbage_bytes_min);
   if (!has_more) {
     bytes_since_collected = 0;
@@ -209,16 +224,12 @@ bool StateStore::Impl::collect_garbage(std::uint64_t garbage_bytes_min) {
 // A full disk is left for the delta to report, because the delta may still fit.
 void StateStore::Impl::collect_overdue_garbage(std::uint64_t bytes) {
   bytes_since_collected += bytes;
-  try {
+  try_writing([&] {
     for (std::uint64_t covered = 0; covered < bytes && bytes_since_collected > overdue_bytes;
          covered += bytes_per_overdue_step) {
       collect_garbage(default_garbage_bytes_min);
     }
-  } catch (const SqliteError& error) {
-    if (!error.is_no_space()) {
-      throw;
-    }
-  }
+  });
 }
 
 void StateStore::Impl::on_committed(const kv::SnapshotWrite& write, WriteResult result) {
@@ -235,8 +246,10 @@ void StateStore::Impl::on_committed(const kv::SnapshotWrite& write, WriteResult 
     return;
   }
   if (result.row->generation != verified->row.generation) {
-    collector.emplace(
-        verified->statements, result.row->generation, std::exchange(incoming_usage, {}));
+    collector.emplace(verified->statements,
+                      verified->files,
+                      result.row->generation,
+                      std::exchange(incoming_usage, {}));
     has_stale_generations = true;
   }
   verified->row = std::move(*result.row);
@@ -260,12 +273,12 @@ BlockUsage StateStore::Impl::save_versions(const kv::SnapshotDelta& delta) {
   const std::uint64_t generation = verified->row.generation;
   const std::uint64_t first_number = collector->next_block_number();
   verified->statements.delete_blocks_from.bind(generation, first_number).run();
-  BlockWriter writer(verified->statements, generation, first_number);
+  BlockWriter writer(verified->statements, verified->files, {generation, first_number});
   std::uint64_t committed_bytes = 0;
   const std::vector<bool> is_unreachable = find_unreachable(delta);
   for (std::size_t i = 0; const kv::KeyVersion& version : delta.versions) {
-    if (writer.usage().bytes - committed_bytes >= transaction_bytes_max) {
-      committed_bytes = writer.usage().bytes;
+    if (writer.row_bytes() - committed_bytes >= transaction_bytes_max) {
+      committed_bytes = writer.row_bytes();
       verified->database.execute("COMMIT");
       verified->database.execute("BEGIN IMMEDIATE");
     }
@@ -305,8 +318,8 @@ StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotChunk& ch
     result.bytes += kv::approximate_record_bytes(record.name, record.bytes);
   }
   BlockWriter writer(verified->statements,
-                     result.incoming.generation,
-                     chunk.first ? 0 : incoming_usage.next_number);
+                     verified->files,
+                     {result.incoming.generation, chunk.first ? 0 : incoming_usage.next_number});
   for (const kv::KeyValue& kv : chunk.kvs) {
     writer.add({.key = kv.key, .versioned = kv.versioned});
   }
@@ -330,6 +343,7 @@ bool StateStore::Impl::delete_stale_generations() {
     return false;
   }
   const std::uint64_t current = verified->row.generation;
+  verified->files.keep_only(current);
   Transaction transaction(verified->database);
   bool deleted = false;
   PreparedStatements& statements = verified->statements;
@@ -359,12 +373,13 @@ bool StateStore::Impl::vacuum_step(bool keeps_spare_pages) {
 
 StateStore StateStore::open(DataDirectory& directory,
                             const raft::Identity& identity,
-                            Position log_base) {
+                            Position log_base,
+                            std::uint64_t memory_max) {
   if (!has_state_database(directory, log_base)) {
     create_state_database(directory, identity);
   }
-  return StateStore(
-      std::make_unique<Impl>(directory, open_and_verify_state(directory, identity, log_base)));
+  return StateStore(std::make_unique<Impl>(
+      directory, open_and_upgrade_state(directory, identity, log_base, memory_max)));
 }
 
 StateStore::StateStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -391,8 +406,9 @@ std::uint64_t StateStore::write(const kv::SnapshotWrite& write) {
 std::optional<std::uint64_t> StateStore::try_write(const kv::SnapshotWrite& write) {
   try {
     return impl_->commit(write);
-  } catch (const std::runtime_error&
-               error) {  // SqliteError, or CorruptionError from a garbage collection.
+  } catch (const kv::DamagedValueError&) {
+    throw;
+  } catch (const std::runtime_error& error) {
     abort_on_failed_write(impl_->directory.path_of("state.db"), error);
   }
 }
@@ -400,23 +416,29 @@ std::optional<std::uint64_t> StateStore::try_write(const kv::SnapshotWrite& writ
 bool StateStore::run_maintenance(std::uint64_t garbage_bytes_min) {
   try {
     return impl_->run_maintenance(garbage_bytes_min);
+  } catch (const kv::DamagedValueError&) {
+    throw;
   } catch (const std::runtime_error& error) {
     abort_on_failed_write(impl_->directory.path_of("state.db"), error);
   }
 }
 
+ValueFiles::Usage StateStore::value_usage() const { return impl_->verified->files.usage(); }
+
 replica::RecoveredState Stores::release_recovered() {
   return {log.release_recovered(), std::move(snapshot)};
 }
 
-Stores open_stores(DataDirectory& directory, log::LogStore log) {
-  StateStore state = StateStore::open(directory, log.identity(), log.base());
+Stores open_stores(DataDirectory& directory, log::LogStore log, std::uint64_t memory_max) {
+  StateStore state = StateStore::open(directory, log.identity(), log.base(), memory_max);
   kv::Snapshot snapshot = state.release_recovered();
   log.align_with_snapshot(snapshot.metadata.position);
   return {std::move(log), std::move(state), std::move(snapshot)};
 }
 
-bool verify_stores(DataDirectory& directory, const NodeId& expected_node) {
+bool verify_stores(DataDirectory& directory,
+                   const NodeId& expected_node,
+                   std::uint64_t memory_max) {
   const std::unique_ptr<log::VerifiedLog> log = log::open_and_verify_log(directory, expected_node);
   const Position base = log->recovered.base;
   const Position end = log::last_position(log->recovered);
@@ -427,7 +449,7 @@ bool verify_stores(DataDirectory& directory, const NodeId& expected_node) {
     return end.index.value > 0;  // Opening state.db would roll a transaction back.
   }
   const std::unique_ptr<VerifiedState> state =
-      open_and_verify_state(directory, log->identity, base);
+      open_and_verify_state(directory, log->identity, base, memory_max);
   return end.index.value > 0 || state->row.metadata.position.index.value > 0;
 }
 

@@ -3,6 +3,7 @@
 #include "core/replica/effects.hpp"
 #include "store/data_directory.hpp"
 #include "store/log/log.hpp"
+#include "store/state/value_files.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -10,7 +11,8 @@
 
 // The store/state module persists snapshots of the state machine, so that the Raft log can be
 // compacted (thesis §5.1). The SQLite database state.db always holds the state as of exactly one
-// log entry. It is loaded into memory at startup and serves no client reads.
+// log entry. It is loaded into memory at startup. Only large values stay on disk, in files beside
+// it.
 //
 // There are two kinds of write (kv::SnapshotWrite), and each is atomic:
 //
@@ -29,6 +31,7 @@
 //   state.hpp              StateStore, and Stores, which pairs it with the Raft log
 //   tables.hpp             the schema, the row checksums and the SQL statements
 //   blocks.hpp             the encoding of puts and deletes
+//   value_files.hpp        the files with the large values
 //   garbage_collector.hpp  removing the versions that compaction has made unreachable
 //   recovery.hpp           loading and verifying the snapshot at startup
 //   salvage.hpp            reading the state of a stopped node, even if it is damaged
@@ -46,16 +49,18 @@ namespace graftd::store::state {
 //
 // After startup only one thread may use the object. The DataDirectory must outlive it. open()
 // throws StoreError if the stored data is invalid, and leaves it unchanged. Any later I/O failure
-// aborts the process, except for a full disk in try_write() and run_maintenance().
+// aborts the process, except for a full disk in try_write() and run_maintenance(). The methods that
+// write throw kv::DamagedValueError if a value that they copy is damaged, and then change nothing.
 class StateStore {
  public:
   // Opens state.db, loads the snapshot and verifies that it is intact and belongs to `identity`.
   // `log_base` is the position just before the Raft log's first entry; the snapshot must reach at
   // least that far. If the file is missing and the log has never been compacted, creates an empty
-  // one. Throws StoreError.
+  // one. Throws StoreError, or StoreTooLargeError if it needs more than `memory_max` bytes.
   static StateStore open(DataDirectory& directory,
                          const raft::Identity& identity,
-                         Position log_base);
+                         Position log_base,
+                         std::uint64_t memory_max = UINT64_MAX);
 
   ~StateStore();
   StateStore(StateStore&&) noexcept;
@@ -85,6 +90,10 @@ class StateStore {
   // disk is full. If `garbage_bytes_min` is 0, no garbage and no free page is kept.
   bool run_maintenance(std::uint64_t garbage_bytes_min = default_garbage_bytes_min);
 
+  // Returns the size of the value files. While some are deleted but open, run_maintenance() must be
+  // called from time to time to close them.
+  ValueFiles::Usage value_usage() const;
+
  private:
   struct Impl;
   explicit StateStore(std::unique_ptr<Impl> impl);
@@ -107,12 +116,16 @@ struct Stores {
 // Opens the snapshot store in `directory`, whose Raft log `log` is already open, and returns both.
 // If the log does not contain the snapshot's last entry, resets it to begin after the snapshot.
 // Throws StoreError.
-Stores open_stores(DataDirectory& directory, log::LogStore log);
+Stores open_stores(DataDirectory& directory,
+                   log::LogStore log,
+                   std::uint64_t memory_max = UINT64_MAX);
 
 // Runs the startup checks on the log and the snapshot in `directory` without changing any file,
 // and therefore not on a snapshot whose last transaction was interrupted.
 // Throws the StoreError that would keep `expected_node` from starting. Returns true if the node has
 // ever stored a log entry or a snapshot, which shows that it has been a member of a cluster.
-bool verify_stores(DataDirectory& directory, const NodeId& expected_node);
+bool verify_stores(DataDirectory& directory,
+                   const NodeId& expected_node,
+                   std::uint64_t memory_max = UINT64_MAX);
 
 }  // namespace graftd::store::state

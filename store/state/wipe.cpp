@@ -1,8 +1,11 @@
 #include "store/state/wipe.hpp"
 
+#include "store/state/value_files.hpp"
+
 namespace graftd::store::state {
 
 void remove_stores(DataDirectory& directory) {
+  ValueFiles(directory).delete_orphans();
   for (const char* file : store_files) {
     if (directory.contains(file)) {
       directory.remove(file);

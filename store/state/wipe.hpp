@@ -20,9 +20,9 @@ inline constexpr std::array store_files = {"state.db-journal",
                                            "incarnations",
                                            "identity"};
 
-// Deletes the databases, their journals, and the `incarnations` and `identity` files, so that
-// `directory` can be initialized again. Other files are kept. The stores must be closed. Throws
-// StoreError.
+// Deletes the databases, their journals, the value files, and the `incarnations` and `identity`
+// files, so that `directory` can be initialized again. Other files are kept. The stores must be
+// closed. Throws StoreError.
 void remove_stores(DataDirectory& directory);
 
 }  // namespace graftd::store::state

@@ -161,6 +161,8 @@ class Interpreter {
   // does nothing.
   std::string run(const std::string& line);
 
+  ScenarioCluster& cluster() { return cluster_; }
+
  private:
   using Tokens = std::vector<std::string>;
 

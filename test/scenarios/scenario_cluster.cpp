@@ -116,7 +116,9 @@ replica::Callbacks ScenarioCluster::make_callbacks(const NodeId& id, Server& ser
                 }
               },
           .schedule_flush = [&server] { server.flush_due = true; },
-          .schedule_tick = [&server](Instant instant) { server.deadline = instant; }};
+          .schedule_tick = [&server](Instant instant) { server.deadline = instant; },
+          .load_values =
+              [&server](kv::SharedValueLoad load) { server.loads.push_back(std::move(load)); }};
 }
 
 void ScenarioCluster::step(const NodeId& id, replica::Input input) {
@@ -147,7 +149,24 @@ void ScenarioCluster::complete_log_write(Server& server) {
   server.loop->on_log_written(Duration(1));
 }
 
-void ScenarioCluster::complete_snapshot_write(Server& server) {
+bool ScenarioCluster::finish_load(const NodeId& id, bool fails) {
+  std::list<kv::SharedValueLoad>& loads = servers_.at(id).loads;
+  if (loads.empty()) {
+    return false;
+  }
+  const kv::SharedValueLoad load = loads.front();
+  loads.pop_front();
+  if (!fails) {
+    kv::Value::load_all(load->values);
+  }
+  step(id, replica::ValuesLoaded{load, fails});
+  return true;
+}
+
+void ScenarioCluster::complete_snapshot_write(Server& server) const {
+  if (evicts_values) {
+    sim::evict_values(*server.snapshot_write);
+  }
   server.disk.apply(*std::exchange(server.snapshot_write, std::nullopt));
   server.loop->step(replica::SnapshotWritten{Duration(1), 0});
 }

@@ -32,6 +32,7 @@ class ScenarioCluster {
 
   replica::Options options;             // Used by later calls of start().
   bool carries_commit_notices = false;  // If false, the network loses them.
+  bool evicts_values = false;           // If true, reads of saved values can need finish_load().
 
   // Removes all servers and the record of their handshakes. Leaves `in_flight` unchanged.
   void clear();
@@ -85,6 +86,8 @@ class ScenarioCluster {
   void hold_snapshot_writes(const NodeId& id, bool held);
   // Completes the server's pending snapshot write, if there is one. Does not release the hold.
   void finish_snapshot_write(const NodeId& id);
+  // Ends the server's oldest load of values that are not cached, or returns false if there is none.
+  bool finish_load(const NodeId& id, bool fails = false);
   // Reports the free disk space to the server. DiskSpace::none also holds its log and snapshot
   // writes; any other value releases both holds.
   void set_disk_space(const NodeId& id, DiskSpace space);
@@ -118,6 +121,7 @@ class ScenarioCluster {
     std::unique_ptr<replica::Replica> replica;
     std::unique_ptr<replica::Loop> loop;  // Null while the server is down.
     Instant deadline;                     // When the replica needs its next tick.
+    std::list<kv::SharedValueLoad> loads{};
     bool flush_due = false;
   };
 
@@ -127,7 +131,7 @@ class ScenarioCluster {
   // Flushes the server's loop and completes the writes that are not held, until no work remains.
   void run_until_idle(Server& server);
   static void complete_log_write(Server& server);
-  static void complete_snapshot_write(Server& server);
+  void complete_snapshot_write(Server& server) const;
   void print_line(const std::string& line);
 
   std::map<NodeId, Server> servers_;

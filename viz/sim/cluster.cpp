@@ -69,6 +69,7 @@ void Cluster::make_nodes() {
                                            rng,
                                            *this));
     nodes.back()->latencies = plan.latencies;
+    nodes.back()->read_failure_ppm = plan.read_failure_ppm;
     install_disk(*nodes.back(),
                  Disk({last_storage_id_}, replica::RecoveredState()),
                  replica::RecoveredState());
@@ -94,7 +95,8 @@ Member Cluster::make_member(std::size_t node_index, MemberRole role) const {
           .http_address = fmt::format("service{}:11000", node_index),
           .storage_id = nodes[node_index]->disk().storage_id(),
           .auto_promote = false,
-          .quota_bytes = plan.quota_bytes + plan.quota_bytes * (node_index % 5) / 4};
+          .quota_bytes = plan.quota_bytes + plan.quota_bytes * (node_index % 5) / 4,
+          .disk_quota_bytes = plan.disk_quota_bytes};
 }
 
 void Cluster::boot() {
@@ -225,7 +227,8 @@ kv::JoinRequest Cluster::make_join_request(std::size_t node_index) const {
           .raft_address = member.raft_address,
           .http_address = member.http_address,
           .storage_id = member.storage_id,
-          .quota_bytes = 2 * plan.quota_bytes};
+          .quota_bytes = 2 * plan.quota_bytes,
+          .disk_quota_bytes = plan.disk_quota_bytes};
 }
 
 kv::JoinRequest Cluster::make_duplicate_join_request(std::size_t node_index) {
@@ -365,6 +368,11 @@ void Cluster::on_unreported_write(Node& node) {
 }
 
 void Cluster::on_no_space(Node&) { coverage.add(Counter::no_space_retries); }
+
+void Cluster::on_loaded(Node&, const replica::ValuesLoaded& loaded) {
+  coverage.add(loaded.load->is_urgent ? Counter::cold_comparisons : Counter::cold_reads);
+  coverage.add(Counter::failed_reads, loaded.has_failed ? 1 : 0);
+}
 
 void Cluster::trace(const std::string& text) {
   if (print_) {

@@ -131,6 +131,7 @@ class Cluster final : public NodeObserver {
   void on_crash(Node& node, std::string_view reason) override;
   void on_unreported_write(Node& node) override;
   void on_no_space(Node& node) override;
+  void on_loaded(Node& node, const replica::ValuesLoaded& loaded) override;
   void deliver(const Packet& packet);
   void handshake(std::size_t a, std::size_t b);
   template <class Check>

@@ -76,6 +76,9 @@ enum class Counter : std::uint8_t {
   compactions,
   snapshot_chunks_sent,
   snapshots_installed,
+  cold_reads,
+  cold_comparisons,  // Loads for which a log entry waited.
+  failed_reads,
   full_disks,
   no_space_retries,  // Log writes that found the disk full.
   // The remaining counters advance only with real storage.

@@ -30,7 +30,45 @@ std::uint64_t digest_of_record(const std::string& name, const std::string& bytes
   return digest->value;
 }
 
+// A file that holds one value.
+class SimulatedFile final : public RandomAccessFile {
+ public:
+  explicit SimulatedFile(SharedBytes bytes) : bytes_(std::move(bytes)) {}
+
+  std::string path() const override { return "simulated"; }
+
+  void read(std::uint64_t offset, std::span<char> out) const override {
+    bytes_.view().copy(out.data(), out.size(), offset);
+  }
+
+  bool try_read(std::uint64_t offset, std::span<char> out) const override {
+    read(offset, out);
+    return bytes_.size() % 2 == 1;
+  }
+
+ private:
+  SharedBytes bytes_;
+};
+
+void evict_all(const auto& versions) {
+  for (const auto& version : versions) {
+    if (kv::Value value = version.versioned.value; !value.is_loaded()) {
+      value.load();
+      value.evict_to(std::make_shared<SimulatedFile>(value.bytes()), 0);
+    }
+  }
+}
+
 }  // namespace
+
+void evict_values(const kv::SnapshotWrite& write) {
+  if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write)) {
+    evict_all(chunk->kvs);
+    evict_all(chunk->changes);
+  } else {
+    evict_all(std::get<kv::SnapshotDelta>(write).versions);
+  }
+}
 
 Disk::Disk(StorageId storage_id, replica::RecoveredState content, Incarnation last_incarnation)
     : storage_id_(storage_id),

@@ -183,6 +183,10 @@ class Disk {
   std::vector<ConfigurationEntry> configurations_{{}};
 };
 
+// Moves the large values of a completed write out of memory, as the real store does. Only those of
+// an odd size are cached afterward.
+void evict_values(const kv::SnapshotWrite& write);
+
 // The outcome of one attempt to write to a Storage.
 enum class WriteResult : std::uint8_t {
   done,      // The write is durable.

@@ -51,7 +51,7 @@ event::ClientReturn make_client_return(const std::string& op_id,
                  [&](const kv::AppliedResponse&) { result.status = "ok"; },
                  [&](const kv::GetResponse& get) {
                    result.status = "ok";
-                   result.value = get.value;
+                   result.value = get.value.view();
                  },
                  [&](const kv::NotFound&) { result.status = "missing"; },
                  [&](const kv::Error&) { result.status = "refused"; },

@@ -143,7 +143,7 @@ void Node::step(replica::Input&& input) {
     return;
   }
   if (paused_) {
-    if (backlog_.size() < backlog_max) {
+    if (backlog_.size() < backlog_max || std::holds_alternative<replica::ValuesLoaded>(input)) {
       backlog_.push_back(std::move(input));
     }
     return;
@@ -170,7 +170,8 @@ replica::Callbacks Node::make_callbacks() {
             }
           },
       .schedule_flush = [this] { schedule_flush(); },
-      .schedule_tick = [this](Instant instant) { set_timer(instant); }};
+      .schedule_tick = [this](Instant instant) { set_timer(instant); },
+      .load_values = [this](const kv::SharedValueLoad& load) { begin_load(load); }};
 }
 
 Timestamps Node::begin_step() {

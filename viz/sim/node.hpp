@@ -72,6 +72,9 @@ class NodeObserver {
   virtual void on_unreported_write(Node& node) = 0;
   // Called each time a log write finds the disk full. The node retries the write later.
   virtual void on_no_space(Node& node) = 0;
+
+  // Called when a load that had to wait for the disk has ended.
+  virtual void on_loaded(Node& /*node*/, const replica::ValuesLoaded& /*loaded*/) {}
 };
 
 // The ranges from which a node draws its disk and batching delays, in simulated time.
@@ -80,6 +83,7 @@ struct Latencies {
   Duration write_max{};  // Upper bound for log writes.
   Duration snapshot_write_max{};
   Duration batch_delay_max{};  // Upper bound of the wait for more inputs; 0 flushes at once.
+  Duration read_max{};         // Upper bound for loading values that are not cached.
 };
 
 // A simulated node: the production Replica and replica::Loop on a simulated disk and clock. The
@@ -122,7 +126,7 @@ class Node {
   // Replaces the node's disk. If `storage` is not null, the node writes to it, and `disk` models
   // what it must contain. Requires: the node is down.
   void replace_disk(Disk disk, std::unique_ptr<Storage> storage);
-  // Stops injecting I/O errors into the node's Storage (see replace_disk()), if it has one.
+  // Stops injecting I/O errors into reads and into the node's Storage (see replace_disk()).
   void stop_disk_faults();
   // Sets the free space on the node's disk; with DiskSpace::none, writes wait until there is space
   // again. The replica notices the change after a delay.
@@ -137,6 +141,9 @@ class Node {
     return running() && process_->pending_log_write ? scheduler_.now() - process_->log_write_started
                                                     : Duration(0);
   }
+
+  // Returns true while values are being loaded. Requires: the node is running.
+  bool is_loading() const { return process_->loads > 0; }
 
   // Returns the free space last reported to the replica, which can lag behind space(). Returns
   // DiskSpace::enough if the node is down.
@@ -198,7 +205,8 @@ class Node {
   Timestamps now() const { return clock_.read(scheduler_.now()); }
 
   Latencies latencies;
-  Duration disk_blocked_until{};  // Simulated time until which the disk is stalled.
+  std::uint64_t read_failure_ppm = 0;  // The node exits soon after a load has failed.
+  Duration disk_blocked_until{};       // Simulated time until which the disk is stalled.
 
  private:
   // The volatile state of one run of the node, from start() to crash().
@@ -208,6 +216,7 @@ class Node {
     std::optional<raft::LogWrite> pending_log_write;
     Duration log_write_started{};
     std::optional<kv::SnapshotWrite> pending_snapshot_write;
+    std::size_t loads = 0;
     bool write_has_vote = false;
     bool write_compacts = false;
     bool snapshot_done_while_paused = false;
@@ -233,6 +242,8 @@ class Node {
   void begin_log_write(raft::LogWrite write);
   void complete_log_write(std::uint64_t generation);
   void report_log_write();
+  void begin_load(const kv::SharedValueLoad& load);
+  void complete_load(const kv::SharedValueLoad& load);
   void begin_snapshot_write(kv::SnapshotWrite write);
   void complete_snapshot_write(std::uint64_t generation, Duration backoff);
   template <class WriteType>

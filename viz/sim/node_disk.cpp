@@ -68,6 +68,7 @@ WriteResult Node::try_write(const WriteType& write) {
 }
 
 void Node::stop_disk_faults() {
+  read_failure_ppm = 0;
   if (storage_ != nullptr) {
     storage_->stop_faults();
   }
@@ -246,6 +247,35 @@ void Node::report_log_write() {
   }
 }
 
+void Node::begin_load(const kv::SharedValueLoad& load) {
+  if (process_->crashed) {
+    return;
+  }
+  ++process_->loads;
+  const Duration done_at = scheduler_.now() + rng_.duration(Duration(0), latencies.read_max);
+  scheduler_.at(std::max(disk_blocked_until, done_at), [this, load, generation = generation_] {
+    if (generation == generation_) {
+      complete_load(load);
+    }
+  });
+}
+
+void Node::complete_load(const kv::SharedValueLoad& load) {
+  --process_->loads;
+  const replica::ValuesLoaded loaded{.load = load, .has_failed = rng_.chance(read_failure_ppm)};
+  if (loaded.has_failed) {
+    scheduler_.after(latencies.read_max, [this, generation = generation_] {
+      if (generation == generation_) {
+        crash("damaged value");
+      }
+    });
+  } else {
+    kv::Value::load_all(load->values);
+  }
+  observer_.on_loaded(*this, loaded);
+  step(loaded);
+}
+
 // Snapshot writes run concurrently with log writes and can take longer.
 void Node::begin_snapshot_write(kv::SnapshotWrite write) {
   if (process_->crashed) {
@@ -286,6 +316,9 @@ void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
     return;
   }
   disk_.apply(write);
+  if (storage_ == nullptr) {
+    evict_values(write);
+  }
   observer_.on_snapshot_written(*this, write);
   if (armed_crash_ == CrashPoint::snapshot_unreported) {
     crash(name_of(*armed_crash_));

@@ -92,6 +92,8 @@ struct Plan {
   // The quota of the first voter, or 0 for none. The other initial voters have up to twice as much,
   // and a node that joins has twice as much.
   std::uint64_t quota_bytes = 0;
+  std::uint64_t disk_quota_bytes = 0;  // That of every member.
+  std::uint64_t read_failure_ppm = 0;  // Failures per million loads from the disk.
   Latencies latencies;
   NetworkPlan network;
   // The probability, per million, that a given peer is notified of the connection change when a

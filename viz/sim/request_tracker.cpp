@@ -21,15 +21,15 @@ void RequestTracker::submit(Node& node,
   node.step(replica::ClientRequest{{id}, std::move(request), deadline, ""});
 }
 
-// A response may be late if the node was paused or its clock has slowed down. In those cases the
-// check is repeated later.
+// A response may be late if the node was paused, reads its disk, or has a slower clock. In those
+// cases the check is repeated later.
 void RequestTracker::check_deadline(std::uint64_t id) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) {
     return;
   }
   const PendingRequest& pending = found->second;
-  if (pending.node->paused()) {
+  if (pending.node->paused() || pending.node->is_loading()) {
     scheduler_.after(std::chrono::milliseconds(500), [this, id] { check_deadline(id); });
     return;
   }

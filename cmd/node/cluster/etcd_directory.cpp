@@ -10,6 +10,7 @@
 #include "store/etcd/fence.hpp"
 #include "store/etcd/raft_state.hpp"
 #include "store/etcd/snapshot_file.hpp"
+#include "store/file.hpp"
 
 #include <fmt/format.h>
 
@@ -164,7 +165,10 @@ std::string convert(const Options& options,
 
 Contents read_contents(const Options& options, const std::string& database, bool loads_data) {
   const cli::InputFile input(database);
-  const SnapshotFile file(input.bytes(), SnapshotFile::Checksum::ignore);
+  const SnapshotFile file(
+      input.bytes(),
+      SnapshotFile::Checksum::ignore,
+      store::make_file(store::FileDescriptor(input.duplicate_descriptor()), database));
   const store::etcd::Summary& data = file.summary();
   const RaftState raft =
       store::etcd::read_raft_state(files::path(database).parent_path(),
@@ -283,13 +287,7 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
 std::vector<std::string> find_size_problems(const Options& options, kv::Cost size) {
   std::vector<std::string> problems;
   if (size.memory > options.quota_bytes) {
-    problems.push_back(fmt::format(
-        "the keys and their history need {} of memory, but {} ({}) has room for only {}; give the "
-        "member more memory, or compact etcd",
-        cli::format_bytes(size.memory),
-        options.memory_limit.source,
-        cli::format_bytes(options.memory_limit.bytes),
-        cli::format_bytes(options.quota_bytes)));
+    problems.push_back(describe_memory_shortage(options, size.memory) + ", or compact etcd");
   }
   const std::uint64_t needed = size.encoded + size.encoded / 8 + options.replica.disk_reserve;
   if (const std::uint64_t free = cli::free_disk_bytes(options.member_directory()); free < needed) {

@@ -99,6 +99,7 @@ Member make_own_member(const Options& options, StorageId storage_id) {
           .storage_id = storage_id,
           .quota_bytes = options.quota_bytes,
           .strict_quota_bytes = options.strict_quota_bytes,
+          .disk_quota_bytes = options.disk_quota_bytes,
           .peer_urls = options.peer_urls,
           .client_urls = options.client_urls};
 }
@@ -111,6 +112,7 @@ kv::JoinRequest make_own_join_request(const Options& options, StorageId storage_
           .stay_learner = options.learner,
           .quota_bytes = options.quota_bytes,
           .strict_quota_bytes = options.strict_quota_bytes,
+          .disk_quota_bytes = options.disk_quota_bytes,
           .peer_urls = options.peer_urls,
           .client_urls = options.client_urls};
 }

@@ -58,7 +58,9 @@ class Opener {
     if (store::log::LogStore::exists(directory_)) {
       open(listen_during([this] {
         return store::state::open_stores(
-            directory_, store::log::LogStore::open(directory_, options_.id, next_incarnation()));
+            directory_,
+            store::log::LogStore::open(directory_, options_.id, next_incarnation()),
+            options_.replica.store_memory_max);
       }));
       claim();
     }
@@ -500,8 +502,8 @@ void check_store(const Options& options, store::DataDirectory& directory) {
   if (has_log) {
     const NodeId node =
         options.id.text.empty() ? store::log::LogStore::stored_node_id(directory) : options.id;
-    if (!store::state::verify_stores(directory, node) && options.join.empty() &&
-        options.peers.empty()) {
+    if (!store::state::verify_stores(directory, node, options.replica.store_memory_max) &&
+        options.join.empty() && options.peers.empty()) {
       refuse(Rule::not_found);
     }
   }

@@ -133,8 +133,8 @@ void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& re
   report.is_memory_scarcer = quota.is_memory_scarcer();
   if (report.is_memory_scarcer) {
     report.quota_bytes = to_metric(quota.memory_limit_bytes);
-    report.live_bytes = to_metric(quota.memory_bytes - quota.memory_history_bytes);
-    report.history_bytes = to_metric(quota.memory_history_bytes);
+    report.live_bytes = to_metric(quota.memory_live_bytes());
+    report.history_bytes = quota.is_strict ? to_metric(quota.memory_history_bytes) : 0;
   } else {
     report.quota_bytes = to_metric(quota.limit_bytes);
     report.live_bytes = to_metric(quota.live_bytes);

@@ -28,7 +28,8 @@ void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
     fullness = Fullness::alarm;
   } else if (std::max(quota.used_percent(), quota.memory_percent()) >= warning_percent) {
     const bool counts =
-        quota.is_strict || quota.live_bytes * 100 >= warning_percent * quota.limit_bytes;
+        quota.is_strict || quota.live_bytes * 100 >= warning_percent * quota.limit_bytes ||
+        quota.memory_live_bytes() * 100 >= warning_percent * quota.memory_limit_bytes;
     fullness = counts ? Fullness::would_reject : Fullness::would_compact;
   } else if (!is_filling_fast) {
     read_.reset();

@@ -243,9 +243,13 @@ void add_quota(metrics::TextWriter& out, const kv::StatusResponse& status) {
 }
 
 void add_disk(metrics::TextWriter& out, const MetricsInput& input) {
-  out.gauge("graftd_file_bytes", "Size of each database on disk, including its WAL.");
+  out.gauge("graftd_file_bytes",
+            "Size of each database with its WAL, of the value files, and of deleted ones that are "
+            "still being read.");
   out.sample({{"file", "raft.db"}}, input.log_file_bytes);
   out.sample({{"file", "state.db"}}, input.state_file_bytes);
+  out.sample({{"file", "values"}}, input.value_file_bytes);
+  out.sample({{"file", "deleted-values"}}, input.deleted_file_bytes);
   out.gauge("graftd_disk_free_bytes",
             "Free space on the file system of the data directory.",
             input.free_bytes);

@@ -40,7 +40,9 @@ struct MetricsInput {
   // The size of raft.db and raft2.db, including their WALs.
   std::uint64_t log_file_bytes = 0;
   std::uint64_t state_file_bytes = 0;  // The size of state.db.
-  std::uint64_t free_bytes = 0;        // Free space on the file system of the data directory.
+  std::uint64_t value_file_bytes = 0;
+  std::uint64_t deleted_file_bytes = 0;  // Value files that a reader keeps open.
+  std::uint64_t free_bytes = 0;          // Free space on the file system of the data directory.
   std::uint64_t pending_writes = 0;
   std::uint64_t puts = 0;  // See kv::History.
   std::uint64_t freed_versions = 0;

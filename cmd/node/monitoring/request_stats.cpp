@@ -25,7 +25,8 @@ RequestKind classify_request(const kv::Request& request) {
     return RequestKind::write;
   }
   // A watch is not queued, and its duration says nothing about latency.
-  if (traits.subject != replica::Subject::keys || traits.queuing == replica::Queuing::unqueued) {
+  if (traits.subject != replica::Subject::keys || traits.queuing == replica::Queuing::unqueued ||
+      traits.route == replica::Route::immediate) {
     return RequestKind::other;
   }
   return traits.route == replica::Route::local ? RequestKind::local_read : RequestKind::read;

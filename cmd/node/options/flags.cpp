@@ -241,8 +241,8 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
       {"quota-bytes",
        size(flags.quota_bytes, 1 << 10, kv::quota_bytes_max),
        "limit keys, values and history to SIZE: compact old revisions first, then reject writes "
-       "that add data; the smallest value among the members applies (default: what fits in memory, "
-       "at most 4GiB)",
+       "that add data; the smallest value among the members applies (default: 2GiB to 4GiB by "
+       "memory, less on a small disk)",
        "--quota-backend-bytes",
        Setting::quota_bytes},
       {"auto-compaction",

@@ -19,7 +19,7 @@ constexpr std::uint64_t base_memory_bytes = 32 << 20;
 // The address space of the program and its libraries.
 constexpr std::uint64_t mapped_code_bytes = 96 << 20;
 // An upper bound on the threads of a node, without those of -http-threads.
-constexpr std::uint64_t fixed_thread_count = 13;
+constexpr std::uint64_t fixed_thread_count = 16;
 
 bool has_list_item(const std::string& comma_list, const std::string& item) {
   return ("," + comma_list + ",").find("," + item + ",") != std::string::npos;

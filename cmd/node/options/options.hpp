@@ -130,6 +130,7 @@ struct Options {
   // If not 0, selects etcd's quota rules for the whole cluster, with this limit on the encoded
   // size.
   std::uint64_t strict_quota_bytes = 0;
+  std::uint64_t disk_quota_bytes = 0;  // As in Member.
   // The time without events after which an etcd watch with progress_notify gets a notification.
   Duration watch_progress_interval = std::chrono::seconds(10);
   int etcd_txn_ops_max = 128;  // Set it with set_etcd_txn_ops_max().
@@ -197,7 +198,7 @@ struct Options {
 
   // Returns the quota that the operator has set, or its default.
   std::uint64_t configured_quota_bytes() const {
-    return strict_quota_bytes != 0 ? strict_quota_bytes : quota_bytes;
+    return strict_quota_bytes != 0 ? strict_quota_bytes : std::max(quota_bytes, disk_quota_bytes);
   }
 
   bool client_uses_tls() const { return !certs_directory.empty() || !client_tls.empty(); }

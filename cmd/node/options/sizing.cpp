@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace graftd::node {
 
@@ -49,6 +50,16 @@ std::uint64_t quota_for_two_stores(const Options& options) {
                     kv::quota_bytes_max);
 }
 
+// Returns the size of the file system on which `path` is or will be.
+std::uint64_t disk_capacity(std::filesystem::path path) {
+  std::error_code ignored;  // The capacity is then reported as unlimited.
+  path = std::filesystem::absolute(path, ignored);
+  while (path.has_relative_path() && !std::filesystem::exists(path, ignored)) {
+    path = path.parent_path();
+  }
+  return std::filesystem::space(path, ignored).capacity;
+}
+
 }  // namespace
 
 void scale_defaults_to_memory(Options& options) {
@@ -66,41 +77,61 @@ void scale_defaults_to_memory(Options& options) {
   scale(replica.snapshot_bytes_max, 256, 1);
 }
 
-// The upper bound keeps several nodes on one large machine from exhausting it with history.
+// History grows until it fills the quota. The bounds keep it from exhausting a small disk, or the
+// memory of one large machine with several nodes.
 std::uint64_t default_quota_bytes(const Options& options) {
-  return std::min(quota_for_two_stores(options), 4096 * one_mib);
+  const std::uint64_t disk_mib =
+      std::min<std::uint64_t>(disk_capacity(options.data_directory) / 4 / one_mib, 2048);
+  return std::clamp(quota_for_two_stores(options), disk_mib * one_mib, 4096 * one_mib);
 }
 
+// A store beyond the quota still starts if it can, so that the operator can delete keys.
 void set_quota(Options& options, std::uint64_t bytes) {
-  options.strict_quota_bytes = options.policy.strict_quota ? bytes : 0;
-  options.quota_bytes = options.policy.strict_quota ? quota_for_two_stores(options) : bytes;
+  const std::uint64_t memory = quota_for_two_stores(options);
+  const bool is_strict = options.policy.strict_quota;
+  options.quota_bytes = is_strict ? memory : std::min(memory, bytes);
+  options.strict_quota_bytes = is_strict ? bytes : 0;
+  options.disk_quota_bytes = !is_strict && bytes > memory ? bytes : 0;
+  options.replica.store_memory_max =
+      std::max(2 * memory, quota_within(options, log_bytes_bound(options.replica), 130));
 }
 
-std::string quota_warning(const Options& options) {
-  if (options.strict_quota_bytes > options.quota_bytes) {
-    return fmt::format(
-        "the quota is {}, but {} ({}) has room for only {} of data, at which writes stop; give the "
-        "member more memory if it must store more",
-        cli::format_bytes(options.strict_quota_bytes),
-        options.memory_limit.source,
-        cli::format_bytes(options.memory_limit.bytes),
-        cli::format_bytes(options.quota_bytes));
-  }
-  const std::uint64_t fitting = largest_fitting_quota(options);
-  if (options.quota_bytes <= fitting) {
-    return "";
-  }
+std::string describe_quota(const Options& options) {
+  const std::uint64_t memory = quota_for_two_stores(options);
+  const std::uint64_t keys = memory / kv::Quota::key_cost(64, kv::large_value_bytes_min, {}).memory;
   return fmt::format(
-      "the quota is {}, but {} ({}) has room for only {} of data; the node may run out of memory: "
-      "give it more, or lower {}{}",
-      cli::format_bytes(options.quota_bytes),
+      "the quota is {}, and {} ({}) has room for {} of keys and small values, or about {} versions "
+      "of Kubernetes objects",
+      cli::format_bytes(options.configured_quota_bytes()),
       options.memory_limit.source,
       cli::format_bytes(options.memory_limit.bytes),
-      cli::format_bytes(fitting),
-      options.name_of(Setting::quota_bytes),
-      options.client_memory_bytes > client_memory_min
-          ? " or " + options.name_of(Setting::client_memory)
-          : "");
+      cli::format_bytes(memory),
+      keys / 1000 * 1000);
+}
+
+// The other limits grow with the memory, so there is no formula for the inverse.
+std::string describe_memory_shortage(const Options& options, std::uint64_t memory_bytes) {
+  constexpr std::uint64_t step = 64 * one_mib;
+  const MemoryLimit& limit = options.memory_limit;
+  const auto room_with = [&](std::uint64_t bytes) {
+    Options larger;
+    larger.memory_limit.usable_bytes = limit.usable_bytes + bytes - limit.bytes;
+    scale_defaults_to_memory(larger);
+    larger.client_memory_bytes = std::max(larger.client_memory_bytes, options.client_memory_bytes);
+    return quota_for_two_stores(larger);
+  };
+  std::uint64_t needed = (limit.bytes / step + 1) * step;
+  while (room_with(needed) < std::min(memory_bytes + memory_bytes / 4, kv::quota_bytes_max)) {
+    needed += step;
+  }
+  return fmt::format(
+      "the keys, their history and the small values need {} of memory, but {} ({}) has room for "
+      "only {}; give the member at least {} MiB",
+      cli::format_bytes(memory_bytes),
+      limit.source,
+      cli::format_bytes(limit.bytes),
+      cli::format_bytes(quota_for_two_stores(options)),
+      needed / one_mib);
 }
 
 }  // namespace graftd::node

@@ -14,15 +14,18 @@ namespace graftd::node {
 // the memory is too small for them. Call it before the flags are applied.
 void scale_defaults_to_memory(Options& options);
 
-// Returns the default of -quota-bytes: a whole number of MiB, from 4 MiB to 4 GiB, that fits in
-// memory beside the other limits in `options`.
+// Returns the default of -quota-bytes, a whole number of MiB: 2 GiB or a quarter of a smaller disk,
+// but at least what fits in memory, up to 4 GiB.
 std::uint64_t default_quota_bytes(const Options& options);
 
-// Sets the quota to `bytes`. With Policy::strict_quota, that limits the encoded size, and
-// Options::quota_bytes becomes what fits in memory.
+// Sets the quota to `bytes`, and the limits on the store's memory to what fits beside the other
+// limits in `options`.
 void set_quota(Options& options, std::uint64_t bytes);
 
-// Returns a warning if a store that fills the quota may not fit in memory, or an empty string.
-std::string quota_warning(const Options& options);
+// Returns a sentence about the quota and the number of keys that fit in memory.
+std::string describe_quota(const Options& options);
+// Returns the error for a store that needs `memory_bytes` (kv::Cost::memory), with the memory limit
+// at which it would take 80% of the room.
+std::string describe_memory_shortage(const Options& options, std::uint64_t memory_bytes);
 
 }  // namespace graftd::node

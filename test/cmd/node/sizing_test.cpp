@@ -30,7 +30,7 @@ Options options_for_memory(std::uint64_t usable_bytes) {
   Options options;
   options.memory_limit = {"the limit", usable_bytes, usable_bytes};
   scale_defaults_to_memory(options);
-  options.quota_bytes = default_quota_bytes(options);
+  set_quota(options, default_quota_bytes(options));
   return options;
 }
 
@@ -63,19 +63,26 @@ TEST_CASE("the default quota leaves room for a second store, the log and the cli
     CHECK(options.quota_bytes * 3 + options.client_memory_bytes +
               options.replica.follower_log_bytes_max() <=
           mebibytes << 20);
-    CHECK(quota_warning(options).empty());
   }
 }
 
-TEST_CASE("a large machine keeps the usual defaults and allows a quota of 8 GiB") {
-  Options options = options_for_memory(std::uint64_t{17} << 30);
+TEST_CASE("a large machine keeps the usual defaults") {
+  const Options options = options_for_memory(std::uint64_t{17} << 30);
   CHECK(options.quota_bytes == std::uint64_t{4} << 30);
   CHECK(options.client_memory_bytes == Options().client_memory_bytes);
   CHECK(options.replica.unsaved_bytes_max == Options().replica.unsaved_bytes_max);
-  options.quota_bytes *= 2;
-  CHECK(quota_warning(options).empty());
-  options.quota_bytes *= 2;
-  CHECK(quota_warning(options).find("lower -quota-bytes") != std::string::npos);
+}
+
+TEST_CASE("the memory limit that the error names has room for the store, but not twice") {
+  for (const std::uint64_t mebibytes : {100U, 700U, 9000U}) {
+    const std::string error =
+        describe_memory_shortage(options_for_memory(200 << 20), mebibytes << 20);
+    Options advised =
+        options_for_memory(std::stoull(error.substr(error.find("at least") + 8)) << 20);
+    set_quota(advised, kv::quota_bytes_max);
+    CHECK(advised.quota_bytes > mebibytes << 20);
+    CHECK(advised.quota_bytes < 2 * mebibytes << 20);
+  }
 }
 
 }  // namespace graftd::node

@@ -114,8 +114,8 @@ StateMachine transfer_snapshot(StateMachine store) {
 std::string format_events(const WatchBatch& batch) {
   std::string text;
   for (const WatchEvent& event : batch.events) {
-    text += event.key.str() + (event.current ? "=" + event.current->value.str() : "") + "@" +
-            std::to_string(event.revision.value) + " ";
+    text += event.key.str() + (event.current ? "=" + event.current->value.bytes().str() : "") +
+            "@" + std::to_string(event.revision.value) + " ";
   }
   return text;
 }
@@ -215,7 +215,8 @@ TEST_CASE("loading a history with a missing change fails") {
 TEST_CASE("unsaved versions share their values with the store") {
   StateMachine store;
   store.apply({1}, encode_command(Txn{.then_ops = {PutOp{"a", "1"}}}));
-  CHECK(store.drain_unsaved().at(0).versioned.value.data() == store.find("a")->value.data());
+  CHECK(store.drain_unsaved().at(0).versioned.value.view().data() ==
+        store.find("a")->value.view().data());
 }
 
 TEST_CASE("a new store is at revision 1 and has history from its first write") {
@@ -287,12 +288,12 @@ TEST_CASE("the values that the compacted revision replaced are freed once it is 
 
   StateMachine freed = transfer_snapshot(store);
   CHECK(count_previous(freed) == 0);
-  // After the next compaction, pinned_bytes() shows what the quota has charged for revision 3.
+  // After the next compaction, pinned().total shows what the quota has charged for revision 3.
   for (StateMachine* member : {&pinned, &freed}) {
     member->apply({4}, encode_command(Put{{{"a", "1"}}}));
     member->apply({5}, encode_command(CompactHistory{Revision{4}}));
   }
-  CHECK(freed.quota().pinned_bytes() == pinned.quota().pinned_bytes());
+  CHECK(freed.quota().pinned().total == pinned.quota().pinned().total);
 }
 
 TEST_CASE("a compaction is checked against the state in which it is applied") {

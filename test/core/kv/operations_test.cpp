@@ -33,7 +33,7 @@ class TxnStore {
 
   std::string value_of(const std::string& key) const {
     const VersionedValue* found = state.find(key);
-    return found != nullptr ? found->value.str() : "(none)";
+    return found != nullptr ? found->value.bytes().str() : "(none)";
   }
 
   StateMachine state;

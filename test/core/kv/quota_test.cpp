@@ -98,8 +98,8 @@ TEST_CASE_FIXTURE(QuotaFixture, "the usage does not depend on when compacted his
     REQUIRE(usage == eager.usage);
     REQUIRE(store.revisions().compacted == eager.store.revisions().compacted);
   }
-  CHECK(eager.store.quota().pinned_bytes() == 0);
-  CHECK(store.quota().pinned_bytes() > 0);
+  CHECK(eager.store.quota().pinned().total == 0);
+  CHECK(store.quota().pinned().total > 0);
 }
 
 TEST_CASE_FIXTURE(QuotaFixture, "during the alarm only writes that add data are rejected") {
@@ -117,6 +117,23 @@ TEST_CASE_FIXTURE(QuotaFixture, "during the alarm only writes that add data are 
   CHECK(execute(RangeOp{prefix_range("")}) == TxnError::none);
 }
 
+TEST_CASE_FIXTURE(QuotaFixture, "large values count as memory until the cluster version is 2") {
+  Configuration configuration;
+  configuration.members[{"n0"}] = {.quota_bytes = 10'000, .disk_quota_bytes = 100'000};
+  apply(ChangeConfiguration{configuration});
+  fill();
+  configuration.version = 2;
+  apply(ChangeConfiguration{configuration});
+  CHECK(put('k', 80'000) == TxnError::none);
+  SUBCASE("the disk bounds them") { CHECK(put('l', 20'000) == TxnError::quota_exceeded); }
+  SUBCASE("memory still bounds small values") {
+    for (char key = 'A'; put(key, 500) == TxnError::none; ++key) {
+    }
+    CHECK(usage.live_bytes < 99'000);
+    CHECK(usage.memory_live_bytes() > 9'500);
+  }
+}
+
 TEST_CASE_FIXTURE(QuotaFixture, "the alarm clears once the live data is below 90 percent") {
   fill();
   apply(Delete{"a"});
@@ -125,7 +142,7 @@ TEST_CASE_FIXTURE(QuotaFixture, "the alarm clears once the live data is below 90
   SUBCASE("a range delete") { execute(DeleteRangeOp{prefix_range("")}); }
   SUBCASE("a larger quota") { set_quotas(30'000, 20'000); }
   CHECK(!usage.alarms.has(AlarmType::no_space));
-  CHECK(usage.used_bytes() < usage.resume_bytes());
+  CHECK(usage.used_bytes() < usage.limit_bytes / 10 * 9);
   CHECK(put('k') == TxnError::none);
 }
 

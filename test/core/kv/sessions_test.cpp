@@ -276,35 +276,6 @@ TEST_CASE("sessions created and evicted between two saves cause no record deleti
   CHECK(deleted == 2);
 }
 
-TEST_CASE("S3: after rebase_on, the changes apply to the snapshot that replaced the saved state") {
-  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-    CAPTURE(seed);
-    Random random(seed);
-    SessionDriver driver;
-    driver.stamp.sessions_max = 1 + random.below(6);
-    RecordMap on_disk;
-    const auto write_randomly = [&] {
-      for (std::uint64_t i = random.below(40); i > 0; --i) {
-        driver.stamp.time_us += second_us;
-        driver.register_put("c" + std::to_string(random.below(1000)), 1 + random.below(3));
-      }
-    };
-    write_randomly();
-    apply_changes(on_disk, driver.sessions.drain_changes());
-    write_randomly();
-    on_disk = to_record_map(driver.sessions);  // Simulates a snapshot from the leader.
-    const Sessions sent = *load_sessions(on_disk);
-    write_randomly();
-    driver.sessions.rebase_on(sent);
-    write_randomly();
-    apply_changes(on_disk, driver.sessions.drain_changes());
-    REQUIRE(on_disk == to_record_map(driver.sessions));
-    write_randomly();
-    apply_changes(on_disk, driver.sessions.drain_changes());
-    REQUIRE(on_disk == to_record_map(driver.sessions));
-  }
-}
-
 TEST_CASE("a missing, extra or stale record changes the digest") {
   SessionDriver driver;
   driver.stamp.sessions_max = 2;

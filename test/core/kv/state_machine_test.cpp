@@ -83,7 +83,7 @@ void apply_put(StateMachine& state,
 std::string format_chunk(const KeyValueMap& chunk) {
   std::string text;
   for (const auto& [key, versioned] : chunk) {
-    text += key + "=" + (versioned ? versioned->value.str() : "erased") + " ";
+    text += key + "=" + (versioned ? versioned->value.bytes().str() : "erased") + " ";
   }
   return text;
 }

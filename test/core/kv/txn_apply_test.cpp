@@ -73,7 +73,7 @@ Operation random_operation(Random& random) {
 std::vector<std::string> keys_and_values(const RangeResult& range) {
   std::vector<std::string> pairs{std::to_string(range.count), range.more ? "more" : ""};
   for (const KeyValue& kv : range.kvs) {
-    pairs.push_back(kv.key + "=" + kv.versioned.value.str());
+    pairs.push_back(kv.key + "=" + kv.versioned.value.bytes().str());
   }
   return pairs;
 }

@@ -23,7 +23,7 @@ struct SnapshotSenderFixture : MemberFixture {
     raft.compact(ctx, std::nullopt);
     receive(raft.term(), raft::AppendReply{.accepted = false, .match = {1}});
     out.messages.clear();
-    sender.advance(ctx);
+    sender.advance(ctx, true);
   }
 
   raft::InstallSnapshotRequest last_chunk() const {
@@ -32,7 +32,7 @@ struct SnapshotSenderFixture : MemberFixture {
 
   void reply(const raft::InstallSnapshotReply& body) {
     sender.on_snapshot_reply(ctx, receive(raft.term(), body), body);
-    sender.advance(ctx);
+    sender.advance(ctx, true);
   }
 
   // Lets `timeouts` election timeouts pass, in which the follower answers every heartbeat round.
@@ -42,7 +42,7 @@ struct SnapshotSenderFixture : MemberFixture {
       Effects heartbeats;
       StepContext heartbeat_ctx{ctx.now, heartbeats};
       receive(raft.term(), raft::AppendReply{.round = raft.start_heartbeat_round(heartbeat_ctx)});
-      sender.advance(ctx);
+      sender.advance(ctx, true);
     }
   }
 
@@ -73,7 +73,7 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
                   "a chunk is resent only if a later heartbeat has overtaken it") {
   for (int i = 0; i < 10; ++i) {
     wait(options.election_timeout);
-    sender.advance(ctx);
+    sender.advance(ctx, true);
   }
   CHECK(chunks_sent() == 1);
   for (int i = 0; i < 10; ++i) {
@@ -98,7 +98,7 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture, "failed transfers are repeated after gr
   }
   reply({.transfer_id = transfer_id, .next_chunk = 0});
   sender.on_connected({"n1"});
-  sender.advance(ctx);
+  sender.advance(ctx, true);
   CHECK(last_chunk().transfer_id == transfer_id + 1);
 }
 
@@ -120,7 +120,7 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
   reply({.transfer_id = 1, .next_chunk = 0});
   const auto last_sent_after = [&](std::uint64_t acknowledged) {
     for (reply({.transfer_id = 2, .next_chunk = acknowledged}); sender.has_work();) {
-      sender.advance(ctx);
+      sender.advance(ctx, true);
     }
     return last_chunk().chunk;
   };

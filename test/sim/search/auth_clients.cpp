@@ -38,7 +38,7 @@ void AuthClients::read() {
            require(revision >= known, "a read of the users and roles is linearizable", [&] {
              return fmt::format("auth revision {} after {}", revision.value, known.value);
            });
-           observe({revision, record->value});
+           observe({revision, record->value.bytes()});
            // The delay gives another client the chance to change the record first.
            const Duration delay =
                cluster_.rng.duration(Duration(0), cluster_.plan.clients.think_time_max);

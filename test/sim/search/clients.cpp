@@ -373,6 +373,11 @@ void Clients::record_response(const std::optional<kv::Response>& response) {
           [&](const kv::RangeResponse&) { coverage_.add(Counter::range_responses); },
           [&](const kv::WatchResponse& watch) {
             coverage_.add(Counter::watch_events, watch.batch.events.size());
+            for (const kv::WatchEvent& event : watch.batch.events) {
+              // These throw unless the values are still readable.
+              event.current.value_or(kv::VersionedValue{}).value.load();
+              event.previous.value_or(kv::VersionedValue{}).value.load();
+            }
           },
           [&](const kv::GetResponse&) { coverage_.add(Counter::read_responses); },
           [&](const kv::NotFound&) { coverage_.add(Counter::read_responses); },

@@ -275,7 +275,7 @@ void ClientHistory::check_response_against_log(const std::vector<LoggedCommand>&
           [&](const kv::GetResponse& response) {
             const auto& get = std::get<kv::GetRequest>(operation.request);
             const Index index = model.index_of(response.mod_revision);
-            require(has_pair(command_at(index), get.key, response.value.str()),
+            require(has_pair(command_at(index), get.key, response.value.bytes().str()),
                     "a value that is read was written at its reported revision",
                     detail(index));
           },
@@ -317,10 +317,11 @@ std::map<std::string, std::vector<viz::check::Operation>> ClientHistory::operati
                get != nullptr && has_known_outcome &&
                get->consistency == kv::ReadConsistency::linearizable) {
       const auto* found = std::get_if<kv::GetResponse>(&*operation.response);
-      keys[get->key].push_back({.kind = viz::check::OperationKind::read,
-                                .value = found ? std::optional(found->value.str()) : std::nullopt,
-                                .called = operation.invoked_at,
-                                .returned = operation.returned_at});
+      keys[get->key].push_back(
+          {.kind = viz::check::OperationKind::read,
+           .value = found ? std::optional(found->value.bytes().str()) : std::nullopt,
+           .called = operation.invoked_at,
+           .returned = operation.returned_at});
     }
   }
   return keys;

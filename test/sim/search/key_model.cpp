@@ -130,7 +130,9 @@ kv::OperationResult KeyModel::apply(const kv::Operation& operation, TxnContext& 
             const kv::VersionedValue old = ctx.keys[op.key];
             ctx.changed.push_back(op.key);
             put(ctx.keys,
-                {op.key, op.value.value_or(old.value.str()), op.lease.value_or(old.metadata.lease)},
+                {op.key,
+                 op.value.value_or(old.value.bytes().str()),
+                 op.lease.value_or(old.metadata.lease)},
                 ctx.revision);
             return std::monostate{};
           },
@@ -227,7 +229,7 @@ std::uint64_t KeyModel::live_bytes() const {
   std::uint64_t bytes = leases_.size() * kv::Quota::bytes_per_lease;
   for (const auto& [key, versioned] : *keys_at(current_revision_)) {
     bytes +=
-        kv::Quota::key_cost(key.size(), versioned.value.size(), versioned.metadata.lease).memory;
+        kv::Quota::key_cost(key.size(), versioned.value.size(), versioned.metadata.lease).total;
   }
   return bytes;
 }

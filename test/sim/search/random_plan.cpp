@@ -130,6 +130,7 @@ void randomize_history(Plan& plan) {
         plan.clients.lease_holders * 700;
     const bool is_tight = rng.chance(500'000);
     plan.quota_bytes = live_bytes * (is_tight ? rng.between(50, 150) : rng.skewed(400, 4000)) / 100;
+    plan.disk_quota_bytes = rng.chance(500'000) ? 3 * plan.quota_bytes : 0;
     plan.expects_progress = plan.expects_progress && !is_tight;
   }
 }
@@ -152,6 +153,17 @@ void randomize_read_slices(Plan& plan) {
   if (rng.chance(700'000)) {
     plan.options.read_slice_work = rng.skewed(1, 100);
     plan.options.read_slice_pause = rng.skewed_duration(Duration(20), milliseconds(2));
+  }
+}
+
+// The values are then on both sides of kv::large_value_bytes_min.
+void randomize_large_values(Plan& plan) {
+  Rng rng(plan.seed * 0x2545f4914f6cdd1dU + 41);
+  if (rng.chance(500'000)) {
+    plan.clients.value_bytes_max = rng.between(600, 1500);
+    plan.options.uncommitted_bytes_max += 4 * plan.clients.value_bytes_max;
+    plan.latencies.read_max = rng.skewed_duration(Duration(20), milliseconds(100));
+    plan.read_failure_ppm = rng.chance(500'000) ? rng.skewed(1000, 30'000) : 0;
   }
 }
 
@@ -224,6 +236,7 @@ Plan random_plan(std::uint64_t seed, Duration duration) {
   plan.fault_duration_max = plan.options.election_timeout * rng.between(2, 10);
   plan.duration = duration;
   randomize_sessions(plan);
+  randomize_large_values(plan);
   randomize_history(plan);
   randomize_apply_slices(plan);
   randomize_read_slices(plan);

@@ -82,6 +82,7 @@ MemoryDisk::FilePointer MemoryDisk::create(const std::string& name) {
 // Counts a disk call and returns true if the call must fail. A crash that is scheduled for this
 // call occurs before the call takes effect.
 bool MemoryDisk::should_fail() {
+  full_ = (calls_until_full_ > 0 && --calls_until_full_ == 0) || full_;
   if (calls_until_crash_ > 0 && --calls_until_crash_ == 0) {
     capture_crash_image();
   }

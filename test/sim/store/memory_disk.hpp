@@ -58,6 +58,9 @@ class MemoryDisk {
 
   // Returns the file with this name, or null if there is none.
   FilePointer find(const std::string& name) const;
+
+  const std::map<std::string, FilePointer>& files() const { return files_; }
+
   // Creates an empty file, replacing any file of that name. The name is not durable until the file
   // is synced or renamed. Never fails.
   FilePointer create(const std::string& name);
@@ -106,6 +109,9 @@ class MemoryDisk {
   // While the disk is full, a write that would extend a file returns `no_space`.
   void set_full(bool full) { full_ = full; }
 
+  // Makes the disk full from the `call`-th disk call from now on; 0 cancels that.
+  void fill_at(std::uint64_t call) { calls_until_full_ = call; }
+
   // Returns true if the last crash was a power cut that kept a random subset of the unsynced
   // sectors and lost at least one.
   bool last_crash_tore_write() const { return tore_write_; }
@@ -127,6 +133,7 @@ class MemoryDisk {
   std::optional<std::map<std::string, std::string>> crash_image_;
   std::uint64_t calls_until_crash_ = 0;    // 0: no crash is scheduled.
   std::uint64_t calls_until_failure_ = 0;  // 0: no failure is scheduled.
+  std::uint64_t calls_until_full_ = 0;
   bool failed_ = false;
   bool full_ = false;
   bool dead_ = false;

@@ -1,6 +1,7 @@
 #include "test/sim/store/memory_vfs.hpp"
 
 #include "store/data_directory.hpp"
+#include "store/file.hpp"
 
 #include <sqlite3.h>
 
@@ -8,6 +9,7 @@
 #include <cstring>
 #include <new>
 #include <optional>
+#include <ranges>
 #include <stdexcept>
 #include <utility>
 
@@ -208,6 +210,52 @@ int memory_time(sqlite3_vfs*, double* days) {
 
 int memory_last_error(sqlite3_vfs*, int, char*) { return 0; }
 
+// Only the values at odd offsets are cached. Reads do not use the disk, which may be gone.
+class PlainMemoryFile final : public store::File {
+ public:
+  PlainMemoryFile(MemoryDisk& disk, std::string name)
+      : disk_(disk), file_(disk.find(name)), name_(std::move(name)) {}
+
+  std::string path() const override { return name_; }
+
+  void read(std::uint64_t offset, std::span<char> out) const override {
+    if (!copy(offset, out)) {
+      throw std::runtime_error("the file is truncated");
+    }
+  }
+
+  bool try_read(std::uint64_t offset, std::span<char> out) const override {
+    return offset % 2 == 1 && copy(offset, out);
+  }
+
+  void write(std::uint64_t offset, std::string_view bytes) override {
+    check(disk_.write(*file_, offset, bytes.data(), bytes.size()));
+  }
+
+  void truncate(std::uint64_t size) override { check(disk_.truncate(*file_, size)); }
+
+  void sync() override { check(disk_.sync(*file_)); }
+
+ private:
+  bool copy(std::uint64_t offset, std::span<char> out) const {
+    return offset <= file_->bytes.size() &&
+           file_->bytes.copy(out.data(), out.size(), offset) == out.size();
+  }
+
+  void check(MemoryDisk::IoResult result) const {
+    if (result == MemoryDisk::IoResult::no_space) {
+      throw store::NoSpaceError(name_ + ": the disk is full");
+    }
+    if (result == MemoryDisk::IoResult::failed) {
+      throw store::StoreError(name_ + ": input/output error");
+    }
+  }
+
+  MemoryDisk& disk_;
+  MemoryDisk::FilePointer file_;
+  std::string name_;
+};
+
 }  // namespace
 
 void install_memory_vfs(std::uint64_t seed) {
@@ -268,8 +316,21 @@ std::optional<std::string> MemoryDirectory::read(const std::string& name,
   return file == nullptr ? std::nullopt : std::optional(file->bytes.substr(0, bytes_max));
 }
 
-void MemoryDirectory::create_empty(const std::string& name) {
+std::vector<std::string> MemoryDirectory::list() const {
+  const auto names = std::views::keys(disk_.files());
+  return {names.begin(), names.end()};
+}
+
+std::shared_ptr<store::File> MemoryDirectory::open_for_reading(const std::string& name) const {
+  return std::make_shared<PlainMemoryFile>(disk_, name);
+}
+
+std::shared_ptr<store::File> MemoryDirectory::create_for_writing(const std::string& name) {
+  if (contains(name)) {
+    throw store::StoreError(path_of(name) + " exists");
+  }
   throw_on_error(name, disk_.sync(*disk_.create(name)));
+  return open_for_reading(name);
 }
 
 // On a real disk, either the old or the new file may survive a crash until the directory is synced.

@@ -45,7 +45,9 @@ class MemoryDirectory final : public store::DataDirectory {
   std::size_t file_size(const std::string& name) const override;
   std::optional<std::string> read(const std::string& name, std::size_t bytes_max) const override;
 
-  void create_empty(const std::string& name) override;
+  std::vector<std::string> list() const override;
+  std::shared_ptr<store::File> open_for_reading(const std::string& name) const override;
+  std::shared_ptr<store::File> create_for_writing(const std::string& name) override;
   void replace(const std::string& name, std::string_view bytes) override;
   void rename(const std::string& from, const std::string& to) override;
   void remove(const std::string& name) override;

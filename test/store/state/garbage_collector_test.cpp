@@ -37,7 +37,11 @@ struct SavedState {
     return result;
   }
 
-  std::int64_t stored_value_bytes() { return restart("SELECT sum(length(vals)) FROM block"); }
+  std::int64_t stored_value_bytes() {
+    const std::int64_t in_rows = restart("SELECT sum(length(vals)) FROM block");
+    const ValueFiles::Usage files = store->value_usage();
+    return in_rows + static_cast<std::int64_t>(files.file_bytes - files.garbage_bytes);
+  }
 
   const ScratchDirectory scratch;
   NodeDirectory node{scratch / "data"};
@@ -100,7 +104,7 @@ TEST_CASE_FIXTURE(SavedState, "on a short disk, a small share of garbage is free
 
 TEST_CASE_FIXTURE(SavedState, "S5: a tombstone is kept while the put that it deletes is stored") {
   source.put("deleted", "x");
-  source.put("kept", std::string(1000, 'v'));
+  source.put("kept", std::string(500, 'v'));
   save();
   source.put("garbage", std::string(10'000, 'v'));
   source.apply(kv::Delete{"deleted"});
@@ -110,7 +114,7 @@ TEST_CASE_FIXTURE(SavedState, "S5: a tombstone is kept while the put that it del
   source.apply(kv::CompactHistory{});
   save();
   collect();
-  CHECK(stored_value_bytes() == 1001);
+  CHECK(stored_value_bytes() == 501);
 }
 
 TEST_CASE_FIXTURE(SavedState,
@@ -122,7 +126,7 @@ TEST_CASE_FIXTURE(SavedState,
       if (random.below(3) == 0) {
         source.apply(kv::Delete{key});
       } else {
-        source.put(key, std::string(random.below(300), 'v'));
+        source.put(key, std::string(random.below(700), 'v'));
       }
     }
     if (round > 150 && random.below(10) == 0) {
@@ -135,7 +139,7 @@ TEST_CASE_FIXTURE(SavedState,
     }
   }
   collect();
-  CHECK(stored_value_bytes() < 80'000);
+  CHECK(stored_value_bytes() < 190'000);
 }
 
 TEST_CASE_FIXTURE(SavedState, "D10: the blocks of an interrupted save are ignored and replaced") {
@@ -157,7 +161,8 @@ TEST_CASE_FIXTURE(SavedState, "D10: the blocks of an interrupted save are ignore
                                       "|| checksum FROM snapshot");
   node.open_state().write(interrupted.drain_delta());
   execute("UPDATE snapshot SET " + old_row);
-  CHECK(stored_value_bytes() == 5'000'001);
+  CHECK(restart("SELECT count(*) FROM block") > 2);
+  CHECK(store->value_usage().file_bytes == 0);
   source.put("b", "2");
   save();
   CHECK(stored_value_bytes() == 2);
@@ -170,14 +175,15 @@ TEST_CASE("a collection that runs out of space starts over") {
   PreparedStatements statements{database};
   SourceState source;
   for (int i = 0; i < 10; ++i) {
-    source.put("key", std::string(1000, 'v'));
+    source.put("key", std::string(500, 'v'));
   }
-  BlockWriter writer(statements, 1, 0);
+  ValueFiles files(directory);
+  BlockWriter writer(statements, files, {1, 0});
   for (const kv::KeyVersion& version : source.state.drain_unsaved()) {
     writer.add(version);
   }
   writer.flush();
-  GarbageCollector collector(statements, 1, writer.usage());
+  GarbageCollector collector(statements, files, 1, writer.usage());
   const Revision compacted = source.state.revisions().current.next();
   database.execute(
       "CREATE TRIGGER no_space BEFORE UPDATE ON block BEGIN SELECT RAISE(FAIL, 'disk full'); END");
@@ -185,7 +191,7 @@ TEST_CASE("a collection that runs out of space starts over") {
   database.execute("DROP TRIGGER no_space");
   CHECK(collector.step(compacted, 1));
   CHECK_FALSE(collector.step(compacted, 1));
-  CHECK(database.query_integer("SELECT sum(length(vals)) FROM block") == 1000);
+  CHECK(database.query_integer("SELECT sum(length(vals)) FROM block") == 500);
 }
 
 TEST_CASE_FIXTURE(SavedState, "a save omits the copies of a value that are already compacted") {

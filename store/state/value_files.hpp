@@ -1,0 +1,129 @@
+#pragma once
+
+#include "core/kv/value.hpp"
+#include "store/file.hpp"
+#include "store/sqlite.hpp"
+#include "store/throttled_vfs.hpp"
+
+#include <map>
+#include <optional>
+#include <vector>
+
+// The append-only files `values-NUMBER`, which hold the bytes of large values and nothing else. The
+// blocks in state.db have the location, size and hash of each, and state.db is the only commit
+// point: bytes are fsynced before a block refers to them, and a file is deleted only after no block
+// does. What a crash leaves in between is unreferenced, and is removed at the next start.
+//
+// Each transaction pads the file to a page, so a torn write cannot damage an earlier one. A process
+// appends only to files that it has created.
+
+namespace graftd::store::state {
+
+// Returns true if `name` is that of a value file.
+bool is_value_file(std::string_view name);
+
+struct ValueLocation {
+  std::uint64_t file = 0;
+  std::uint64_t offset = 0;
+};
+
+// Identifies a row of the `block` table.
+struct BlockId {
+  std::uint64_t generation = 0;
+  std::uint64_t number = 0;
+};
+
+// The value files of one directory. Keeps each file open, and a copy of each kv::Value that a block
+// refers to, through which it redirects the readers when the bytes move. Methods throw StoreError.
+// Not thread-safe.
+class ValueFiles {
+ public:
+  // The size at which a file is complete. It grows with the store beyond 256 such files, so that
+  // the number of descriptors hardly does.
+  static constexpr std::uint64_t file_bytes_min = 16 << 20;
+
+  // `directory` must outlive this object.
+  explicit ValueFiles(DataDirectory& directory) : directory_(directory) {}
+
+  // ---- Startup ----
+
+  // Points `value`, which `block` lists at `location`, to its file. Throws kv::DamagedValueError if
+  // the file is missing.
+  void adopt(BlockId block, ValueLocation location, const kv::Value& value);
+  // Deletes the files from which nothing was adopted. Call it before the first append().
+  void delete_orphans();
+
+  // ---- Transactions ----
+
+  // Writes `bytes`, those of `value`, for `block`. Requires: all blocks of a transaction have the
+  // same generation.
+  ValueLocation append(BlockId block, const kv::Value& value, std::string_view bytes);
+  // Declares that no block refers to `location` any longer, and returns the value that is there.
+  kv::Value release(ValueLocation location);
+  // Fsyncs the appended bytes, commits `transaction`, and evicts the values to their new places.
+  void commit(Transaction& transaction);
+  // Undoes all calls since the last commit, and frees their space.
+  void roll_back();
+
+  // ---- Collection ----
+
+  // A file that is worth emptying, and the next blocks that refer to it.
+  struct SparseFile {
+    std::uint64_t number = 0;
+    std::vector<std::uint64_t> blocks;  // They have about 1 MiB in the file.
+  };
+
+  // Returns the file of `generation` with the fewest live bytes among those of which at least
+  // `garbage_percent` is garbage and the tiny ones of earlier processes. Nothing more is appended
+  // to it.
+  std::optional<SparseFile> find_sparse_file(std::uint64_t generation,
+                                             std::uint64_t garbage_percent);
+  // Releases all values of the other generations, without a transaction.
+  void keep_only(std::uint64_t generation);
+  // Deletes one file that no block refers to, or returns false. Also closes the deleted files that
+  // no reader holds any longer, which takes too long for an event loop.
+  bool delete_unused_file();
+
+  struct Usage {
+    std::uint64_t values = 0;
+    std::uint64_t file_bytes = 0;
+    std::uint64_t garbage_bytes = 0;  // The part of `file_bytes` that has been released.
+    std::uint64_t deleted_bytes = 0;  // In deleted files that are still open.
+  };
+
+  Usage usage() const;
+
+ private:
+  struct Reference {
+    std::uint64_t block = 0;
+    kv::Value value;
+  };
+
+  struct OpenFile {
+    std::shared_ptr<File> file;
+    std::uint64_t generation = 0;
+    std::uint64_t size = 0;  // Including what the current transaction has appended.
+    std::uint64_t committed_size = 0;
+    std::uint64_t size_max = 0;  // Values are appended until the file has reached this size.
+    std::uint64_t garbage_bytes = 0;
+    std::map<std::uint64_t, Reference> references{};  // By offset.
+  };
+
+  std::uint64_t choose_file(std::uint64_t generation);
+  void write_buffer();
+  void finish_appending();
+
+  DataDirectory& directory_;
+  std::map<std::uint64_t, OpenFile> files_;  // By number.
+  std::uint64_t last_number_ = 0;
+  std::vector<OpenFile> deleted_;
+
+  // The current transaction.
+  std::optional<std::uint64_t> appending_to_;
+  std::string buffer_;  // The unwritten end of that file.
+  SyncPacer pacer_;
+  std::vector<std::pair<ValueLocation, Reference>> appended_;
+  std::vector<ValueLocation> released_;
+};
+
+}  // namespace graftd::store::state

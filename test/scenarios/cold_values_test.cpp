@@ -1,0 +1,114 @@
+#include "test/scenarios/commands.hpp"
+
+#include <doctest/doctest.h>
+
+#include <sstream>
+#include <string>
+
+// Scenarios in which a replica waits for its disk to read a value.
+
+namespace graftd::scenarios {
+
+namespace {
+
+using doctest::Contains;
+
+// The leader n0 and n1 have saved the key "a", whose value is not cached. n2 needs a snapshot.
+struct ColdCluster {
+  ColdCluster() {
+    cluster.evicts_values = true;
+    run("option snapshot_bytes_max 500; option trailing_logs 0; cluster n0 n1 n2; tick n0;"
+        "stabilize n0 n1; put n0 a=" +
+        value + "; tick_and_stabilize n0 20 n0 n1");
+  }
+
+  doctest::String run(const std::string& commands) {
+    std::istringstream in(commands);
+    std::string output = std::exchange(cluster.output, "");
+    for (std::string command; std::getline(in, command, ';');) {
+      output += interpreter.run(command);
+    }
+    cluster.output.clear();
+    return output.c_str();
+  }
+
+  doctest::String finish_load(const NodeId& id, bool fails = false) {
+    REQUIRE(cluster.finish_load(id, fails));
+    return run("");
+  }
+
+  // Puts b=equal or b=different.
+  void compare() {
+    const kv::Comparison comparison{
+        kv::single_key_range("a"), kv::CompareTarget::value, kv::Relation::equal, value};
+    cluster.submit(
+        n0,
+        kv::TxnRequest{{{comparison}, {kv::PutOp{"b", "equal"}}, {kv::PutOp{"b", "different"}}}},
+        std::chrono::minutes(1));
+  }
+
+  const NodeId n0{"n0"};
+  const NodeId n1{"n1"};
+  const std::string value = std::string(1000, 'v');
+  Interpreter interpreter;
+  ScenarioCluster& cluster = interpreter.cluster();
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(ColdCluster, "a cold get delays nothing else, and outlives its key") {
+  CHECK(run("local_get n0 a") == "");
+  CHECK(run("put n0 a=2; delete n0 a; compact n0; stabilize n0 n1; local_get n0 a") ==
+        Contains("not found"));
+  SUBCASE("intact") { CHECK(finish_load(n0) == Contains(value.c_str())); }
+  SUBCASE("damaged") { CHECK(finish_load(n0, true) == Contains("unavailable")); }
+}
+
+TEST_CASE_FIXTURE(ColdCluster, "a leader sends heartbeats while a comparison waits for the disk") {
+  compare();
+  CHECK(run("tick_and_stabilize n0 50 n0 n1") != Contains("responds"));
+  CHECK(run("status n0") == Contains("leader t2"));
+  finish_load(n0);
+  CHECK(run("tick n0; local_get n0 b") == Contains("found equal"));
+}
+
+TEST_CASE_FIXTURE(ColdCluster, "a comparison of a damaged value is neither true nor false") {
+  compare();
+  run("put n0 c=later; tick_and_stabilize n0 3 n0 n1");
+  finish_load(n1, true);
+  run("tick_and_stabilize n0 3 n0 n1; tick n1");
+  CHECK(run("local_get n1 b") == Contains("not found"));
+  CHECK(run("local_get n1 c") == Contains("not found"));
+}
+
+TEST_CASE_FIXTURE(ColdCluster, "a snapshot waits for its values, and omits none") {
+  CHECK(run("up n0 n2; tick_and_stabilize n0 5") != Contains("installs"));
+  SUBCASE("intact") {
+    run("delete n0 a; compact n0; stabilize");
+    finish_load(n0);
+    CHECK(run("tick_and_stabilize n0 5") == Contains("installs"));
+  }
+  SUBCASE("damaged") {
+    CHECK(finish_load(n0, true) == Contains("damaged"));
+    CHECK(run("tick_and_stabilize n0 5") != Contains("installs"));
+  }
+}
+
+TEST_CASE_FIXTURE(ColdCluster, "a snapshot replaces the state while a comparison waits") {
+  compare();
+  run("up n0 n2");
+  do {
+    run("tick_and_stabilize n0 5");
+  } while (cluster.finish_load(n0));
+  run("down n0 n1; put n0 c=x" + value + "; tick_and_stabilize n0 20 n0 n2; up n0 n1");
+  doctest::String output;
+  do {
+    output += run("tick_and_stabilize n0 5");
+  } while (cluster.finish_load(n0));
+  CHECK(output == Contains("n1 t2 installs"));
+  CHECK(run("put n0 d=next; tick_and_stabilize n0 5; local_get n1 d") == Contains("found next"));
+  CHECK(finish_load(n1) == "");
+  CHECK(run("local_get n1 b") == Contains("found equal"));
+}
+
+}  // namespace graftd::scenarios
