@@ -564,7 +564,7 @@ DamageCallback RunningNode::damage_callback() {
 
 // All damage that a running node finds in its values ends up here.
 void RunningNode::on_damage(const kv::DamagedValueError& error) {
-  if (shutdown_.in_progress()) {
+  if (std::exchange(has_found_damage_, true)) {
     return;
   }
   const std::optional<std::string> key = replica_.store().find_key_of(error.value);

@@ -167,6 +167,7 @@ class RunningNode {
   // Used by the log writer's thread.
   DiskSpaceMonitor disk_space_{options_.member_directory(), options_.replica.disk_reserve};
   nodelog::OperatorLog operator_log_;
+  bool has_found_damage_ = false;
   ValueFileBytes value_file_bytes_;
   StatsCollector stats_;
   AuthStateUpdater auth_;

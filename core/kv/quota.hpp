@@ -115,7 +115,7 @@ class Quota {
   static constexpr std::uint64_t bytes_per_lease = 384;
   static constexpr std::uint64_t bytes_per_attachment = 96;
   static constexpr std::uint64_t bytes_per_tombstone = 96;
-  static constexpr std::uint64_t memory_per_large_value = 64;  // Instead of its size.
+  static constexpr std::uint64_t memory_per_large_value = 96;  // Instead of its size.
   // What etcd stores beside the key and the value of a version, or for a tombstone or a lease.
   static constexpr std::uint64_t encoded_bytes_per_record = 48;
 

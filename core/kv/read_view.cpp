@@ -156,8 +156,10 @@ bool ComparisonRead::visit(std::string_view key,
   visits_ +=
       WorkBudget::scan_units(key.size() + bytes) + (must_load ? WorkBudget::lookup_units : 0);
   work.charge_scans(bytes / 512);
-  result_ = must_load || satisfies(&versioned, *comparison_);
-  if (must_load) {
+  loadable_bytes -=
+      must_load ? std::min<std::uint64_t>(loadable_bytes, std::max<std::size_t>(bytes, 4096)) : 0;
+  result_ = must_load ? loadable_bytes > 0 : satisfies(&versioned, *comparison_);
+  if (must_load && *result_) {
     batch_ = batch_ != nullptr ? batch_ : std::make_shared<ValueLoad>();
     batch_->values.push_back(value);
     batch_bytes_ += bytes;

@@ -145,6 +145,10 @@ class ComparisonRead {
   // where the values are.
   std::uint64_t visits() const { return visits_; }
 
+  // The bytes that the comparison may still load, with each value counted as at least a page. The
+  // comparison ends without a valid result when this becomes 0.
+  std::uint64_t loadable_bytes = UINT64_MAX;
+
  private:
   // Returns false once the comparison has failed.
   bool visit(std::string_view key, const VersionedValue& versioned, WorkBudget& work);

@@ -538,6 +538,10 @@ using Response = std::variant<AppliedResponse,
                               LeasesResponse,
                               ValuesResponse>;
 
+// Replaces the two quotas in `join` with one if `configuration` has cluster version 1. That quota
+// counts large values, so the member's memory does not lower it.
+void adapt_quota(JoinRequest& join, const Configuration& configuration);
+
 // Returns an estimate of the memory that a pending request occupies, for enforcing limits.
 std::uint64_t approximate_bytes(const Request& request);
 

@@ -208,12 +208,14 @@ std::optional<bool> TxnExecution::evaluate(const StateMachine& store,
   }
   if (!comparison_) {
     comparison_.emplace(comparison, store.revision_);
+    comparison_->loadable_bytes = store.version() >= 2 ? loadable_bytes_ : UINT64_MAX;
   }
   if (!comparison_->advance(store, budget)) {
     return std::nullopt;
   }
   budget.charge_lookup();
   visits_ += comparison_->visits();
+  loadable_bytes_ = comparison_->loadable_bytes;
   const bool is_true = comparison_->result();
   comparison_.reset();
   return is_true;
@@ -222,7 +224,7 @@ std::optional<bool> TxnExecution::evaluate(const StateMachine& store,
 bool TxnExecution::has_too_many_visits(const StateMachine& store) const {
   const std::uint64_t pass =
       store.size() + WorkBudget::scan_units(store.quota().status().live_bytes);
-  return visits_ > visits_max + passes_max * pass && store.version() >= 2;
+  return (visits_ > visits_max + passes_max * pass || loadable_bytes_ == 0) && store.version() >= 2;
 }
 
 // Every delete looks up each key in its range that another operation names.

@@ -38,6 +38,8 @@ class TxnExecution {
   static constexpr std::uint64_t passes_max = 4;
   // The values that are stored again although the request does not contain them (ignore_value).
   static constexpr std::uint64_t copied_bytes_max = 256 << 20;
+  // The large values that comparisons read, which may all have to come from the disk.
+  static constexpr std::uint64_t compared_bytes_max = 64 << 20;
 
   // Prepares the transaction in `command`, from the log entry at `index`. With `wants_reads` false,
   // the results of its reads stay empty. Requires: find_txn(command) is not null.
@@ -102,6 +104,7 @@ class TxnExecution {
   std::optional<ComparisonRead> comparison_;  // Set while a comparison is interrupted.
   std::vector<const Operation*> operations_;  // In execution order, with nesting flattened.
   std::uint64_t visits_ = 0;                  // The same on all members, whatever their slices.
+  std::uint64_t loadable_bytes_ = compared_bytes_max;
 
   bool is_writing_ = false;
   bool has_changes_ = false;

@@ -110,6 +110,11 @@ class Value {
   // Affects all copies. Does nothing to a value that has no cell.
   void evict_to(File file, std::uint64_t offset) const;
 
+  // Returns true if another copy of this value keeps `file` open.
+  bool is_shared_in(const File& file) const {
+    return cell_ != nullptr && cell_->references > 1 && place().file == file;
+  }
+
   // Returns true if both are copies of the same evictable value.
   bool shares_cell_with(const Value& other) const {
     return cell_ != nullptr && cell_ == other.cell_;

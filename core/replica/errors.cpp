@@ -74,11 +74,13 @@ kv::Error command_error(kv::TxnError error, const kv::StateMachine& store) {
               "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl "
               "alarm list names, then run etcdctl alarm disarm"};
     case kv::TxnError::too_many_visits:
-      return {kv::ErrorCode::bad_request,
-              "the transaction examines keys more than " +
-                  std::to_string(kv::TxnExecution::visits_max) +
-                  " times, which would delay all other writes; nothing was written: compare or "
-                  "delete fewer overlapping ranges in one transaction"};
+      return {
+          kv::ErrorCode::bad_request,
+          "the transaction examines keys more than " +
+              std::to_string(kv::TxnExecution::visits_max) + " times or compares " +
+              std::to_string(kv::TxnExecution::compared_bytes_max >> 20) +
+              " MiB of values, which would delay all other writes; nothing was written: compare or "
+              "delete fewer overlapping ranges in one transaction"};
     case kv::TxnError::too_many_copies:
       return {kv::ErrorCode::bad_request,
               "the transaction stores more than " +

@@ -264,8 +264,7 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
   if (!valid || !chunk.metadata) {
     return valid;
   }
-  return chunk.metadata->position.index > state_.index() &&
-         snapshot.store.finish_loading(chunk.metadata->revisions, std::move(snapshot.leases)) &&
+  return snapshot.store.finish_loading(chunk.metadata->revisions, std::move(snapshot.leases)) &&
          kv::compute_state_hash(snapshot.store, snapshot.sessions) == chunk.metadata->state_hash;
 }
 
@@ -275,6 +274,9 @@ void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
     return reject(ctx,
                   "the keys do not fit in this member's memory; raise its memory limit to that of "
                   "the leader");
+  }
+  if (chunk.metadata && chunk.metadata->position.index <= state_.index()) {
+    return reject(ctx, "the log has caught up with the snapshot");
   }
   if (!load_chunk(chunk)) {
     reject(ctx,

@@ -204,7 +204,8 @@ void SnapshotSender::on_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
   if (loaded.has_failed) {
     return finish(ctx, peer, "a value on this member's disk is damaged");
   }
-  for (auto next = loaded.load->values.begin(); kv::Value * value : values_of(transfer.next)) {
+  auto next = loaded.load->values.begin();
+  for (kv::Value* value : values_of(transfer.next)) {
     *value = std::move(*next++);
   }
   transfer.load.reset();

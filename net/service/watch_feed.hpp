@@ -139,6 +139,8 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   const std::uint64_t feed_id_;  // See kv::WatchRequest::feed_id.
   replica::ClientResponse header_{};
   EncodedEvents encoded_events_;
+  // The events with which the loads in progress begin, and the sets that wait for each.
+  std::map<EncodedEventId, std::vector<std::weak_ptr<WatchSet>>> loading_;
 
   std::set<WatchSet*> sets_;
   std::size_t watch_count_ = 0;

@@ -34,6 +34,11 @@ bool sends_previous(const WatchOutput& output, const kv::WatchEvent& event) {
   return output.prev_kv && event.previous && event.revision != output.without_prev_kv;
 }
 
+EncodedEventId id_of(const WatchOutput& output, std::size_t index, EventEncoding encoding) {
+  const kv::WatchEvent& event = *output.events[index];
+  return {event.revision, event.order, encoding, sends_previous(output, event)};
+}
+
 kv::WatchEvent event_to_send(const WatchOutput& output, std::size_t index) {
   kv::WatchEvent event = *output.events[index];
   if (!sends_previous(output, event)) {
@@ -422,7 +427,7 @@ std::optional<WatchOutput> WatchSet::next_events() {
 net::SharedOutput WatchSet::encode(const WatchOutput& output,
                                    std::size_t index,
                                    EventEncoder encoder) {
-  if (is_loading_) {
+  if (is_loading_ || load_error_) {
     return nullptr;
   }
   if (!loaded_events_.empty()) {
@@ -430,16 +435,20 @@ net::SharedOutput WatchSet::encode(const WatchOutput& output,
     loaded_events_.pop_front();
     return bytes;
   }
-  const kv::WatchEvent& shared = *output.events[index];
-  if (net::SharedOutput bytes = feed_->encoded_events().find(
-          {shared.revision, shared.order, encoder.encoding, sends_previous(output, shared)})) {
+  const EncodedEventId id = id_of(output, index, encoder.encoding);
+  if (net::SharedOutput bytes = feed_->encoded_events().find(id)) {
     return bytes;
   }
   kv::WatchEvent event = event_to_send(output, index);
   if (std::ranges::all_of(unloaded_values({&event, 1}), &kv::Value::load_if_resident)) {
     return encode_loaded(event, encoder);
   }
-  load_events(output, index, encoder);
+  is_loading_ = true;
+  std::vector<std::weak_ptr<WatchSet>>& waiting = feed_->loading_[id];
+  waiting.push_back(weak_from_this());
+  if (waiting.size() == 1) {
+    load_events(output, index, encoder);
+  }
   return nullptr;
 }
 
@@ -450,7 +459,6 @@ net::SharedOutput WatchSet::encode_loaded(const kv::WatchEvent& event, EventEnco
       [&] { return encoder.encode(event); });
 }
 
-// The events are encoded as soon as they are loaded, so that no stream keeps a copy of its own.
 void WatchSet::load_events(const WatchOutput& output, std::size_t first, EventEncoder encoder) {
   std::vector<kv::WatchEvent> events;
   for (std::size_t i = first, bytes = 0; i < output.events.size() && bytes < kv::load_batch_bytes;
@@ -463,27 +471,45 @@ void WatchSet::load_events(const WatchOutput& output, std::size_t first, EventEn
   }
   const auto charge = std::make_shared<net::Charge>(
       account_->charge(net::Resource::memory, events.size() * held_event_overhead));
-  auto on_loaded = [this, weak = weak_from_this(), events = std::move(events), encoder, charge](
-                       const replica::ClientResponse& result) mutable {
-    if (weak.expired()) {
+  auto done = [weak_feed = std::weak_ptr(feed_),
+               id = id_of(output, first, encoder.encoding),
+               events = std::move(events),
+               encoder,
+               charge](const replica::ClientResponse& result) mutable {
+    const std::shared_ptr<WatchFeed> feed = weak_feed.lock();
+    if (feed == nullptr) {
       return;
     }
-    feed_->schedule(*this);
-    const auto* loaded = std::get_if<kv::ValuesResponse>(&result.body);
-    if (loaded == nullptr) {
-      load_error_ = std::get<kv::Error>(result.body);
-      return;
+    const auto waiting = feed->loading_.extract(id);
+    if (const std::shared_ptr<WatchSet> self = waiting.mapped().front().lock()) {
+      self->on_loaded(std::move(events), result.body, encoder);
     }
-    for (auto next = loaded->values.begin(); kv::Value * value : unloaded_values(events)) {
-      *value = *next++;
+    for (const std::weak_ptr<WatchSet>& weak : waiting.mapped()) {
+      if (const std::shared_ptr<WatchSet> set = weak.lock()) {
+        set->is_loading_ = false;
+        feed->schedule(*set);
+      }
     }
-    for (const kv::WatchEvent& event : std::exchange(events, {})) {
-      loaded_events_.push_back(encode_loaded(event, encoder));
-    }
-    is_loading_ = false;
   };
-  is_loading_ = true;
-  feed_->authorizer_.load_values(std::move(values), account_, std::move(on_loaded));
+  feed_->authorizer_.load_values(std::move(values), account_, std::move(done));
+}
+
+// The events are encoded as soon as they are loaded, so that no stream keeps a copy of its own.
+void WatchSet::on_loaded(std::vector<kv::WatchEvent> events,
+                         const kv::Response& response,
+                         EventEncoder encoder) {
+  const auto* loaded = std::get_if<kv::ValuesResponse>(&response);
+  if (loaded == nullptr) {
+    load_error_ = std::get<kv::Error>(response);
+    return;
+  }
+  auto next = loaded->values.begin();
+  for (kv::Value* value : unloaded_values(events)) {
+    *value = *next++;
+  }
+  for (const kv::WatchEvent& event : events) {
+    loaded_events_.push_back(encode_loaded(event, encoder));
+  }
 }
 
 void WatchSet::count_encoded(std::size_t events) {

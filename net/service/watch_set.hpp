@@ -161,6 +161,9 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::optional<WatchOutput> next_events();
 
   void load_events(const WatchOutput& output, std::size_t first, EventEncoder encoder);
+  void on_loaded(std::vector<kv::WatchEvent> events,
+                 const kv::Response& response,
+                 EventEncoder encoder);
   net::SharedOutput encode_loaded(const kv::WatchEvent& event, EventEncoder encoder);
 
   void request_read();

@@ -101,7 +101,7 @@ void SnapshotWriter::add(const kv::KeyValue& kv) {
 }
 
 bool SnapshotWriter::write_keys() {
-  constexpr std::uint64_t bytes_target = 64 << 10;
+  constexpr std::uint64_t bytes_target = kv::load_batch_bytes;
   for (std::uint64_t bytes = 0; bytes < bytes_target && !unwritten_keys_.empty();) {
     std::ranges::pop_heap(unwritten_keys_, is_newer);
     const auto& [key, versioned] = unwritten_keys_.back();

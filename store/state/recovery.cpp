@@ -316,14 +316,14 @@ std::unique_ptr<VerifiedState> open_and_upgrade_state(DataDirectory& directory,
     state->state_machine = {};
     upgrade_blocks(*state);
   } catch (const std::runtime_error& error) {
-    throw NoSpaceError(
-        fmt::format("cannot move the values of {} to files: {}; no data is lost, so make sure that "
-                    "the disk works and has 64 MiB free, and try again",
-                    directory.path_of("state.db"),
-                    error.what()));
+    throw NoSpaceError(fmt::format(
+        "cannot upgrade {} to the current format: {}; no data is lost, so make sure that "
+        "the disk works and has 64 MiB free, and try again",
+        directory.path_of("state.db"),
+        error.what()));
   }
   state.reset();
-  return open_and_verify_state(directory, identity, log_base, memory_max);
+  return open_and_upgrade_state(directory, identity, log_base, memory_max);
 }
 
 std::string quote_key(std::string_view key) {

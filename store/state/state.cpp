@@ -206,8 +206,8 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
 bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
   const ScopedThrottle throttle(maintenance_sleep_max);
   bool has_more = false;
-  try_writing(
-      [&] { has_more = collect_garbage(garbage_bytes_min) || vacuum_step(garbage_bytes_min > 0); });
+  try_writing([&] { has_more = collect_garbage(garbage_bytes_min); });
+  try_writing([&] { has_more = has_more || vacuum_step(garbage_bytes_min > 0); });
   return has_more;
 }
 

@@ -1,9 +1,12 @@
 #include "store/state/value_files.hpp"
 
+#include "core/ensure.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
 
 namespace graftd::store::state {
 
@@ -29,6 +32,19 @@ std::uint64_t value_file_number(std::string_view name) {
 
 bool is_value_file(std::string_view name) { return value_file_number(name) != 0; }
 
+ValueFiles::Reference& ValueFiles::OpenFile::at(std::uint64_t offset) {
+  const auto found = std::ranges::lower_bound(references, offset, {}, &Reference::offset);
+  ensure(found != references.end() && found->offset == offset, "a block refers to a known value");
+  return *found;
+}
+
+void ValueFiles::OpenFile::prune() {
+  const kv::Value::File readable = file;
+  std::erase_if(references, [&](const Reference& reference) {
+    return reference.block == Reference::released && !reference.value.is_shared_in(readable);
+  });
+}
+
 void ValueFiles::adopt(BlockId block, ValueLocation location, const kv::Value& value) {
   if (!files_.contains(location.file)) {
     const std::string name = value_file_name(location.file);
@@ -45,12 +61,15 @@ void ValueFiles::adopt(BlockId block, ValueLocation location, const kv::Value& v
   }
   OpenFile& open = files_.at(location.file);
   value.evict_to(open.file, location.offset);
-  open.references.emplace_hint(
-      open.references.end(), location.offset, Reference{block.number, value});
+  open.references.push_back({location.offset, block.number, value});
+  ++open.live_values;
   open.garbage_bytes -= value.size();
 }
 
 void ValueFiles::delete_orphans() {
+  for (auto& [number, open] : files_) {
+    std::ranges::sort(open.references, {}, &Reference::offset);
+  }
   for (const std::string& name : directory_.list()) {
     if (is_value_file(name) && !files_.contains(value_file_number(name))) {
       directory_.remove(name);
@@ -77,7 +96,7 @@ ValueLocation ValueFiles::append(BlockId block, const kv::Value& value, std::str
   }
   OpenFile& open = files_.at(*appending_to_);
   const ValueLocation location{*appending_to_, open.size};
-  appended_.push_back({location, {block.number, value}});
+  appended_.push_back({location.file, {location.offset, block.number, value}});
   while (!bytes.empty()) {
     const std::string_view part = bytes.substr(0, sync_step_bytes - buffer_.size());
     bytes.remove_prefix(part.size());
@@ -113,7 +132,7 @@ void ValueFiles::finish_appending() {
 
 kv::Value ValueFiles::release(ValueLocation location) {
   released_.push_back(location);
-  return files_.at(location.file).references.at(location.offset).value;
+  return files_.at(location.file).at(location.offset).value;
 }
 
 void ValueFiles::commit(Transaction& transaction) {
@@ -122,19 +141,26 @@ void ValueFiles::commit(Transaction& transaction) {
   }
   pacer_ = {};
   transaction.commit();
-  for (auto& [location, reference] : std::exchange(appended_, {})) {
-    OpenFile& open = files_.at(location.file);
+  for (auto& [number, reference] : std::exchange(appended_, {})) {
+    OpenFile& open = files_.at(number);
     open.committed_size = open.size;
     if (reference.value.is_loaded()) {
       reference.value.make_evictable();  // The caller keeps its bytes, but this object must not.
     }
-    reference.value.evict_to(open.file, location.offset);
-    open.references.emplace_hint(open.references.end(), location.offset, std::move(reference));
+    reference.value.evict_to(open.file, reference.offset);
+    open.references.push_back(std::move(reference));
+    ++open.live_values;
   }
+  std::set<OpenFile*> changed;
   for (const ValueLocation& location : std::exchange(released_, {})) {
     OpenFile& open = files_.at(location.file);
-    open.garbage_bytes += open.references.extract(location.offset).mapped().value.size();
+    Reference& reference = open.at(location.offset);
+    reference.block = Reference::released;
+    open.garbage_bytes += reference.value.size();
+    --open.live_values;
+    changed.insert(&open);
   }
+  std::ranges::for_each(changed, &OpenFile::prune);
 }
 
 void ValueFiles::roll_back() {
@@ -155,8 +181,8 @@ std::optional<ValueFiles::SparseFile> ValueFiles::find_sparse_file(std::uint64_t
   std::uint64_t fewest_bytes = UINT64_MAX;
   for (const auto& [number, open] : files_) {
     const bool is_tiny =
-        open.size_max == 0 && open.size < moved_bytes_per_step && number != last_number_;
-    if (open.generation == generation && !open.references.empty() &&
+        open.size_max == 0 && open.size < moved_bytes_per_step && number != files_.rbegin()->first;
+    if (open.generation == generation && open.live_values > 0 &&
         (is_tiny || open.garbage_bytes * 100 >= open.size * garbage_percent) &&
         open.size - open.garbage_bytes < fewest_bytes) {
       fewest_bytes = open.size - open.garbage_bytes;
@@ -174,9 +200,9 @@ std::optional<ValueFiles::SparseFile> ValueFiles::find_sparse_file(std::uint64_t
        next != open.references.end() && bytes < moved_bytes_per_step &&
        sparse->blocks.size() < blocks_max;
        ++next) {
-    bytes += next->second.value.size();
-    if (std::ranges::count(sparse->blocks, next->second.block) == 0) {
-      sparse->blocks.push_back(next->second.block);
+    if (next->block != Reference::released) {
+      bytes += next->value.size();
+      sparse->blocks.insert(next->block);
     }
   }
   return sparse;
@@ -185,18 +211,57 @@ std::optional<ValueFiles::SparseFile> ValueFiles::find_sparse_file(std::uint64_t
 void ValueFiles::keep_only(std::uint64_t generation) {
   for (auto& [number, open] : files_) {
     if (open.generation != generation) {
-      open.references.clear();
+      for (Reference& reference : open.references) {
+        reference.block = Reference::released;
+      }
+      open.live_values = 0;
       open.size_max = 0;
     }
   }
 }
 
-bool ValueFiles::delete_unused_file() {
-  std::erase_if(deleted_, [](const OpenFile& open) { return open.file.use_count() == 1; });
-  const auto unused = std::ranges::find_if(
-      files_, [](const auto& entry) { return entry.second.references.empty(); });
-  if (unused == files_.end()) {
+// One value in a stalled watch would otherwise keep a whole file on the disk. The copy has no name,
+// and need not be durable.
+bool ValueFiles::shrink(OpenFile& deleted) {
+  deleted.prune();
+  std::uint64_t held_bytes = 0;
+  for (const Reference& reference : deleted.references) {
+    held_bytes += reference.value.size();
+  }
+  if (held_bytes == 0 || held_bytes > deleted.size / 4) {
     return false;
+  }
+  OpenFile copy;
+  try {
+    copy.file = directory_.create_for_writing(value_file_name(++last_number_));
+    directory_.remove(value_file_name(last_number_));
+    for (const Reference& reference : deleted.references) {
+      kv::Value loaded = reference.value;
+      loaded.load();
+      copy.file->write(copy.size, loaded.view());
+      copy.references.push_back({copy.size, Reference::released, reference.value});
+      copy.size += loaded.size();
+    }
+  } catch (const NoSpaceError&) {
+    return false;
+  }
+  for (const Reference& reference : copy.references) {
+    reference.value.evict_to(copy.file, reference.offset);
+  }
+  deleted.references.clear();
+  deleted_.push_back(std::move(copy));
+  return true;
+}
+
+// Deleted files are closed here, because that takes too long for an event loop.
+bool ValueFiles::delete_unused_file() {
+  const auto unused =
+      std::ranges::find_if(files_, [](const auto& entry) { return entry.second.live_values == 0; });
+  if (unused == files_.end()) {
+    const bool has_shrunk =
+        std::ranges::any_of(deleted_, std::bind_front(&ValueFiles::shrink, this));
+    std::erase_if(deleted_, [](const OpenFile& open) { return open.file.use_count() == 1; });
+    return has_shrunk;
   }
   directory_.remove(value_file_name(unused->first));
   deleted_.push_back(std::move(files_.extract(unused).mapped()));
@@ -206,7 +271,7 @@ bool ValueFiles::delete_unused_file() {
 ValueFiles::Usage ValueFiles::usage() const {
   Usage usage;
   for (const auto& [number, open] : files_) {
-    usage.values += open.references.size();
+    usage.values += open.live_values;
     usage.file_bytes += open.size;
     usage.garbage_bytes += open.garbage_bytes;
   }

@@ -5,8 +5,11 @@
 #include "store/sqlite.hpp"
 #include "store/throttled_vfs.hpp"
 
+#include <deque>
+#include <list>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 // The append-only files `values-NUMBER`, which hold the bytes of large values and nothing else. The
@@ -50,7 +53,7 @@ class ValueFiles {
   // Points `value`, which `block` lists at `location`, to its file. Throws kv::DamagedValueError if
   // the file is missing.
   void adopt(BlockId block, ValueLocation location, const kv::Value& value);
-  // Deletes the files from which nothing was adopted. Call it before the first append().
+  // Deletes the files from which nothing was adopted. Call it after the last adopt().
   void delete_orphans();
 
   // ---- Transactions ----
@@ -70,7 +73,7 @@ class ValueFiles {
   // A file that is worth emptying, and the next blocks that refer to it.
   struct SparseFile {
     std::uint64_t number = 0;
-    std::vector<std::uint64_t> blocks;  // They have about 1 MiB in the file.
+    std::set<std::uint64_t> blocks;  // They have about 1 MiB in the file.
   };
 
   // Returns the file of `generation` with the fewest live bytes among those of which at least
@@ -80,8 +83,8 @@ class ValueFiles {
                                              std::uint64_t garbage_percent);
   // Releases all values of the other generations, without a transaction.
   void keep_only(std::uint64_t generation);
-  // Deletes one file that no block refers to, or returns false. Also closes the deleted files that
-  // no reader holds any longer, which takes too long for an event loop.
+  // Deletes one file that no block refers to, or frees the space of one deleted file that readers
+  // keep open. Returns false if there is none. Throws kv::DamagedValueError.
   bool delete_unused_file();
 
   struct Usage {
@@ -95,7 +98,10 @@ class ValueFiles {
 
  private:
   struct Reference {
-    std::uint64_t block = 0;
+    static constexpr std::uint64_t released = UINT64_MAX;
+
+    std::uint64_t offset = 0;
+    std::uint64_t block = 0;  // Or `released`, for a value that only readers still need.
     kv::Value value;
   };
 
@@ -106,23 +112,29 @@ class ValueFiles {
     std::uint64_t committed_size = 0;
     std::uint64_t size_max = 0;  // Values are appended until the file has reached this size.
     std::uint64_t garbage_bytes = 0;
-    std::map<std::uint64_t, Reference> references{};  // By offset.
+    std::uint64_t live_values = 0;
+    std::deque<Reference> references{};  // Sorted by offset.
+
+    Reference& at(std::uint64_t offset);
+    // Forgets the released values that no reader holds.
+    void prune();
   };
 
   std::uint64_t choose_file(std::uint64_t generation);
   void write_buffer();
   void finish_appending();
+  bool shrink(OpenFile& deleted);
 
   DataDirectory& directory_;
   std::map<std::uint64_t, OpenFile> files_;  // By number.
   std::uint64_t last_number_ = 0;
-  std::vector<OpenFile> deleted_;
+  std::list<OpenFile> deleted_;
 
   // The current transaction.
   std::optional<std::uint64_t> appending_to_;
   std::string buffer_;  // The unwritten end of that file.
   SyncPacer pacer_;
-  std::vector<std::pair<ValueLocation, Reference>> appended_;
+  std::vector<std::pair<std::uint64_t, Reference>> appended_;  // With the number of the file.
   std::vector<ValueLocation> released_;
 };
 

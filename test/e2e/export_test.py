@@ -141,12 +141,11 @@ class Salvage(ExportTestCase):
 
     def test_a_flipped_bit_in_the_snapshot_loses_only_the_keys_that_are_named(self):
         node = self.stopped_node()
-        flip_bit(node.data_file("state.db"), b"<saved100>")
-        losses, missing = self.salvage(node, "state.db")
+        flip_bit(node.data_file("values-000001"), b"<saved100>")
+        losses, missing = self.salvage(node, "values-000001")
         self.assertEqual([re.sub(r"revision \d+", "revision R", loss) for loss in losses],
                          [f'the value that key "{key}" had at revision R is lost' for key in missing])
-        self.assertIn("saved100", missing)
-        self.assertLessEqual(sum(len(self.pairs[key]) for key in missing[1:]), 256 << 10)  # One block.
+        self.assertEqual(missing, ["saved100"])
 
     def test_a_flipped_bit_in_the_wal_does_not_lose_the_later_writes(self):
         node = self.start(1)
@@ -190,18 +189,21 @@ class Salvage(ExportTestCase):
 
     def test_a_truncated_snapshot_yields_the_blocks_before_the_cut(self):
         node = self.start(1)
-        self.pairs = write_keys(node, "saved", 120, 50_000)
+        self.pairs = write_keys(node, "long" * 1000, 1500)  # Keys are in state.db, and these values in a file.
         node.terminate()
         self.export(node)
         self.exported_pairs()
         node = self.cluster.nodes[-1]  # Its log has every entry, but none of the restored keys.
         node.terminate()
-        size = os.path.getsize(node.data_file("state.db"))
-        for lost_bytes in (100_000, size // 2):
-            os.truncate(node.data_file("state.db"), size - lost_bytes)
-            losses, missing = self.salvage(node, "state.db")
-            self.assertTrue(losses)
-            self.assertLess(len(missing) * 50_000, lost_bytes + (512 << 10))
+        for name in ("values-000001", "state.db"):
+            path = pathlib.Path(node.data_file(name))
+            intact = path.read_bytes()
+            for lost_bytes in (100_000, len(intact) // 2):
+                os.truncate(path, len(intact) - lost_bytes)
+                losses, missing = self.salvage(node, name)
+                self.assertTrue(losses)
+                self.assertLess(len(missing) * 4000, lost_bytes + (512 << 10))
+            path.write_bytes(intact)
 
     def test_a_truncated_log_yields_the_entries_before_the_cut(self):
         node = self.start(1)
@@ -223,7 +225,7 @@ class Salvage(ExportTestCase):
     def test_a_snapshot_that_was_copied_before_the_log_was_compacted_loses_nothing(self):
         node = self.stopped_node()
         state = pathlib.Path(node.data_file("state.db"))
-        earlier = state.read_bytes()
+        earlier = {path: path.read_bytes() for path in (state, *state.parent.glob("values-*"))}
         wait_until("the restart", node.start(*FREQUENT_SNAPSHOTS).is_leader)
         self.pairs |= write_keys(node, "later", 200)
         index = node.status()["commit_index"]
@@ -234,7 +236,8 @@ class Salvage(ExportTestCase):
             database.execute("PRAGMA synchronous=OFF")
             database.execute("UPDATE snapshot SET checksum = 0")
             journal = pathlib.Path(f"{state}-journal").read_bytes()
-        state.write_bytes(earlier)
+        for path, content in earlier.items():
+            path.write_bytes(content)
         for content in (b"", journal):
             pathlib.Path(f"{state}-journal").write_bytes(content)
             self.assertEqual(json.loads(self.export(node, "-salvage", "-json"))["losses"], [])

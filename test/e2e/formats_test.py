@@ -29,7 +29,7 @@ def call(node, method, path, body=None, headers=None):
 
 def write_some(node, name):
     """Writes something of every kind that the store keeps."""
-    call(node, "PUT", f"/v1/kv/{name}/%ff%00", bytes(range(256)))
+    call(node, "PUT", f"/v1/kv/{name}/%ff%00", bytes(range(256)) * 4)
     for arguments in (("put", f"{name}/a", "1", f"{name}/gone", "x"), ("put", f"{name}/a", "2"),
                       ("del", f"{name}/gone"), ("put", "-ttl", "1h", f"{name}/leased", "x"),
                       ("role", "set", name, f"write={name}/"), ("user", "set", name, name)):

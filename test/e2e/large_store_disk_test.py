@@ -1,5 +1,6 @@
 """Tests how much disk space the versions of large values take."""
 
+import glob
 import json
 import os
 import unittest
@@ -27,7 +28,7 @@ class LargeStoreOnDisk(unittest.TestCase):
             before = node.status()
             wait_until("a snapshot", lambda: node.status()["snapshot_index"] >= before["last_index"])
             node.terminate()
-            size = os.path.getsize(node.data_file("state.db"))
+            size = sum(map(os.path.getsize, [node.data_file("state.db"), *glob.glob(node.data_file("values-*"))]))
             self.assertLess(size, 1.05 * 2 * KEYS * VALUE_BYTES)
             node.start()
             cluster.wait_leader()

@@ -143,14 +143,15 @@ class Quota(unittest.TestCase):
                 command = node.command()
                 check = subprocess.run([*prlimit, *command[:2], "check", *command[2:]], env=clean_environment(),
                                        capture_output=True, text=True, timeout=30, check=False)
-                self.assertRegex(check.stdout, rf"the quota is \d+MiB, which fits in {limit}")
+                self.assertRegex(check.stdout, rf"and {limit} \S+ has room for \d+MiB of keys")
                 node.command = lambda *_, words=prlimit + command: words
                 node.start()
                 cluster.wait_leader()
                 self.assertEqual(resource.prlimit(node.process.pid, getattr(resource, limit))[0], size)
-                statuses = (node.request("PUT", f"/v1/kv/{number}", b"x" * MIB).status for number in range(100))
+                batches = ({f"{batch}-{key}": "x" * 500 for key in range(1000)} for batch in range(200))
+                statuses = (node.request("POST", "/key", json.dumps(batch)).status for batch in batches)
                 self.assertEqual(next((status for status in statuses if status != 200), None), 507)
-                self.assertEqual(node.request("GET", "/v1/kv/0").status, 200)
+                self.assertEqual(node.request("GET", "/v1/kv/0-0").status, 200)
 
 
 class AutomaticCompaction(unittest.TestCase):

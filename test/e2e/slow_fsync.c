@@ -1,9 +1,12 @@
 // A library for LD_PRELOAD that simulates a slow disk. Each fsync is delayed by the number of
 // milliseconds in the file $SLOW_FSYNC_FILE, which may change during the delay.
+//
+// If $STALLED_READS_FILE is set, nothing is cached, and reads wait while that file exists.
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 static long delay_ms(void) {
@@ -26,3 +29,16 @@ static int delayed(long call, int fd) {
 int fsync(int fd) { return delayed(SYS_fsync, fd); }
 
 int fdatasync(int fd) { return delayed(SYS_fdatasync, fd); }
+
+ssize_t pread(int fd, void* out, size_t size, off_t offset) {
+  const char* path = getenv("STALLED_READS_FILE");
+  while (path != NULL && access(path, F_OK) == 0) {
+    usleep(10000);
+  }
+  return syscall(SYS_pread64, fd, out, size, offset);
+}
+
+// Linux 5.9 and 5.10 can return 0 instead of EAGAIN.
+ssize_t preadv2(int fd, const struct iovec* buffers, int count, off_t offset, int flags) {
+  return getenv("STALLED_READS_FILE") ? 0 : syscall(SYS_preadv2, fd, buffers, count, offset, 0, flags);
+}

@@ -4,17 +4,21 @@ GRAFTD_BEFORE names the binary of the previous release, which scripts/with-previ
 Without it, the test is a rolling restart of this version, which keeps the test itself working.
 """
 
+import itertools
 import json
 import os
+import shutil
 import threading
 import time
 import unittest
 
-from harness import Cluster, Connection, graftd, request, serial, wait_until
+from dropin.etcd_cluster import require_program
+from harness import Cluster, Connection, SmallDisk, graftd, request, serial, wait_until
 from migration.swap_cluster import fingerprint
 
 PREVIOUS_RELEASE = os.environ.get("GRAFTD_BEFORE") or graftd()
 WRITES_PER_S = 200
+FREQUENT_SNAPSHOTS = ("-snapshot-threshold", "1", "-snapshot-interval", "200ms")
 WRITERS = 8
 GAP_MAX_S = 2.0  # Allows for two election timeouts of 0.5 s and a vote.
 
@@ -45,7 +49,7 @@ class Writers:
         due = time.monotonic()
         while not self.stopped.is_set():
             due = max(due + WRITERS / WRITES_PER_S, time.monotonic())
-            self.write(f"writer{number}-{count}", str(count), self.ports[count % 3])
+            self.write(f"writer{number}-{count}", str(count).ljust(count % 2 * 2000), self.ports[count % 3])
             count += 1
             self.stopped.wait(max(0, due - time.monotonic()))
 
@@ -104,7 +108,7 @@ class UpgradeTest(unittest.TestCase):
         return lost
 
     def test_a_rolling_upgrade_and_a_refused_downgrade_lose_no_write(self):
-        with Cluster() as cluster:
+        with Cluster(flags=FREQUENT_SNAPSHOTS) as cluster:
             for node in cluster.nodes:
                 node.program = PREVIOUS_RELEASE
             cluster.start()
@@ -124,6 +128,52 @@ class UpgradeTest(unittest.TestCase):
                 self.assertEqual([], lost[:10], f"{len(lost)} acknowledged writes are not on {node}")
             self.assertLess(writers.longest_gap(), GAP_MAX_S)
             self.assertGreater(len(writers.acknowledged), 500)
+
+
+@unittest.skipIf(PREVIOUS_RELEASE == graftd(), "needs GRAFTD_BEFORE")
+class InterruptedUpgrade(unittest.TestCase):
+    VALUES = {f"k{number}": str(number).ljust(number % 2 * 200_000) for number in range(100)}
+
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster(1, (*FREQUENT_SNAPSHOTS, "-trailing-logs", "1")))
+        self.node = node = self.cluster.nodes[0]
+        self.disk = self.enterContext(SmallDisk(node.directory, 400 << 20))
+        node.program = PREVIOUS_RELEASE
+        self.cluster.start()
+        for key, value in self.VALUES.items():
+            node.put(key, value)
+        wait_until("a snapshot", lambda: node.status()["snapshot_index"] == node.status()["last_index"])
+        node.terminate()
+        node.program = graftd()
+
+    def assert_upgrades(self):
+        self.cluster.start()
+        self.assertEqual(UpgradeTest.lost_keys(self.node, self.VALUES), [])
+        self.node.kill()
+        self.assertLess(self.disk.bytes_in("member/values-*"), 20 << 20)
+
+    def test_it_survives_a_kill_at_every_fsync(self):
+        node, command = self.node, self.node.command
+        original = shutil.copytree(node.data_file(""), node.directory + ".original")
+        for call in itertools.count(1):
+            node.command = lambda *extra, call=call: [
+                require_program("strace"), "-D", "-f", "-o", os.devnull, "--trace=fsync,fdatasync",
+                f"--inject=fsync,fdatasync:signal=KILL:when={call}", *command(*extra)]
+            node.start()
+            wait_until("the start or the kill", lambda: not node.alive() or node.is_leader())
+            if node.alive():
+                return self.assertGreater(call, 15)
+            node.command = command
+            self.assert_upgrades()
+            shutil.rmtree(node.data_file(""))
+            shutil.copytree(original, node.data_file(""))
+
+    def test_it_continues_with_the_space_that_it_requests(self):
+        self.disk.fill(6 << 20)
+        self.assertEqual(self.node.start().process.wait(15), 1)
+        self.assertIn("has 64 MiB free", self.node.stderr())
+        self.disk.fill(64 << 20)
+        self.assert_upgrades()
 
 
 if __name__ == "__main__":

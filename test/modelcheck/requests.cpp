@@ -88,7 +88,8 @@ pb::RequestOp RequestGenerator::put(const std::string& name, std::int64_t lease)
   pb::RequestOp operation;
   pb::PutRequest& request = *operation.mutable_request_put();
   request.set_key(prefix_ + name);
-  request.set_value(fmt::format("{}.{}", client_, ++values_));
+  request.set_value(fmt::format("{}.{}", client_, ++values_) +
+                    std::string(chance(30) ? 600 : 0, '.'));  // Large values are read from disk.
   request.set_lease(lease);
   request.set_prev_kv(chance(50));
   return operation;

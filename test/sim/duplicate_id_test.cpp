@@ -16,6 +16,7 @@ TEST_CASE("M21: a second server cannot take over the node ID of a healthy member
     plan.network.loss_ppm = 0;
     plan.network.late_ppm = 0;
     plan.fault_weights = {};
+    plan.read_failure_ppm = 0;
     plan.fault_weights[static_cast<std::size_t>(FaultKind::duplicate_id)] = 1;
     const RunResult result = run(plan, {});
     CHECK(result.violation == "");

@@ -99,20 +99,26 @@ void Checker::check_snapshot_metadata(const Node& node, const kv::SnapshotMetada
   ledger_.check_configuration(index, metadata.configuration_index, metadata.configuration);
 }
 
-void Checker::on_response(const Node& node, const replica::ClientResponse& response) {
+void Checker::on_response(const Node& node,
+                          const replica::ClientResponse& response,
+                          std::uint64_t last_request) {
   if (!std::holds_alternative<kv::GetResponse>(response.body) &&
       !std::holds_alternative<kv::RangeResponse>(response.body) &&
       !std::holds_alternative<kv::WatchResponse>(response.body)) {
     return;
   }
-  Revision& served = served_revisions_[node.id()];
+  std::map<std::uint64_t, Revision>& by_request = served_revisions_[node.id()];
+  by_request.try_emplace(0);
+  const Revision served = std::prev(by_request.upper_bound(response.id.value))->second;
   require(response.revisions.current >= served, "a node never goes back in time (R7)", [&] {
     return fmt::format("{} serves revision {} after {}",
                        node.id().text,
                        response.revisions.current.value,
                        served.value);
   });
-  served = response.revisions.current;
+  if (response.revisions.current > by_request.rbegin()->second) {
+    by_request[last_request + 1] = response.revisions.current;
+  }
 }
 
 void Checker::check_quota(const Node& node) {

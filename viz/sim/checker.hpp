@@ -53,9 +53,12 @@ class Checker {
   // entries and configuration changes, and records the commits in ledger().
   void on_events(const Node& node, const std::vector<event::Event>& events);
 
-  // Checks that a response with keys or changes does not come from an older revision than an
-  // earlier one of the same node, even across restarts.
-  void on_response(const Node& node, const replica::ClientResponse& response);
+  // Checks that a response with keys or changes does not come from an older revision than one
+  // that the same node had sent before the request, even across restarts. `last_request` is the ID
+  // of the latest request to any node.
+  void on_response(const Node& node,
+                   const replica::ClientResponse& response,
+                   std::uint64_t last_request);
 
   // Checks that the quota figures of a running node match those that other nodes had at the same
   // applied index, and that its history fits in the quota.
@@ -189,7 +192,8 @@ class Checker {
   Ledger ledger_;
   std::vector<NodeView> views_;
   std::vector<Position> last_position_at_start_;
-  std::map<NodeId, Revision> served_revisions_;
+  // The highest revision that each node had served before the request with each ID.
+  std::map<NodeId, std::map<std::uint64_t, Revision>> served_revisions_;
   std::map<Term, NodeId> leaders_;
   // Identifies a voter by its storage ID and lost incarnation, so that a wiped or rolled-back disk
   // counts as a different voter.

@@ -310,7 +310,7 @@ void Cluster::on_response(Node& node, replica::ClientResponse response) {
     trace(fmt::format(
         "  {} responds to {}: {}", node.id().text, response.id.value, describe(response.body)));
   }
-  run_check([&] { checker.on_response(node, response); });
+  run_check([&] { checker.on_response(node, response, requests.last_request_id()); });
   requests.on_response(node, response);
 }
 

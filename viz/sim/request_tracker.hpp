@@ -33,6 +33,9 @@ class RequestTracker {
   // Completes every request that is pending on `node` with nullopt.
   void on_node_crash(const Node& node);
 
+  // Returns the ID of the latest request. IDs increase.
+  std::uint64_t last_request_id() const { return last_request_id_; }
+
  private:
   // A response may be this much later than the deadline, because a node batches inputs before it
   // flushes.

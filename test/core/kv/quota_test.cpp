@@ -1,6 +1,7 @@
 #include "core/kv/quota.hpp"
 
 #include "core/kv/command.hpp"
+#include "core/kv/request.hpp"
 #include "core/kv/state_machine.hpp"
 
 #include <doctest/doctest.h>
@@ -132,6 +133,15 @@ TEST_CASE_FIXTURE(QuotaFixture, "large values count as memory until the cluster 
     CHECK(usage.live_bytes < 99'000);
     CHECK(usage.memory_live_bytes() > 9'500);
   }
+}
+
+TEST_CASE("the memory of an upgraded member does not lower the quota of cluster version 1") {
+  Configuration configuration;
+  configuration.members[{"n0"}].quota_bytes = 700;
+  JoinRequest join{.quota_bytes = 500, .disk_quota_bytes = 2000};
+  adapt_quota(join, configuration);
+  CHECK(join.quota_bytes == 700);
+  CHECK(join.disk_quota_bytes == 0);
 }
 
 TEST_CASE_FIXTURE(QuotaFixture, "the alarm clears once the live data is below 90 percent") {

@@ -63,10 +63,13 @@ class Check(unittest.TestCase):
         if is_sanitized():
             self.skipTest("a sanitizer cannot run with a memory limit")
         for number in range(5):
-            self.member.put(b"large/%d" % number, bytes(1 << 20))
+            self.member.put(b"long/%d" % number + bytes(1 << 20))
         self.member.flush()
         self.member.wrapper = [require_program("prlimit"), f"--data={96 << 20}"]
-        self.assert_predicts_refusal("give the member more memory")
+        self.assert_predicts_refusal("give the member at least")
+        needed = int(re.search(r"at least (\d+) MiB", self.member.error())[1])
+        self.member.wrapper = ["prlimit", f"--data={needed << 20}"]
+        self.member.start_as(GRAFTD).put(b"new")
 
     def test_it_predicts_the_refusal_of_data_that_does_not_fit_on_the_disk(self):
         self.member.environment = {"GRAFTD_DISK_RESERVE": str(2 * shutil.disk_usage(self.member.directory).total)}

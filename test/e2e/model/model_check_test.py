@@ -21,6 +21,8 @@ from harness import (Cluster, Ports, chaos, clean_environment, request, serial, 
 SECONDS = int(os.environ.get("GRAFTD_MODEL_CHECK_SECONDS", "10"))
 # With these flags, a node splits most ranges and deletes of the checker's few keys into several slices.
 SMALL_SLICES = ("-read-slice-work", "10", "-apply-slice-work", "40")
+# With these flags, large values are soon read from disk.
+FREQUENT_SNAPSHOTS = ("-snapshot-threshold", "1", "-snapshot-interval", "50ms")
 QUOTA_BYTES = 4 << 20
 
 # The rules that a version of etcd is known to violate: {version prefix: {rule: bug}}.
@@ -148,7 +150,7 @@ class UnderFaults(unittest.TestCase):
             "watches from the compacted revision", "idle watches that survived a compaction"), tolerated)
 
     def check_graftd(self, threads, *flags):
-        with Cluster(3, flags=("-http-threads", str(threads), *flags)) as cluster:
+        with Cluster(3, flags=("-http-threads", str(threads), *FREQUENT_SNAPSHOTS, *flags)) as cluster:
             self.check(cluster.start().nodes, (restart, pause, isolate))
 
     def test_graftd_matches_the_model_without_http_threads(self):

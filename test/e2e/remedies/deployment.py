@@ -26,6 +26,11 @@ def readable(line):
         return line
 
 
+def value_of(key):
+    """Every other value is large enough for a value file."""
+    return (b"value of " + key) * (1 + key[-1] % 2 * 50)
+
+
 class Machine(SwapMember):
     """One member. Its `usual_flags` apply to every start of graftd."""
 
@@ -89,14 +94,14 @@ class Machine(SwapMember):
         """Writes new keys, which the cluster must have from then on, and returns their names."""
         keys = {b"key/%d" % next(self.cluster.numbers) for _ in range(3)}
         for key in keys:
-            self.put(key, b"value of " + key)
+            self.put(key, value_of(key))
         self.cluster.acknowledged |= keys
         return keys
 
     def assert_has(self, keys):
         stored = {base64.b64decode(pair["key"]): base64.b64decode(pair.get("value", ""))
                   for pair in self.call("kv/range", key=b"key/", range_end=b"key0").get("kvs", [])}
-        lost = sorted(key for key in keys if stored.get(key) != b"value of " + key)
+        lost = sorted(key for key in keys if stored.get(key) != value_of(key))
         assert keys and not lost, f"{self} has lost {lost} of {len(keys)} acknowledged keys"
 
 

@@ -258,6 +258,11 @@ def take_force_back(cluster, advice):
     cluster.shell(f"graftd client members remove {forced.name}")
 
 
+def start_and_then_replace(cluster, advice):
+    advice.says("start the node again")
+    replace_member(cluster, Advice(advice.member.boot()).read("is damaged"))
+
+
 def replace_members_left_behind(cluster, advice):
     for member in cluster.members[1:]:
         replace_member(cluster, Advice(member.boot()).read("which was forced from"))

@@ -195,6 +195,21 @@ def damaged_log_without_a_quorum(cluster):
     return damaged_log(cluster, 2)
 
 
+def damaged_value(cluster):
+    member = cluster.form()[2].boot("GRAFTD_SNAPSHOT_THRESHOLD=1", "GRAFTD_SNAPSHOT_INTERVAL=10ms")
+    member.write()
+
+    def is_saved():
+        status = request(member.client_port, "GET", "/v1/status").json()
+        return status["snapshot_index"] == status["last_index"]
+    wait_until("a snapshot", is_saved)
+    for path in member.file("").glob("values-*"):
+        overwrite(path)
+    member.etcdctl("get", "--prefix", "key/", "--command-timeout=1s")
+    member.wait_exit()
+    return Advice(member)
+
+
 def damaged_state(cluster):
     member = cluster.form()[2]
     member.terminate()

@@ -41,6 +41,7 @@ REMEDIES = [
     Row("recovers what is intact", when.damaged_log, do.replace_member),
     Row("recovers what is intact", when.damaged_log_without_a_quorum, do.export_another_member),
     Row("recovers what is intact", when.damaged_only_member, do.export_this_member),
+    Row("no client has received it", when.damaged_value, do.start_and_then_replace),
     Row("If a quorum is healthy", when.explained(when.damaged_log), do.replace_member,
         do.restore_all_and_lose_later_writes, only=DROP_IN),
     Row("or delete this file", when.damaged_incarnations, do.put_directory_back, do.delete_damaged_file, only=NODE),

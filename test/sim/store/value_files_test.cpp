@@ -149,7 +149,7 @@ TEST_CASE_FIXTURE(ValueStore, "a save frees the memory of a value, also after it
   CHECK(kv::Value(source.state.find("k0")->value).load_if_resident());
 }
 
-TEST_CASE_FIXTURE(ValueStore, "the active file is deleted too, and counted while a reader has it") {
+TEST_CASE_FIXTURE(ValueStore, "the active file is deleted too, and a reader keeps only its value") {
   put(0, 9);
   save();
   kv::Value held = source.state.find("k0")->value;
@@ -158,7 +158,7 @@ TEST_CASE_FIXTURE(ValueStore, "the active file is deleted too, and counted while
   source = {};
   collect();
   CHECK(file_bytes() == 0);
-  CHECK(store->value_usage().deleted_bytes > 60'000);
+  CHECK(store->value_usage().deleted_bytes == held.size());
   held.load();
   held = {};
   collect();

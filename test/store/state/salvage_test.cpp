@@ -24,7 +24,8 @@ using Values = std::map<std::string, std::string>;
 
 Values values_of(const kv::StateMachine& store) {
   Values values;
-  for (const kv::KeyValue& kv : store.range({.range = kv::prefix_range("")}).kvs) {
+  for (kv::KeyValue kv : store.range({.range = kv::prefix_range("")}).kvs) {
+    kv.versioned.value.load();
     values[kv.key] = kv.versioned.value.view();
   }
   return values;
@@ -177,7 +178,15 @@ TEST_CASE("a damaged value loses the keys of its block, by name, and revives no 
   }
   SUBCASE("in the second block") {
     node.damage("state.db", "second value");
-    lost = {"replaced", "second block"};
+    lost = {"replaced"};
+  }
+  SUBCASE("in a value file") {
+    node.files.at("values-000001")[100] ^= 1;
+    lost = {"second block"};
+  }
+  SUBCASE("in a missing file") {
+    node.files.erase("values-000001");
+    lost = {"second block"};
   }
   CHECK_THROWS_AS(node.read(), store::StoreError);
   const store::state::FinalState state = node.salvage();
