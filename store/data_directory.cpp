@@ -96,6 +96,9 @@ bool write_all(int descriptor, std::string_view bytes) {
 
 std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
   std::string bytes;
+  if (struct stat info{}; fstat(descriptor, &info) == 0) {
+    bytes.reserve(std::min(bytes_max, static_cast<std::size_t>(info.st_size)));
+  }
   char buffer[65536];
   while (bytes.size() < bytes_max) {
     const ssize_t bytes_read =

@@ -18,8 +18,8 @@
 //   state.db            the snapshot of the state machine (store/state/state.hpp)
 //   values-NUMBER       its large values (store/state/value_files.hpp)
 //
-// The SQLite databases are read mainly at startup. The files of this
-// directory are what they have in common:
+// The SQLite databases are read mainly at startup. The files of this directory are what they have
+// in common:
 //
 //   data_directory.hpp     the locked directory, durable file operations and the exception types
 //   file.hpp               an open file that is read and written at offsets

@@ -77,7 +77,7 @@ void ResultHandler::measure_response() {
   }
   if (!charge_response(range->is_sorted())) {
     return fail({grpc::StatusCode::resource_exhausted,
-                 "graftd: the range has too many keys to sort; set a limit: " +
+                 "graftd: the range is too large to sort in memory; set or lower the limit: " +
                      account().describe_refusal(net::Resource::memory)});
   }
   read_page(range->next_request(), [this, range](const kv::Response& page) {

@@ -117,9 +117,25 @@ std::unique_ptr<Segment> open_stored_segment(const DataDirectory& directory,
   return segment;
 }
 
+[[noreturn]] void throw_too_large(const DataDirectory& directory) {
+  std::uint64_t bytes = 0;
+  for (const std::string& name : {segment_file(0), segment_file(1)}) {
+    bytes += directory.file_size(name) + directory.file_size(name + "-wal");
+  }
+  throw StoreTooLargeError(bytes);
+}
+
 // A crash may have left the other file in any state, so its problems count only if it is needed.
 // It has the next segment if the `identity` file was not updated yet.
-void read_log(const DataDirectory& directory, const IdentityFile& identity_file, VerifiedLog& log) {
+void read_log(const DataDirectory& directory,
+              const IdentityFile& identity_file,
+              VerifiedLog& log,
+              std::uint64_t memory_left) {
+  for (const std::string& name : {segment_file(0), segment_file(1)}) {
+    if (directory.file_size(name + "-wal") > memory_left) {  // It is verified in memory.
+      throw_too_large(directory);
+    }
+  }
   log.current = open_stored_segment(directory, identity_file, identity_file.segment);
   std::exception_ptr previous_error;
   try {
@@ -133,7 +149,9 @@ void read_log(const DataDirectory& directory, const IdentityFile& identity_file,
   PreparedStatements& current = log.current->statements;
   const HardStateRow& row = log.current->row;
   const auto read_up_to = [&](Segment& segment, Index end, Index last) {
-    read_entries(segment.statements, end, log.recovered);
+    if (!read_entries(segment.statements, end, log.recovered, memory_left)) {
+      throw_too_large(directory);
+    }
     if (const Index found = last_position(log.recovered).index; found != last) {
       throw CorruptionError(fmt::format(
           "the log ends with entry {}, but was written up to entry {}", found.value, last.value));
@@ -231,7 +249,8 @@ NodeId read_node_id(const DataDirectory& directory) {
 }
 
 std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
-                                                 const NodeId& expected_node) {
+                                                 const NodeId& expected_node,
+                                                 std::uint64_t memory_max) {
   directory.check_format();
   const LoadProgress::Scope loading(directory.load_progress(), "raft.db");
   const std::optional<IdentityFile> identity_file = read_identity_file(directory);
@@ -239,7 +258,7 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
     check_node_id(directory, identity_file->identity.node, expected_node);
   }
   auto log = std::make_unique<VerifiedLog>();
-  read_log(directory, identity_file.value_or(IdentityFile{}), *log);
+  read_log(directory, identity_file.value_or(IdentityFile{}), *log, memory_max);
   check_node_id(directory, log->identity.node, expected_node);
   if (identity_file) {
     check_against_identity_file(directory, *log, *identity_file);

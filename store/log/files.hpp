@@ -81,8 +81,10 @@ NodeId read_node_id(const DataDirectory& directory);
 // Reads the whole log, and verifies it together with the WALs, the `identity` file
 // (the directory's owner) and the `incarnations` file (the recent process starts). Changes no file.
 // Throws StoreError at the first problem, or if the directory does not belong to `expected_node`.
+// Throws StoreTooLargeError if the entries exceed `memory_max` bytes.
 std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
-                                                 const NodeId& expected_node);
+                                                 const NodeId& expected_node,
+                                                 std::uint64_t memory_max = UINT64_MAX);
 
 // Records a new start of the node by setting its incarnation (start counter) to
 // max(stored value, `min_previous`) + 1. Updates `log`, then the current segment, the

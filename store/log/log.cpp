@@ -342,8 +342,9 @@ LogStore LogStore::create(DataDirectory& directory,
 
 LogStore LogStore::open(DataDirectory& directory,
                         const NodeId& expected_node,
-                        Incarnation min_previous) {
-  std::unique_ptr<VerifiedLog> log = open_and_verify_log(directory, expected_node);
+                        Incarnation min_previous,
+                        std::uint64_t memory_max) {
+  std::unique_ptr<VerifiedLog> log = open_and_verify_log(directory, expected_node, memory_max);
   begin_incarnation(directory, *log, min_previous);
   return LogStore(std::make_unique<Impl>(directory, std::move(log)));
 }

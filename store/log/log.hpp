@@ -75,9 +75,11 @@ class LogStore {
   // Opens and verifies an existing log, then durably records a new incarnation, the number that
   // identifies this start of the node: max(stored incarnation, `min_previous`) + 1. Throws
   // StoreError if the data is missing or corrupt, or does not belong to `expected_node`.
+  // Throws StoreTooLargeError if the entries exceed `memory_max` bytes.
   static LogStore open(DataDirectory& directory,
                        const NodeId& expected_node,
-                       Incarnation min_previous = {});
+                       Incarnation min_previous = {},
+                       std::uint64_t memory_max = UINT64_MAX);
 
   // Checkpoints the WAL and records a clean shutdown. If that fails, the next start recovers as
   // after a crash.

@@ -103,13 +103,21 @@ Position last_position(const raft::RecoveredLog& recovered) {
   return recovered.entries.empty() ? recovered.base : position_of(recovered.entries.back());
 }
 
-void read_entries(PreparedStatements& statements, Index end, raft::RecoveredLog& log) {
+bool read_entries(PreparedStatements& statements,
+                  Index end,
+                  raft::RecoveredLog& log,
+                  std::uint64_t& bytes_left) {
   Statement& row = statements.read_entries.bind(last_position(log).index.value + 1, end.value);
   while (row.step()) {
     Entry entry{{row.integer(0)}, {row.integer(1)}, {row.integer(2)}, row.blob(3)};
     check_entry(entry, row.integer(4), last_position(log));
+    if (entry.payload.size() > bytes_left) {
+      return false;
+    }
+    bytes_left -= entry.payload.size();
     log.entries.push_back(std::move(entry));
   }
+  return true;
 }
 
 }  // namespace graftd::store::log

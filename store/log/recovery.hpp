@@ -26,8 +26,12 @@ Position last_position(const raft::RecoveredLog& recovered);
 
 // Appends the stored entries that follow `log` and precede `end` to it. Verifies the checksum of
 // each row, that indexes are consecutive and terms never decrease, and the log hash chain. Throws
-// CorruptionError at the first problem.
-void read_entries(PreparedStatements& statements, Index end, raft::RecoveredLog& log);
+// CorruptionError at the first problem. Subtracts the payloads from `bytes_left`, and returns false
+// if they exceed it.
+bool read_entries(PreparedStatements& statements,
+                  Index end,
+                  raft::RecoveredLog& log,
+                  std::uint64_t& bytes_left);
 
 // Returns a hash of the term, the vote and the log's start and end positions in raft.db. The hash
 // is recorded at a clean shutdown, so that the next start can detect that raft.db was replaced by

@@ -3,7 +3,7 @@
 
 Three nodes hold --cluster-size, one third of it history, through a leader kill, a restart, the
 replacement of a member, and a backup and restore. Then one node alone grows through --node-sizes.
-At most three nodes run at a time. The defaults need about 14 GiB of memory and 25 GB in TMPDIR.
+At most three nodes run at a time. The defaults need about 25 GB in TMPDIR.
 Uses the graftd binary in $GRAFTD or build/release.
 """
 

@@ -55,7 +55,8 @@ class ValuesTest(unittest.TestCase):
         """Returns the first member of a cluster that saves its values at once, and has not started yet."""
         self.cluster = self.enterContext(SwapCluster(size, ["--watch-progress-notify-interval=100ms"]))
         for member in self.cluster.members:
-            member.environment.update(GRAFTD_SNAPSHOT_THRESHOLD="1", GRAFTD_SNAPSHOT_INTERVAL="50ms", GRAFTD_TRAILING_LOGS="1")
+            member.environment.update(GRAFTD_SNAPSHOT_THRESHOLD="1", GRAFTD_SNAPSHOT_INTERVAL="50ms",
+                                      GRAFTD_TRAILING_LOGS="1")
             member.wrapper = ["prlimit", *limits]
         return self.cluster.members[0]
 
@@ -212,10 +213,21 @@ class Limits(ValuesTest):
             pairs = {f"{batch}-{number}": "x" * 500 for number in range(1000)}
             self.assertEqual(request(member.client_port, "POST", "/key", json.dumps(pairs)).status, 200)
         self.wait_saved()
+        self.follow_memory_advice(member, lambda advice: self.assertIn(advice, member.check()[1]))
+
+    def test_a_member_names_the_memory_limit_that_its_log_needs(self):
+        member = self.create()
+        member.environment.update(GRAFTD_TRAILING_LOGS="1000", GRAFTD_TRAILING_BYTES_MAX="200MiB")
+        self.fill(120, MIB)
+        member.environment.clear()
+        self.follow_memory_advice(member)
+
+    def follow_memory_advice(self, member, on_advice=lambda advice: None):
         member.kill()
         member.wrapper = ["prlimit", f"--data={128 * MIB}"]
         advice = re.search(r"give the member at least (\d+) MiB", member.start_as(GRAFTD).error())
-        self.assertIn(advice[0], member.check()[1])
+        self.assertIsNotNone(advice, member.last_log())
+        on_advice(advice[0])
         member.wrapper = ["prlimit", f"--data={int(advice[1]) * MIB}"]
         self.cluster.run(GRAFTD).put(b"new")
         self.assertNotIn("alarms", member.call("maintenance/alarm"))

@@ -7,6 +7,7 @@
 #include "cmd/node/cluster/restored_store.hpp"
 #include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/options/addresses.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "core/ensure.hpp"
 #include "net/clock.hpp"
 #include "net/peers/network.hpp"
@@ -59,7 +60,8 @@ class Opener {
       open(listen_during([this] {
         return store::state::open_stores(
             directory_,
-            store::log::LogStore::open(directory_, options_.id, next_incarnation()),
+            store::log::LogStore::open(
+                directory_, options_.id, next_incarnation(), loadable_log_bytes(options_)),
             options_.replica.store_memory_max);
       }));
       claim();

@@ -96,9 +96,14 @@ void set_quota(Options& options, std::uint64_t bytes) {
       std::max(2 * memory, quota_within(options, log_bytes_bound(options.replica), 130));
 }
 
+std::uint64_t loadable_log_bytes(const Options& options) {
+  return std::max(options.memory_limit.usable_bytes, log_bytes_bound(options.replica));
+}
+
 std::string describe_quota(const Options& options) {
   const std::uint64_t memory = quota_for_two_stores(options);
-  const std::uint64_t keys = memory / kv::Quota::key_cost(64, kv::large_value_bytes_min, {}).memory;
+  const kv::Cost version = kv::Quota::key_cost(48, kv::large_value_bytes_min, {}) +
+                           kv::Quota::change_cost(48, std::nullopt, false);
   return fmt::format(
       "the quota is {}, and {} ({}) has room for {} of keys and small values, or about {} versions "
       "of Kubernetes objects",
@@ -106,7 +111,7 @@ std::string describe_quota(const Options& options) {
       options.memory_limit.source,
       cli::format_bytes(options.memory_limit.bytes),
       cli::format_bytes(memory),
-      keys / 1000 * 1000);
+      memory / version.memory / 1000 * 1000);
 }
 
 // The other limits grow with the memory, so there is no formula for the inverse.
@@ -125,7 +130,7 @@ std::string describe_memory_shortage(const Options& options, std::uint64_t memor
     needed += step;
   }
   return fmt::format(
-      "the keys, their history and the small values need {} of memory, but {} ({}) has room for "
+      "the keys, small values and recent writes need {} of memory, but {} ({}) has room for "
       "only {}; give the member at least {} MiB",
       cli::format_bytes(memory_bytes),
       limit.source,

@@ -22,6 +22,9 @@ std::uint64_t default_quota_bytes(const Options& options);
 // limits in `options`.
 void set_quota(Options& options, std::uint64_t bytes);
 
+// Returns the size of the largest Raft log with which the member can start.
+std::uint64_t loadable_log_bytes(const Options& options);
+
 // Returns a sentence about the quota and the number of keys that fit in memory.
 std::string describe_quota(const Options& options);
 // Returns the error for a store that needs `memory_bytes` (kv::Cost::memory), with the memory limit

@@ -15,12 +15,11 @@ replicas: 3
 # Additional flags of `graftd node`, such as [-quota-bytes=512MiB, -log-format=json].
 extraArgs: []
 
-# A member keeps all values in memory, so a limit that fits etcd may be too low: with 1 GiB of data,
-# the heap is five to six times etcd's. The default storage quota follows from the limit; see
-# docs/operations/sizing.md.
+# Memory holds the keys and caches the values. 1Gi has room for the default quota of 2 GiB, with objects
+# of a few KiB; see docs/operations/sizing.md.
 resources:
-  requests: {cpu: 250m, memory: 2Gi}
-  limits: {memory: 2Gi}
+  requests: {cpu: 250m, memory: 1Gi}
+  limits: {memory: 1Gi}
 
 # The volume of each member. An empty storageClass selects the cluster's default.
 persistence:
