@@ -16,7 +16,7 @@ replicas: 3
 extraArgs: []
 
 # Memory holds the keys and caches the values. 1Gi has room for the default quota of 2 GiB, with objects
-# of a few KiB; see docs/operations/sizing.md.
+# of 5 KiB; see docs/operations/sizing.md.
 resources:
   requests: {cpu: 250m, memory: 1Gi}
   limits: {memory: 1Gi}

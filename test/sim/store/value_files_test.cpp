@@ -39,10 +39,14 @@ struct ValueStore {
     if (!disk.has_crashed()) {
       attempted = source.metadata();
     }
-    while (!store->try_write(write)) {
+    const std::size_t bytes_before = file_bytes();
+    if (!store->try_write(write)) {
+      CHECK(file_bytes() == bytes_before);
+      CHECK(store->value_usage().file_bytes == bytes_before);
       read_all();
       collect();
       disk.set_full(false);
+      store->write(write);
     }
     const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
     if (!disk.has_crashed() && (chunk == nullptr || chunk->metadata)) {
