@@ -148,6 +148,20 @@ class ColdReads(ValuesTest):
         self.assertLess(int(statistics.read_text().split()[1]) - before, 20 * len(value))
 
 
+class DiskSpace(ValuesTest):
+    def test_each_version_of_a_value_is_stored_once(self):
+        member = self.create()
+        for key, value in self.fill(200, 100_000):
+            member.put(key, value[::-1])
+        self.wait_saved()
+        before = status(member)["state_hash"]
+        member.terminate()
+        state = pathlib.Path(member.data_file("state.db"))
+        self.assertLess(sum(map(os.path.getsize, [state, *state.parent.glob("values-*")])), 1.05 * 2 * 200 * 100_000)
+        self.assertTrue(decoded(self.cluster.run(GRAFTD).call("kv/range", key=key)["kvs"]) == [(key, value[::-1])])
+        self.assertEqual(status(member)["state_hash"], before)
+
+
 class Damage(ValuesTest):
     def test_no_reader_receives_a_damaged_value(self):
         member = self.create()

@@ -65,7 +65,7 @@ class Check(unittest.TestCase):
         for number in range(5):
             self.member.put(b"long/%d" % number + bytes(1 << 20))
         self.member.flush()
-        self.member.wrapper = [require_program("prlimit"), f"--data={96 << 20}"]
+        self.member.wrapper = [require_program("prlimit"), f"--data={128 << 20}"]  # One WAL segment takes half.
         self.assert_predicts_refusal("give the member at least")
         needed = int(re.search(r"at least (\d+) MiB", self.member.error())[1])
         self.member.wrapper = ["prlimit", f"--data={needed << 20}"]
