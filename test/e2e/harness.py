@@ -441,6 +441,14 @@ def slow_disk(directory, delay_path):
             "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
 
 
+def fake_time(offset):
+    """Returns the prefix of a shell command whose clock is shifted by `offset`.
+
+    The program faketime fails if a killed user of its library had the same process ID.
+    """
+    return f"LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketime.so.1) FAKETIME={offset}"
+
+
 def run_client(*arguments, stdin=b"", environment=None):
     """Runs `graftd client` to completion and returns the CompletedProcess, with output as bytes."""
     return subprocess.run([graftd(), "client", *arguments], input=stdin, capture_output=True,

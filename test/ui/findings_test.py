@@ -166,7 +166,7 @@ class Findings(unittest.TestCase):
         node = self.followers[0]
         # A node does not load an expired certificate, so this one is valid for six more seconds.
         subprocess.run("openssl x509 -x509toreq -copy_extensions copy -in tls.crt -key tls.key | "
-                       "faketime -f -86394 openssl x509 -req -copy_extensions copy -days 1 "
+                       f"{harness.fake_time(-86394)} openssl x509 -req -copy_extensions copy -days 1 "
                        "-CA ../ca.crt -CAkey ../ca.key -out new.crt && mv new.crt tls.crt",
                        shell=True, cwd=self.cluster.certs(node.id), check=True, capture_output=True)
         self.expect("peer-certificate", [node], "expires in")

@@ -8,7 +8,7 @@ import time
 import unittest
 
 from dropin.etcd_cluster import require_program
-from harness import Cluster, run_graftd, wait_until
+from harness import Cluster, fake_time, run_graftd, wait_until
 from peer_frames import WIRE_VERSION, frame
 
 MAGIC = b"graftd peer "
@@ -55,9 +55,9 @@ def impersonate(node, context, claimed):
 def expire_certificate(cluster, name):
     """Replaces the certificate of `name` with one that expired yesterday."""
     require_program("faketime")
-    subprocess.run("openssl x509 -x509toreq -in tls.crt -key tls.key -out tls.csr && faketime -f -2d openssl x509 "
-                   "-req -in tls.csr -days 1 -CA ../ca.crt -CAkey ../ca.key -out tls.crt",
-                   shell=True, cwd=cluster.certs(name), check=True, capture_output=True)
+    subprocess.run("openssl x509 -x509toreq -in tls.crt -key tls.key -out tls.csr && "
+                   f"{fake_time('-2d')} openssl x509 -req -in tls.csr -days 1 -CA ../ca.crt -CAkey ../ca.key "
+                   "-out tls.crt", shell=True, cwd=cluster.certs(name), check=True, capture_output=True)
 
 
 class PeerPort(unittest.TestCase):

@@ -9,7 +9,6 @@
 #include <cstring>
 #include <new>
 #include <optional>
-#include <ranges>
 #include <stdexcept>
 #include <utility>
 
@@ -317,8 +316,11 @@ std::optional<std::string> MemoryDirectory::read(const std::string& name,
 }
 
 std::vector<std::string> MemoryDirectory::list() const {
-  const auto names = std::views::keys(disk_.files());
-  return {names.begin(), names.end()};
+  std::vector<std::string> names;
+  for (const auto& [name, file] : disk_.files()) {
+    names.push_back(name);
+  }
+  return names;
 }
 
 std::shared_ptr<store::File> MemoryDirectory::open_for_reading(const std::string& name) const {
