@@ -132,7 +132,7 @@ void read_log(const DataDirectory& directory,
               VerifiedLog& log,
               std::uint64_t memory_left) {
   for (const std::string& name : {segment_file(0), segment_file(1)}) {
-    if (directory.file_size(name + "-wal") > memory_left) {  // It is verified in memory.
+    if (directory.file_size(name + "-wal") > memory_left) {  // A WAL is verified in memory.
       throw_too_large(directory);
     }
   }
