@@ -45,6 +45,9 @@ class Payload {
   // Returns the hash_content() of the bytes in constant time.
   Digest content_hash() const { return bytes_.content_hash(); }
 
+  // See SharedBytes::is_intact().
+  bool is_intact() const { return bytes_.is_intact(); }
+
   // Returns true if the bytes are equal, whether or not they are in the same buffer.
   bool operator==(const Payload& other) const { return view() == other.view(); }
 

@@ -1,9 +1,13 @@
 #pragma once
 
+#include "core/types.hpp"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 // The states of a server that Raft acts on and that a status report shows to clients.
 
@@ -36,5 +40,56 @@ constexpr std::string_view name_of(DiskSpace space) {
   constexpr std::array<std::string_view, 3> names = {"enough", "low", "none"};
   return names.at(static_cast<std::size_t>(space));
 }
+
+// Whether a member's state can be trusted; see core/integrity/monitor.hpp. The values are part of
+// the peer protocol.
+enum class Condition : std::uint8_t {
+  intact,
+  degraded,  // Values are damaged and no member can take over, so it serves all other data.
+  // In the following conditions, the member serves no clients.
+  repairing,  // It waits for a snapshot from an intact member.
+  reloading,  // It is about to start again from its disk.
+  verifying,  // It waits until a majority agrees with its state.
+  excluded,   // It has needed too many repairs in a row.
+};
+
+// Returns the name of the enumerator.
+constexpr std::string_view name_of(Condition condition) {
+  constexpr std::array<std::string_view, 6> names = {
+      "intact", "degraded", "repairing", "reloading", "verifying", "excluded"};
+  return names.at(static_cast<std::size_t>(condition));
+}
+
+// The latest damage or divergence of a member. A time of 0 means "not yet".
+struct Incident {
+  std::string fault{};        // The name of the integrity::Fault.
+  std::string description{};  // Empty if there has been none.
+  std::string exposure{};     // Says since when clients may have seen wrong data.
+  WallInstant found_at{};
+  WallInstant repaired_at{};
+
+  bool is_open() const { return !description.empty() && repaired_at == WallInstant{}; }
+};
+
+// What a member knows about the correctness of its state. A time of 0 means "not since its start".
+struct IntegrityStatus {
+  Condition condition = Condition::intact;
+  Incident incident{};
+  std::uint64_t repairs = 0;  // In the life of the data directory.
+  WallInstant agreed_at{};  // When it last had a state that a majority of the voters has confirmed.
+  WallInstant scrubbed_at{};
+  std::vector<NodeId> disputed_with{};  // The voters that differ, while no majority decides.
+};
+
+// The remedies that logs, errors and findings share.
+constexpr std::string_view damaged_values_advice =
+    "start an intact member, or else overwrite or delete these keys and then compact the history";
+constexpr std::string_view exclusion_advice =
+    "check this machine's disk and memory, and then restart the member, which allows one more "
+    "repair";
+constexpr std::string_view dispute_advice =
+    "start the missing voters; if that does not help, back up each member, choose the one whose "
+    "data you keep, restart each other one after you delete its file member/state.db, and run "
+    "`etcdctl alarm disarm`";
 
 }  // namespace graftd

@@ -84,6 +84,9 @@ class SharedBytes {
   // Returns the hash_content() of the bytes in constant time.
   Digest content_hash() const { return block_ != nullptr ? block_->hash : hash_content({}); }
 
+  // Hashes the bytes again, and returns false if they have been damaged in memory.
+  bool is_intact() const { return block_ == nullptr || hash_content(view()) == block_->hash; }
+
   // Returns a copy of the bytes.
   std::string str() const { return std::string(view()); }
 

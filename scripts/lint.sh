@@ -79,13 +79,12 @@ check_core_determinism() {
     'core/ must not perform I/O' "${files[@]}"
   code_rule 'unordered_(map|set|multi)' \
     'core/ must not use unordered containers, whose order is not deterministic' "${files[@]}"
-  # kv::Value is shared with the disk threads. Only its blocking loads throw, and the replica calls none.
-  mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$' | grep -vE '^core/kv/value\.[ch]pp$')
+  mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$')
   code_rule '\b(throw|catch|try)\b' 'core/ must not use exceptions; return errors in a variant' \
     "${files[@]}"
   code_rule '#include <(thread|mutex|shared_mutex|condition_variable|future)>|std::(thread|jthread|mutex)' \
     'core/ must not use threads or locks' "${files[@]}"
-  # SharedBytes has an atomic reference count, like std::shared_ptr.
+  # SharedBytes and kv::Value have an atomic reference count, like std::shared_ptr.
   mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$' | grep -vxE 'core/(shared_bytes|kv/value)\.hpp')
   code_rule '#include <atomic>|std::atomic' 'core/ must not use atomics' "${files[@]}"
 }

@@ -34,7 +34,7 @@
 // All storage code handles errors in the same way:
 //
 //   * At startup, data that fails verification is left unchanged, and a StoreError gives the
-//     operator the cause and the remedy.
+//     operator the cause and the remedy, unless the log or another member can replace it.
 //   * Later, a failed write or fsync aborts the process. Linux drops the dirty pages after a failed
 //     fsync, so a retry could report success without having written them.
 //   * The exception is a write that finds the disk full. It fails before the fsync and is rolled
@@ -210,6 +210,14 @@ class StoreError : public std::runtime_error {
 class NoSpaceError : public StoreError {
  public:
   using StoreError::StoreError;
+};
+
+// Thrown at startup if state.db fails verification.
+struct DamagedStateError : StoreError {
+  explicit DamagedStateError(const std::string& problem_)
+      : StoreError(problem_ + damage_advice), problem(problem_) {}
+
+  std::string problem;
 };
 
 // Thrown instead of loading a snapshot that does not fit in memory.

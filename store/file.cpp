@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <cstdlib>
 #include <fcntl.h>
 #include <sys/uio.h>
 #include <system_error>
@@ -59,6 +60,27 @@ class PosixFile final : public File {
                     POSIX_FADV_WILLNEED);
     }
   }
+
+  void read_uncached(std::uint64_t offset, std::span<char> out) override {
+    constexpr std::size_t alignment = 4096;
+    const std::size_t skipped = offset % alignment;
+    const std::size_t size = (skipped + out.size()) / alignment * alignment + alignment;
+    const std::unique_ptr<char, decltype(&std::free)> buffer(
+        static_cast<char*>(std::aligned_alloc(alignment, size)), std::free);
+    fcntl(descriptor_.get(), F_SETFL, O_DIRECT);
+    const ssize_t count =
+        pread(descriptor_.get(), buffer.get(), size, static_cast<off_t>(offset - skipped));
+    if (count < 0 && errno == EIO) {
+      throw std::runtime_error(std::generic_category().message(errno));
+    }
+    fcntl(descriptor_.get(), F_SETFL, 0);
+    if (count < static_cast<ssize_t>(skipped + out.size())) {
+      return read(offset, out);
+    }
+    std::copy_n(buffer.get() + skipped, out.size(), out.begin());
+  }
+
+  void release_cache() override { posix_fadvise(descriptor_.get(), 0, 0, POSIX_FADV_DONTNEED); }
 
   void write(std::uint64_t offset, std::string_view bytes) override {
     for (std::size_t done = 0; done < bytes.size();) {

@@ -82,6 +82,12 @@ bool SqliteError::is_corruption() const {
   return primary == SQLITE_CORRUPT || primary == SQLITE_NOTADB || primary == SQLITE_ERROR;
 }
 
+bool SqliteError::suggests_damage() const {
+  const int primary = code_ & 0xff;
+  return is_corruption() || code_ == SQLITE_IOERR_READ || code_ == SQLITE_IOERR_CORRUPTFS ||
+         primary == SQLITE_CONSTRAINT || primary == SQLITE_READONLY || primary == SQLITE_TOOBIG;
+}
+
 bool SqliteError::is_no_space() const {
   return code_ == SQLITE_FULL ||
          (code_ == SQLITE_IOERR_WRITE && (system_error_ == ENOSPC || system_error_ == EDQUOT));
@@ -169,6 +175,8 @@ std::optional<std::string> Database::quick_check() {
   const std::string result = query_text("PRAGMA quick_check(1)");
   return result == "ok" ? std::nullopt : std::optional(result);
 }
+
+void Database::release_cache() { sqlite3_db_release_memory(handle()); }
 
 std::int64_t Database::changes() const { return sqlite3_changes64(handle()); }
 

@@ -31,6 +31,9 @@ class SqliteError : public std::runtime_error {
   // Returns true if the contents of the file caused the error, and not the disk or the operating
   // system. This includes the generic SQLITE_ERROR, which a missing table produces.
   bool is_corruption() const;
+  // Like is_corruption(), and also true for what damage causes in a database that was opened
+  // successfully: a failed read, a violated constraint, or a file that seems to be read-only.
+  bool suggests_damage() const;
   // Returns true if a write failed because the file system or the quota is full. Such a write fails
   // before the fsync and its transaction is rolled back, so it is safe to retry.
   bool is_no_space() const;
@@ -99,6 +102,8 @@ class Database {
   // problem, or nullopt if there is none. It does not detect altered row contents.
   std::optional<std::string> quick_check();
 
+  // Empties SQLite's cache, whose pages have no checksums, so that reads go to the file.
+  void release_cache();
   // Returns the number of rows that the most recent INSERT, UPDATE or DELETE changed.
   std::int64_t changes() const;
 

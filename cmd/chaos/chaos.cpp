@@ -49,6 +49,12 @@ ExitCode run_subcommand(const Options& options, Host& host, const Output& output
       options.subcommand == "resume") {
     return signal_node(host, options, node, output);
   }
+  if (options.subcommand == "damage") {
+    if (!node || options.operands.size() != 1) {
+      throw cli::UsageError("damage needs a key and a node: damage user1 -on node:127.0.0.1:11000");
+    }
+    return damage_on_node(host, *node, options.operands.front(), output);
+  }
   if (node) {
     return apply_on_node(host, make_node_request(options, *node, host), output);
   }

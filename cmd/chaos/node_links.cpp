@@ -277,4 +277,14 @@ ExitCode show_node_status(Host& host, const NodeTarget& target, const Output& ou
   return ExitCode::ok;
 }
 
+ExitCode damage_on_node(Host& host,
+                        const NodeTarget& target,
+                        const std::string& key,
+                        const Output& output) {
+  require_success(target, call_node(host, target, "POST", "/chaos/damage", key));
+  output.out << "flipped a bit in the value of " << key << " in node " << display_name(target)
+             << "\n";
+  return ExitCode::ok;
+}
+
 }  // namespace graftd::chaos

@@ -71,4 +71,11 @@ ExitCode dry_run_clear_on_node(const NodeTarget& target,
 // /chaos`, and returns ok. Throws Error if the request fails.
 ExitCode show_node_status(Host& host, const NodeTarget& target, const Output& output);
 
+// Makes a node flip a bit in its copy of the value of `key`, and returns ok. Throws Error if the
+// request fails.
+ExitCode damage_on_node(Host& host,
+                        const NodeTarget& target,
+                        const std::string& key,
+                        const Output& output);
+
 }  // namespace graftd::chaos

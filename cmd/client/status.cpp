@@ -165,8 +165,10 @@ std::string_view format_problem(const EndpointStatus& node, const diagnosis::Ver
     return finding.ongoing && finding.severity != diagnosis::Severity::info &&
            finding.cause != diagnosis::CauseCode::failing_client && names_member(finding, node);
   });
-  return worst != node.findings.end() && standing >= Standing::unreported ? name_of(worst->cause)
-                                                                          : describe(standing);
+  return worst != node.findings.end() && (standing >= Standing::unreported ||
+                                          worst->cause == diagnosis::CauseCode::data_corrupt)
+             ? name_of(worst->cause)
+             : describe(standing);
 }
 
 std::string format_period(std::optional<std::int64_t> us) {
@@ -208,6 +210,8 @@ std::string format_status_table(const cli::Streams& streams,
                                  "VERSION",
                                  "UPTIME",
                                  "CERT",
+                                 "AGREED",
+                                 "SCRUBBED",
                                  "PROBLEM"}};
   std::vector<std::optional<cli::Color>> colors = {cli::Color::gray};
   for (const EndpointStatus& node : nodes) {
@@ -223,6 +227,8 @@ std::string format_status_table(const cli::Streams& streams,
     row.push_back(node.report ? node.report->version : "-");
     row.push_back(format_period(node.report ? node.report->uptime_us : std::nullopt));
     row.push_back(format_period(node.report ? node.report->certificate_left_us() : std::nullopt));
+    row.push_back(format_period(node.report ? node.report->agreed_age_us : std::nullopt));
+    row.push_back(format_period(node.report ? node.report->scrubbed_age_us : std::nullopt));
     row.emplace_back(format_problem(node, verdict));
     colors.push_back(!node.error.empty()   ? std::optional(cli::Color::red)
                      : !row.back().empty() ? std::optional(cli::Color::yellow)

@@ -23,7 +23,7 @@ constexpr std::string_view no_discovery =
     "graftd has no discovery; list the members in --initial-cluster instead";
 constexpr std::string_view own_storage = "graftd has its own storage engine";
 constexpr std::string_view own_checks =
-    "graftd verifies its files when it starts, but does not compare the members' data";
+    "graftd always verifies its data, and compares it with the other members";
 constexpr std::string_view own_checkpoints = "graftd always checkpoints and persists leases";
 constexpr std::string_view no_source_address =
     "graftd lacks SetMemberLocalAddr, so peers may reject its source address; set that address in "
@@ -111,6 +111,14 @@ constexpr Flag rows[] = {
      &FlagValues::watch_progress_notify_interval,
      "time between progress notifications",
      "10m"},
+    {"[experimental-]corrupt-check-time",
+     &FlagValues::corrupt_check_time,
+     "time between scrubs of memory and files, if below 30s",
+     "0s"},
+    {"[experimental-]compact-hash-check-time",
+     &FlagValues::compact_hash_check_time,
+     "time between scrubs of memory and files, if below 30s",
+     "1m"},
     {"enable-grpc-gateway",
      &FlagValues::enable_grpc_gateway,
      "serve the JSON gateway and graftd's HTTP API",
@@ -224,9 +232,7 @@ constexpr Flag rows[] = {
     {"experimental-txn-mode-write-with-shared-buffer", boolean, ignored, own_storage},
     {"experimental-stop-grpc-service-on-defrag", boolean, ignored, own_storage},
     {"experimental-initial-corrupt-check", boolean, ignored, own_checks},
-    {"[experimental-]corrupt-check-time", duration, ignored, own_checks},
     {"experimental-compact-hash-check-enabled", boolean, ignored, own_checks},
-    {"[experimental-]compact-hash-check-time", duration, ignored, own_checks},
     {"feature-gates=InitialCorruptCheck", boolean, ignored, own_checks},
     {"feature-gates=CompactHashCheck", boolean, ignored, own_checks},
     {"feature-gates=StopGRPCServiceOnDefrag", boolean, ignored, own_storage},

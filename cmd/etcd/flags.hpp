@@ -59,6 +59,8 @@ struct FlagValues : node::TlsFlags {
   std::int64_t max_request_bytes = 0;
   std::int64_t max_txn_ops = 0;
   Duration watch_progress_notify_interval{};
+  Duration corrupt_check_time{};
+  Duration compact_hash_check_time{};
   bool enable_grpc_gateway = false;
   bool client_cert_auth = false;
   bool peer_client_cert_auth = false;

@@ -318,6 +318,11 @@ void set_timing(const Settings& settings, node::Options& options) {
   raft.broken_link_delay_max = std::min(raft.broken_link_delay_max, raft.election_timeout);
   // Operators raise the election timeout so that a leader survives a slow disk.
   raft.disk_stall_timeout = std::max(raft.disk_stall_timeout, raft.election_timeout);
+  for (const Duration period : {settings.corrupt_check_time, settings.compact_hash_check_time}) {
+    if (period > Duration::zero()) {
+      options.scrub_interval = std::min(options.scrub_interval, period);
+    }
+  }
   const Duration progress = settings.watch_progress_notify_interval;
   options.watch_progress_interval =
       progress == 0s ? Duration(10min)

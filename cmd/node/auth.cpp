@@ -69,9 +69,11 @@ kv::AuthRecord last_logged_auth(const replica::RecoveredState& recovered) {
   return last;
 }
 
-void AuthStateUpdater::start(const kv::AuthRecord& logged) {
-  revision_ = logged.revision;
-  service_.update_state(source_, logged);
+void AuthStateUpdater::start(const std::optional<kv::AuthRecord>& logged) {
+  if (logged) {
+    revision_ = logged->revision;
+    service_.update_state(source_, *logged);
+  }
   // Otherwise the node listens on loopback only, or the operator has chosen -insecure.
   if (service_.rules().open_until_auth_enable ||
       options_.client_uses_tls() != options_.peers_use_tls()) {

@@ -27,8 +27,8 @@ class AuthStateUpdater {
   ~AuthStateUpdater() { service_.flush_audit_log(); }
 
   // Passes `logged`, the result of last_logged_auth(), to the service, and warns about the TLS
-  // settings.
-  void start(const kv::AuthRecord& logged);
+  // settings. With nullopt, the users are unknown, and the service allows nothing for now.
+  void start(const std::optional<kv::AuthRecord>& logged);
 
   // Copies the replica's applied auth state to the auth service. Call it before client responses
   // are sent, so that an auth change is in effect by the time it is acknowledged.

@@ -3,6 +3,7 @@
 #include "cmd/cli/system_info.hpp"
 #include "core/ensure.hpp"
 #include "store/failed_write.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -23,6 +24,8 @@ constexpr auto log_retry_interval = std::chrono::milliseconds(200);
 // The interval between free-space checks while no write arrives.
 constexpr auto idle_check_interval = std::chrono::milliseconds(500);
 
+constexpr auto synced_record_interval = std::chrono::milliseconds(100);
+
 // The nice value of the snapshot thread, so that the event loop and the log writer run first. On
 // Linux, setpriority() affects only the calling thread.
 constexpr int niceness = 10;
@@ -34,6 +37,17 @@ constexpr std::chrono::milliseconds snapshot_backoff_max = std::chrono::seconds(
 
 // Limits the rate of statvfs() calls. Writes use little of the reserve in this time.
 constexpr auto space_check_interval_min = std::chrono::milliseconds(20);
+
+// Like load_all(), but holds only a batch in memory.
+void verify_all(const std::vector<kv::Value>& values) {
+  for (auto next = values.begin(); next != values.end();) {
+    std::vector<kv::Value> batch;
+    for (std::size_t bytes = 0; next != values.end() && bytes < kv::load_batch_bytes; ++next) {
+      bytes += batch.emplace_back(*next).size();
+    }
+    store::values::load_all(batch);
+  }
+}
 
 int count_log_files(const std::string& directory) {
   const auto exists = [&](const char* name) {
@@ -72,6 +86,19 @@ void LogWriterThread::submit(raft::LogWrite write, DoneCallback done) {
   changed_.notify_one();
 }
 
+void LogWriterThread::post(std::function<void()> task) {
+  const std::lock_guard lock(mutex_);
+  task_ = std::move(task);
+  changed_.notify_one();
+}
+
+void LogWriterThread::record_synced() {
+  if (const auto now = std::chrono::steady_clock::now(); now >= next_record_) {
+    next_record_ = now + synced_record_interval;
+    callbacks_.record_synced();
+  }
+}
+
 void LogWriterThread::run() {
   pthread_setname_np(pthread_self(), "graftd-log");
   check_space(false);
@@ -82,6 +109,7 @@ void LogWriterThread::run() {
     }
     check_space(false);
     job->done(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - start));
+    record_synced();
     if (callbacks_.run_maintenance) {
       callbacks_.run_maintenance();
     }
@@ -104,10 +132,15 @@ bool LogWriterThread::write_with_retry(const raft::LogWrite& write) {
 // and no write is pending.
 std::optional<LogWriterThread::Job> LogWriterThread::next_job() {
   std::unique_lock lock(mutex_);
-  while (!changed_.wait_for(
-      lock, idle_check_interval, [this] { return stopping_ || job_.has_value(); })) {
+  const auto has_work = [this] { return stopping_ || job_ || task_; };
+  while (!changed_.wait_for(lock, idle_check_interval, has_work) || task_) {
+    const std::function<void()> task = std::exchange(task_, nullptr);
     lock.unlock();
     check_space(false);
+    record_synced();
+    if (task) {
+      task();
+    }
     lock.lock();
   }
   return std::exchange(job_, std::nullopt);
@@ -125,11 +158,11 @@ void ValueReaderThreads::submit(kv::SharedValueLoad load) {
   net::Worker& worker = load->is_urgent ? urgent_ : is_small ? small_ : large_;
   const bool accepted = worker.submit([this, load = std::move(load)] {
     try {
-      kv::Value::load_all(load->values);
+      load->only_verifies ? verify_all(load->values) : store::values::load_all(load->values);
       done_({load});
-    } catch (const kv::DamagedValueError& error) {
+    } catch (const store::values::DamagedValueError& error) {
+      on_damage_({integrity::Fault::values, error.what()});
       done_({.load = load, .has_failed = true});
-      on_damage_(error);
     }
   });
   ensure(accepted, "a worker without limits accepts a task");
@@ -156,13 +189,39 @@ void SnapshotWriterThread::submit(kv::SnapshotWrite write) {
   const bool accepted = worker_.submit([this, pending = std::optional(std::move(write))]() mutable {
     try {
       write_and_report(*pending);
-    } catch (const kv::DamagedValueError& error) {
-      on_damage_(error);
+    } catch (const store::state::DamageError& error) {
+      on_damage_(error.damage);
+      done_({.has_failed = true});
     }
     pending.reset();  // Frees a large write before the maintenance, which can take long.
     run_maintenance();
   });
   ensure(accepted, "at most one snapshot write is outstanding");
+}
+
+void SnapshotWriterThread::submit_other(std::function<void()> task) {
+  const bool accepted = worker_.submit([this, task = std::move(task)] {
+    task();
+    done_({});
+  });
+  ensure(accepted, "at most one snapshot write is outstanding");
+}
+
+void SnapshotWriterThread::scrub(std::uint64_t bytes, const std::function<void(bool)>& done) {
+  const auto step = [this, bytes, done] {
+    try {
+      done(store_.scrub(bytes));
+    } catch (const store::state::DamageError& error) {
+      on_damage_(error.damage);
+      done(false);
+    }
+    if (has_unfinished_maintenance_) {
+      run_maintenance();
+    }
+  };
+  if (!worker_.submit(step, net::Worker::Priority::high)) {
+    done(false);
+  }
 }
 
 void SnapshotWriterThread::set_disk_short(bool is_short) {
@@ -171,6 +230,7 @@ void SnapshotWriterThread::set_disk_short(bool is_short) {
 }
 
 void SnapshotWriterThread::request_maintenance() {
+  has_unfinished_maintenance_ = true;
   // If the queue is full, the task in it runs the maintenance.
   std::ignore = worker_.submit([this] { run_maintenance(); }, net::Worker::Priority::high);
 }
@@ -192,7 +252,11 @@ void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
         chunk != nullptr && !chunk->first && backoff > snapshot_backoff_min) {
       return done_({.lacks_space = true});
     }
-    while (store_.run_maintenance(0)) {
+    try {
+      while (store_.run_maintenance(0)) {
+      }
+    } catch (const store::state::DamageError& error) {
+      on_damage_(error.damage);  // The write itself may still succeed.
     }
     if (!worker_.sleep_for(backoff)) {
       return;
@@ -202,11 +266,15 @@ void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
 
 void SnapshotWriterThread::run_maintenance() {
   constexpr std::uint64_t usual_min = store::state::StateStore::default_garbage_bytes_min;
+  has_unfinished_maintenance_ = false;
   try {
     while (!worker_.should_yield() && store_.run_maintenance(is_disk_short_ ? 0 : usual_min)) {
     }
-  } catch (const kv::DamagedValueError& error) {
-    on_damage_(error);
+  } catch (const store::state::DamageError& error) {
+    on_damage_(error.damage);
+  }
+  if (worker_.should_yield()) {
+    has_unfinished_maintenance_ = true;
   }
   const store::state::ValueFiles::Usage usage = store_.value_usage();
   file_bytes_.linked = usage.file_bytes;

@@ -43,6 +43,8 @@ class LogWriterThread {
     // Runs after each write has been reported, for work that need not delay it, such as a WAL
     // checkpoint. May be empty.
     std::function<void()> run_maintenance = {};
+    // Runs after a write has been reported, but at most every 100 ms, and every 500 ms while idle.
+    std::function<void()> record_synced = [] {};
   };
 
   // Starts the thread.
@@ -55,6 +57,8 @@ class LogWriterThread {
   // Starts `write` and returns immediately. `done` runs on the writer thread once the write is
   // durable, so it must post to the event loop itself. Requires: no other write is outstanding.
   void submit(raft::LogWrite write, DoneCallback done);
+  // Runs `task` on the thread between two writes. Requires: the previous task has started.
+  void post(std::function<void()> task);
 
  private:
   struct Job {
@@ -66,17 +70,20 @@ class LogWriterThread {
   std::optional<Job> next_job();
   bool write_with_retry(const raft::LogWrite& write);
   void check_space(bool out_of_space) const;
+  void record_synced();
 
   Callbacks callbacks_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::optional<Job> job_;
+  std::function<void()> task_;
+  std::chrono::steady_clock::time_point next_record_;
   bool stopping_ = false;
   std::thread thread_;
 };
 
-// Called on a disk thread that has found a damaged value.
-using DamageCallback = std::function<void(const kv::DamagedValueError& error)>;
+// Called on a disk thread that has found damage.
+using DamageCallback = std::function<void(const replica::DamageFound& damage)>;
 
 // The threads that load values. Urgent, small and large loads each have their own, so that a list
 // or a backup delays neither the log nor a get. The replica and the RequestScheduler limit the
@@ -115,7 +122,7 @@ class SnapshotWriterThread {
   using DoneCallback = std::function<void(replica::SnapshotWritten written)>;
 
   // Takes ownership of `store` and starts the thread. `done` runs on that thread after each write,
-  // so it must post to the event loop itself. A write that ends with `on_damage` is never reported.
+  // so it must post to the event loop itself. So must `on_damage`.
   // The thread updates `file_bytes`, which must outlive it.
   SnapshotWriterThread(store::state::StateStore store,
                        ValueFileBytes& file_bytes,
@@ -125,6 +132,10 @@ class SnapshotWriterThread {
   // Starts a write and returns immediately. Requires: the previous write has been reported through
   // the `done` callback.
   void submit(kv::SnapshotWrite write);
+  // Runs `task`, which must not throw, in place of a write.
+  void submit_other(std::function<void()> task);
+  // Runs one step of StateStore::scrub(), and passes its result to `done` on any thread.
+  void scrub(std::uint64_t bytes, const std::function<void(bool is_complete)>& done);
   // Makes the maintenance free all the space that it can, from now on, or ends that. Thread-safe.
   void set_disk_short(bool is_short);
   // Runs the maintenance soon, which also closes deleted files. Thread-safe.
@@ -144,8 +155,11 @@ class SnapshotWriterThread {
   DoneCallback done_;
   DamageCallback on_damage_;
   std::atomic<bool> is_disk_short_ = false;
+  std::atomic<bool> has_unfinished_maintenance_ = false;
   std::atomic<Index> saved_index_;
-  net::Worker worker_{{.thread_name = "graftd-state", .max_queued = 1}};
+  net::Worker worker_{{.thread_name = "graftd-state",
+                       .max_queued = 1,
+                       .scheduling = net::Worker::Scheduling::alternating}};
 };
 
 // Classifies the free space for a node's data as enough, low or none, and reports changes. Space is

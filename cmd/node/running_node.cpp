@@ -3,12 +3,14 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/node/backup_file.hpp"
 #include "cmd/node/monitoring/run_history.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
 #include "net/diagnosis/member_report.hpp"
 #include "net/rest/chaos.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <boost/asio/post.hpp>
 #include <fmt/core.h>
@@ -17,6 +19,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <fstream>
 #include <list>
 #include <utility>
 
@@ -34,8 +37,9 @@ constexpr Duration change_report_delay = std::chrono::milliseconds(50);
 // How long /health fails after two processes have run as one member.
 constexpr Duration duplicate_memory = std::chrono::seconds(5);
 
-Options with_random_seed(Options options) {
+Options for_running_replica(Options options) {
   options.replica.seed = cli::random_number();
+  options.replica.state_check_interval = std::chrono::milliseconds(500);
   return options;
 }
 
@@ -123,7 +127,7 @@ bool changes_health(const event::Event& event) {
   return std::holds_alternative<event::RoleChange>(event.body) ||
          std::holds_alternative<event::LeaderSeen>(event.body) ||
          std::holds_alternative<event::ConfigurationChange>(event.body) ||
-         (line != nullptr && line->module == "quota");
+         (line != nullptr && (line->module == "quota" || line->module == "integrity"));
 }
 
 }  // namespace
@@ -139,7 +143,7 @@ RunningNode::RunningNode(const Options& options,
       client_server_(client_server),
       requests_(requests),
       liveness_(liveness),
-      options_(with_random_seed(options)),
+      options_(for_running_replica(options)),
       log_store_(std::move(opened.stores.log)),
       identity_(with_advertised_addresses(log_store_.identity(), options_, formation.machine())),
       events_(
@@ -205,7 +209,8 @@ RunningNode::RunningNode(const Options& options,
 
 void RunningNode::start(OpenedStore& opened) {
   peers_.call([this](peers::Network& network) { network.listen(options_.raft_listen); });
-  auth_.start(std::exchange(logged_auth_, {}));
+  auth_.start(opened.stores.knows_users ? std::optional(std::exchange(logged_auth_, {}))
+                                        : std::nullopt);
   member_.connect(std::move(opened.known_members));
   member_.publish(*liveness_.member);
   refresh_members();
@@ -250,6 +255,9 @@ void RunningNode::start_request(kv::Request&& request,
 }
 
 http::Response RunningNode::chaos(const http::Request& request) {
+  if (request.method == "POST" && request.path == "/chaos/damage") {
+    return damage_value(request.body);
+  }
   return peers_.call([&](peers::Network& network) {
     return rest::handle_chaos(request, network.faults(), net::instant_now());
   });
@@ -272,7 +280,8 @@ LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
   };
   return {.try_write = [this](const raft::LogWrite& write) { return log_store_.try_write(write); },
           .check_space = check_space,
-          .run_maintenance = [this] { log_store_.run_maintenance(); }};
+          .run_maintenance = [this] { log_store_.run_maintenance(); },
+          .record_synced = [this] { log_store_.record_synced(); }};
 }
 
 replica::Callbacks RunningNode::replica_callbacks() {
@@ -309,7 +318,14 @@ replica::Callbacks RunningNode::replica_callbacks() {
             auth_.refresh();
             refresh_leader_contact();
           },
-      .load_values = [this](kv::SharedValueLoad load) { value_readers_.submit(std::move(load)); }};
+      .load_values = [this](kv::SharedValueLoad load) { value_readers_.submit(std::move(load)); },
+      .write_backup =
+          [this](std::shared_ptr<const kv::Snapshot> outvoted) {
+            snapshot_writer_.submit_other([this, outvoted = std::move(outvoted)] {
+              keep_outvoted_state(options_, identity_.cluster, *outvoted);
+            });
+          },
+      .reload = [this] { asio::post(loop_, [this] { shutdown_.stop_for_restart(); }); }};
 }
 
 peers::Callbacks RunningNode::peer_callbacks() {
@@ -326,7 +342,8 @@ peers::Callbacks RunningNode::peer_callbacks() {
           .on_drop =
               [this](const raft::Message& message, const std::string& reason) {
                 stats_.on_message_dropped(reason);
-                if (options_.replica.trace == event::TraceLevel::full) {
+                if (options_.replica.trace == event::TraceLevel::full &&
+                    !std::holds_alternative<raft::StateCheck>(message.body)) {
                   emit(event::MessageDrop{
                       .from = message.from, .id = message.id, .to = message.to, .reason = reason});
                 }
@@ -538,6 +555,7 @@ void RunningNode::on_tick() {
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
   heap_.on_tick(status.revisions);
+  scrubber_.set_store_bytes(status.quota.used_bytes());
   if (value_file_bytes_.deleted > 0) {
     snapshot_writer_.request_maintenance();
   }
@@ -557,24 +575,47 @@ void RunningNode::abandon_store() {
 }
 
 DamageCallback RunningNode::damage_callback() {
-  return [this](const kv::DamagedValueError& error) {
-    asio::post(loop_, [this, error] { on_damage(error); });
+  return [this](const replica::DamageFound& damage) {
+    asio::post(loop_, [this, damage] { replica_loop_.step(damage); });
   };
 }
 
-// All damage that a running node finds in its values ends up here.
-void RunningNode::on_damage(const kv::DamagedValueError& error) {
-  if (std::exchange(has_found_damage_, true)) {
-    return;
+std::vector<Scrubber::Step> RunningNode::scrub_steps() {
+  const auto memory = [this](std::uint64_t bytes, const Scrubber::Done& done) {
+    done(replica_.scrub(bytes));
+  };
+  const auto log = [this](std::uint64_t bytes, const Scrubber::Done& done) {
+    log_writer_.post([this, bytes, done] {
+      try {
+        done(log_store_.scrub(bytes));
+      } catch (const store::CorruptionError& error) {
+        damage_callback()({integrity::Fault::log_file, error.what()});
+        done(false);
+      }
+    });
+  };
+  return {memory, log, std::bind_front(&SnapshotWriterThread::scrub, &snapshot_writer_)};
+}
+
+// Flips a bit where the value is served from, behind the back of the store.
+http::Response RunningNode::damage_value(const std::string& key) {
+  const kv::VersionedValue* found = replica_.store().find(key);
+  kv::Value value = found != nullptr ? found->value : kv::Value();
+  const store::values::Place place = store::values::place_of(value);
+  if (place.file != nullptr) {
+    std::fstream file(place.file->path());
+    const auto offset = static_cast<std::streamoff>(place.offset);
+    const int byte = file.seekg(offset).get();
+    file.seekp(offset).put(static_cast<char>(byte ^ 1));
+  } else if (!value.empty() && value.load_if_resident()) {
+    *const_cast<char*>(value.view().data()) ^= 1;
+  } else {
+    return http::json_error(400, "bad_request", "this node has no such key, or its value is empty");
   }
-  const std::optional<std::string> key = replica_.store().find_key_of(error.value);
-  logging::log_error("exiting because a stored value is damaged",
-                     {{"key", key.value_or("")},
-                      {"error", error.what()},
-                      {"hint",
-                       "no client has received it; start the node again, which verifies all values "
-                       "and, if the damage remains, says how to replace the member"}});
-  shutdown_.stop(1);
+  logging::log_warning("fault injected", {{"kind", "damage"}});
+  scrubber_.hurry();
+  return http::json_response(
+      200, place.file != nullptr ? R"({"damaged":"disk"})" : R"({"damaged":"memory"})");
 }
 
 void RunningNode::on_signal(int signal) {
@@ -593,11 +634,12 @@ void RunningNode::refresh_members() {
     member_.publish(*liveness_.member);
   }
   // A member that waits for an added voter has not recovered, but must let clients remove that
-  // voter.
+  // voter. One that awaits a repair must refuse requests instead of holding them.
   if (std::atomic<etcd::StartStage>& stage = liveness_.member->stage;
       stage != etcd::StartStage::ready) {
-    const bool is_ready = liveness_.leader_contact == replica::LeaderContact::present &&
-                          (replica_.has_recovered() || status().caught_up);
+    const bool is_ready = replica_.condition() > Condition::degraded ||
+                          (liveness_.leader_contact == replica::LeaderContact::present &&
+                           (replica_.has_recovered() || status().caught_up));
     stage = is_ready ? etcd::StartStage::ready : etcd::StartStage::loaded;
     if (is_ready) {
       report_change_soon();

@@ -8,6 +8,7 @@
 //   LogWriterThread        writes the Raft log and monitors free disk space
 //   SnapshotWriterThread   writes the state machine to disk
 //   ValueReaderThreads     read the values that the kernel has not cached
+//   Scrubber               paces the rereading of memory and files
 //   peers::NetworkThread   the connections to the other members
 //   LocalMember            address changes, and whether the node stays in its cluster
 //   AuthStateUpdater       passes the replicated auth state to the client port
@@ -25,6 +26,7 @@
 #include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/monitoring/health_reporter.hpp"
 #include "cmd/node/process.hpp"
+#include "cmd/node/scrubber.hpp"
 #include "cmd/node/shutdown.hpp"
 #include "cmd/node/stats.hpp"
 #include "core/replica/replica_loop.hpp"
@@ -95,7 +97,7 @@ class RunningNode {
   // Returns the response to GET /metrics, in the Prometheus text format.
   http::Response metrics() const { return stats_.metrics(); }
 
-  // Executes a fault injection request to /chaos against the peer connections, and returns the
+  // Executes a fault injection request to /chaos, and returns the
   // response.
   http::Response chaos(const http::Request& request);
 
@@ -125,7 +127,8 @@ class RunningNode {
   void publish_report();
   void bypass_slow_disk(event::NodeStat stat, Instant sampled_at);
   DamageCallback damage_callback();
-  void on_damage(const kv::DamagedValueError& error);
+  std::vector<Scrubber::Step> scrub_steps();
+  http::Response damage_value(const std::string& key);
   void on_signal(int signal);
   void refresh_members();
   void refresh_leader_contact();
@@ -167,7 +170,7 @@ class RunningNode {
   // Used by the log writer's thread.
   DiskSpaceMonitor disk_space_{options_.member_directory(), options_.replica.disk_reserve};
   nodelog::OperatorLog operator_log_;
-  bool has_found_damage_ = false;
+
   ValueFileBytes value_file_bytes_;
   StatsCollector stats_;
   AuthStateUpdater auth_;
@@ -177,6 +180,9 @@ class RunningNode {
   SnapshotWriterThread snapshot_writer_;
   LogWriterThread log_writer_;
   LocalMember member_;
+  Scrubber scrubber_{loop_, options_.scrub_interval, scrub_steps(), [this](WallInstant since) {
+                       replica_loop_.step(replica::ScrubFinished{since});
+                     }};
 };
 
 }  // namespace graftd::node

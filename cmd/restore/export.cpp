@@ -2,12 +2,12 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/private_file.hpp"
 #include "cmd/cli/system_info.hpp"
+#include "cmd/node/backup_file.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "store/etcd/fence.hpp"
-#include "store/etcd/snapshot_writer.hpp"
 #include "store/state/salvage.hpp"
 #include "store/state/value_files.hpp"
 #include "store/state/wipe.hpp"
@@ -139,54 +139,6 @@ FinalState read_state(const std::string& member,
   }
 }
 
-void write_snapshot(const FinalState& state, cli::PrivateFileWriter& file) {
-  const kv::StateMachine& data = state.store;
-  store::etcd::Manifest manifest{.cluster = state.cluster,
-                                 .time_us = node::make_revision_bump(0).wall_us,
-                                 .revisions = data.revisions(),
-                                 .auth = data.auth(),
-                                 .alarms = data.quota().status().alarms,
-                                 .configuration = state.configuration};
-  for (const auto& [id, lease] : data.leases().all()) {
-    manifest.leases.emplace_back(id, lease.ttl);
-  }
-  store::etcd::SnapshotWriter writer(std::move(manifest));
-  const auto flush = [&] {
-    for (std::vector<kv::Value> values; !(values = writer.missing_values()).empty();) {
-      kv::Value::load_all(values);
-      writer.add_values(values);
-      file.write(writer.take_output());
-    }
-    file.write(writer.take_output());
-  };
-  const auto add = [&](const auto& items) {
-    for (const auto& item : items) {
-      writer.add(item);
-    }
-    flush();
-  };
-  while (!writer.is_finished()) {
-    kv::RangeOp keys{.range = kv::prefix_range(""), .revision = writer.first_revision()};
-    for (bool has_more = writer.base_revision().has_value(); has_more;) {
-      const kv::RangeResult page = data.range(keys);
-      add(page.kvs);
-      has_more = page.more;
-      keys.range.from = has_more ? *kv::single_key_range(page.kvs.back().key).to : "";
-    }
-    for (bool has_more = true; has_more; flush()) {
-      has_more = writer.write_keys();
-    }
-    for (Revision next = writer.first_revision(); next <= data.revisions().current;) {
-      const kv::WatchBatch batch = data.watch_events(kv::prefix_range(""), next, false);
-      add(batch.events);
-      next = batch.next_revision;
-    }
-    writer.end_pass();
-  }
-  file.write(writer.take_output());
-  file.commit();
-}
-
 void print_result(const FinalState& state,
                   const std::string& file,
                   const ExportFlags& flags,
@@ -250,7 +202,10 @@ int run_export(const ExportFlags& flags, const std::vector<std::string>& operand
     throw std::runtime_error(member +
                              " has not received its cluster's data yet; export another member");
   }
-  write_snapshot(state, output);
+  node::write_backup(state.store, state.cluster, state.configuration, [&](std::string_view bytes) {
+    output.write(bytes);
+  });
+  output.commit();
   print_result(state, file, flags, losses);
   return 0;
 }

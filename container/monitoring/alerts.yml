@@ -109,3 +109,18 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} rejected invalid peer messages'
           runbook: docs/operations/monitoring.md#graftdmessagesrefused
+
+      - alert: GraftdStateDamaged
+        expr: graftd_state_condition{condition!="intact"} == 1 or graftd_state_disputes > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the state of {{ $labels.instance }} is damaged or differs, and has not been repaired'
+          runbook: docs/operations/monitoring.md#graftdstatedamaged
+
+      - alert: GraftdRepairNeeded
+        expr: time() - (graftd_last_incident_timestamp_seconds > 0) < 86400
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has needed a repair ({{ $labels.fault }}); {{ $labels.exposure }}'
+          runbook: docs/operations/monitoring.md#graftdrepairneeded

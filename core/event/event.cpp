@@ -56,7 +56,10 @@ Descriptor describe(const NodeStat&) { return {"node.stat", "node", "debug"}; }
 
 void write_fields(FieldWriter& out, const NodeStat& event) {
   out.index("commit", event.commit).index("last", event.last).index("applied", event.applied);
-  out.log_hash("tip", event.last, event.log_hash).state_hash("sm", event.applied, event.state_hash);
+  out.log_hash("tip", event.last, event.log_hash);
+  if (event.state_hash) {
+    out.state_hash("sm", event.applied, *event.state_hash);
+  }
   out.signed_number("rss", event.rss_bytes).real("cpu", event.cpu_percent);
   out.number("log_bytes", event.log_bytes).number("keys", event.keys);
   out.number("ev_queue", event.events_queued).number("ev_dropped", event.events_dropped);

@@ -67,10 +67,10 @@ struct NodeStat {
   Index commit;
   Index last;  // The index of the last log entry.
   Index applied;
-  Digest log_hash;  // The log hash of the last entry.
-  Digest state_hash;
-  std::uint64_t log_bytes = 0;  // The size of the Raft log.
-  std::uint64_t keys = 0;       // The number of keys in the store.
+  Digest log_hash;                              // The log hash of the last entry.
+  std::optional<Digest> state_hash = Digest{};  // nullopt while the state awaits its repair.
+  std::uint64_t log_bytes = 0;                  // The size of the Raft log.
+  std::uint64_t keys = 0;                       // The number of keys in the store.
   // The current leader, if known. With `leader_us` and `voters`, it informs consumers that
   // connected after the election.
   std::optional<NodeId> leader;

@@ -65,11 +65,31 @@ bool History::insert(KeyChange change, const Stamp& stamp) {
   }
   if (starts_revision(change)) {
     stamps_.add(change.revision, stamp);
+    digests_before_.push_back(digest_);
     revision_starts_.push_back(static_cast<std::uint32_t>(freed_changes_ + changes_.size()));
   }
   bytes_ += approximate_bytes(change);
+  digest_ += digest_of(change);
   changes_.push_back(std::move(change));
   return true;
+}
+
+std::uint64_t History::digest_of(const KeyChange& change) {
+  const Digest key = change.key.content_hash();
+  return combine_digests(change.old_value ? digest_of_version(key, *change.old_value) : key,
+                         {2 * change.revision.value + (change.deleted ? 1U : 0U)})
+      .value;
+}
+
+std::uint64_t History::digest_before(Revision revision) const {
+  if (changes_.empty() || revision > changes_.back().revision) {
+    return digest_;
+  }
+  return digests_before_[revision.value - std::min(revision, changes_.front().revision).value];
+}
+
+Digest History::digest() const {
+  return combine_digests({digest_ - digest_before(compacted_.next())}, {compacted_.value});
 }
 
 void History::end_revision() {
@@ -121,6 +141,7 @@ void History::free_oldest_change() {
   ++freed_changes_;
   if (changes_.empty() || changes_.front().revision != revision) {
     revision_starts_.pop_front();
+    digests_before_.pop_front();
     stamps_.discard_before(revision.next());
   }
 }
@@ -169,6 +190,7 @@ void History::restart_at(Revision revision) {
   compacted_ = retained_ = revision;
   changes_.clear();
   revision_starts_.clear();
+  digests_before_.clear();
   stamps_ = {};
   tombstones_.clear();
   bytes_ = 0;

@@ -91,6 +91,19 @@ class History {
   // the store to `revision`, which has no changes of its own.
   void restart_at(Revision revision);
 
+  // Returns a hash of compacted() and of the changes after it, in constant time. It is equal on all
+  // members at the same log index. A change to its definition needs a new `digest_version`.
+  Digest digest() const;
+  static constexpr std::uint8_t digest_version = 1;
+
+  // Returns what one change adds to digest(), and what the changes of `revision` added when they
+  // were made. Requires: `revision` is after compacted().
+  static std::uint64_t digest_of(const KeyChange& change);
+
+  std::uint64_t digest_of(Revision revision) const {
+    return digest_before(revision.next()) - digest_before(revision);
+  }
+
   // Returns the estimated memory use, including compacted changes that are not freed yet.
   std::uint64_t bytes() const { return bytes_; }
 
@@ -177,6 +190,7 @@ class History {
   // Returns the index of the first change of `key` at `revision`. Requires: that change exists.
   std::size_t find_change(std::string_view key, Revision revision) const;
   void free_oldest_change();
+  std::uint64_t digest_before(Revision revision) const;
 
   bool starts_revision(const KeyChange& change) const {
     return changes_.empty() || changes_.back().revision != change.revision;
@@ -187,6 +201,9 @@ class History {
   // modulo 2^32, so their difference is an index in changes_.
   std::deque<std::uint32_t> revision_starts_;
   std::uint32_t freed_changes_ = 0;
+  // The sum of digest_of() over all changes so far, and its value before each revision in changes_.
+  std::uint64_t digest_ = 0;
+  std::deque<std::uint64_t> digests_before_;
   Stamps stamps_;
   std::map<SharedBytes, Revision, std::less<>> tombstones_;
   Revision compacted_;

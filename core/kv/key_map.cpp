@@ -11,6 +11,17 @@
 
 namespace graftd::kv {
 
+Digest digest_of_version(Digest key_hash, const VersionedValue& versioned) {
+  constexpr std::uint64_t multipliers[] = {
+      0x9e3779b97f4a7c15U, 0xd1342543de82ef95U, 0xbf58476d1ce4e5b9U};
+  return digest_of(versioned.value,
+                   combine_digests(key_hash,
+                                   {versioned.mod_revision.value +
+                                    versioned.metadata.create_revision.value * multipliers[0] +
+                                    versioned.metadata.version * multipliers[1] +
+                                    versioned.metadata.lease.value * multipliers[2]}));
+}
+
 void write_key_metadata(ByteWriter& out, const KeyMetadata& metadata) {
   out.varint(metadata.create_revision.value);
   out.varint(metadata.version);

@@ -31,6 +31,9 @@ struct VersionedValue {
   bool operator==(const VersionedValue&) const = default;
 };
 
+// Returns a hash of `versioned` and of the key whose hash_content() is `key_hash`.
+Digest digest_of_version(Digest key_hash, const VersionedValue& versioned);
+
 // Encodes a key's create revision, version and lease ID as three varints.
 void write_key_metadata(ByteWriter& out, const KeyMetadata& metadata);
 // Decodes metadata written by write_key_metadata(). Malformed input fails the reader.

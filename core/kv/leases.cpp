@@ -46,16 +46,31 @@ std::optional<std::string> Leases::encode_record(LeaseId id) const {
   return lease == nullptr ? std::nullopt : std::optional(encode(*lease));
 }
 
+std::uint64_t Leases::digest_of_record(LeaseId id) const {
+  const std::optional<std::string> record = encode_record(id);
+  return record ? digest_of(id, *record).value : 0;
+}
+
 template <class Edit>
 void Leases::update(LeaseId id, Edit edit) {
-  const auto record_digest = [&] {
-    const std::optional<std::string> record = encode_record(id);
-    return record ? digest_of(id, *record).value : 0;
-  };
-  digest_ -= record_digest();
+  const std::uint64_t before = digest_of_record(id);
   edit();
-  digest_ += record_digest();
+  const std::uint64_t difference = digest_of_record(id) - before;
+  digest_ += difference;
+  scrubbed_digest_ += id != LeaseId{} && id <= last_scrubbed_ ? difference : 0;
   changed_.insert(id);
+}
+
+std::optional<bool> Leases::scrub(std::size_t count) {
+  for (auto next = leases_.upper_bound(last_scrubbed_); next != leases_.end(); ++next) {
+    if (count-- == 0) {
+      return std::nullopt;
+    }
+    last_scrubbed_ = next->first;
+    scrubbed_digest_ += digest_of_record(last_scrubbed_);
+  }
+  last_scrubbed_ = {};
+  return std::exchange(scrubbed_digest_, 0) + digest_of_record({}) == digest_;
 }
 
 Digest Leases::digest_of(LeaseId id, std::string_view bytes) {

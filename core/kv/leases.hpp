@@ -122,7 +122,12 @@ class Leases {
   // Returns the amount that the snapshot record `bytes` of lease `id` contributes to digest().
   static Digest digest_of(LeaseId id, std::string_view bytes);
 
+  // Recomputes the digests of the next `count` leases. At the end of a pass, returns whether they
+  // match digest().
+  std::optional<bool> scrub(std::size_t count);
+
  private:
+  std::uint64_t digest_of_record(LeaseId id) const;
   std::optional<std::string> encode_record(LeaseId id) const;
   // Runs `edit`, which changes the record `id`, and updates the digest.
   template <class Edit>
@@ -134,6 +139,8 @@ class Leases {
   std::map<OwnerId, std::size_t> count_by_owner_;  // Has no entries of 0.
   std::set<LeaseId> changed_;  // The records to return from the next drain_changes().
   std::uint64_t digest_ = 0;
+  LeaseId last_scrubbed_{};
+  std::uint64_t scrubbed_digest_ = 0;  // Of the leases up to that one.
 };
 
 }  // namespace graftd::kv

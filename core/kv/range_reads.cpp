@@ -26,6 +26,10 @@ WatchEvent StateMachine::make_watch_event(std::size_t index, bool prev_kv) const
   event.current = current != nullptr ? std::optional(*current) : std::nullopt;
   const bool is_freed = change.old_value && is_placeholder(*change.old_value);
   event.previous = prev_kv && !is_freed ? change.old_value : std::nullopt;
+  verify(change.key, current);
+  if (event.previous) {
+    verify(change.key, &*event.previous);
+  }
   event.order = static_cast<std::uint32_t>(index - history_.index_of(change.revision));
   event.operation = change.order;
   event.stamp = history_.stamps().of(change.revision);

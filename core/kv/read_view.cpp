@@ -92,13 +92,34 @@ bool KeyCount::advance(const StateMachine& store, WorkBudget& work) {
   return changes_undone_ == changes_;
 }
 
+// The hash needs no bytes, but must not vouch for values that cannot be loaded.
+bool RangeRead::advance_hash(const StateMachine& store, WorkBudget& work) {
+  const auto verify_batch = [&] {
+    unverified_bytes_ = 0;
+    return unverified_ == nullptr || work.load_or_yield(std::exchange(unverified_, nullptr));
+  };
+  const auto add = [&](std::string_view key, const VersionedValue& versioned) {
+    work.charge_scans(2 + (key.size() + versioned.value.size()) / 128);
+    digest_.value += StateMachine::digest_of_key(key, versioned).value;
+    if (!versioned.value.is_loaded()) {
+      unverified_ =
+          unverified_ != nullptr
+              ? unverified_
+              : std::make_shared<ValueLoad>(ValueLoad{.values = {}, .only_verifies = true});
+      unverified_bytes_ += unverified_->values.emplace_back(versioned.value).size();
+    }
+    if (unverified_bytes_ >= 4 * load_batch_bytes) {
+      verify_batch();
+    }
+    return true;
+  };
+  has_keys_ = has_keys_ || keys_.advance(store, work, add);
+  return has_keys_ && work.awaited_load() == nullptr && verify_batch();
+}
+
 bool RangeRead::advance(const StateMachine& store, WorkBudget& work, ResultBudget& budget) {
   if (options_.mode == RangeMode::hash) {
-    return keys_.advance(store, work, [&](std::string_view key, const VersionedValue& versioned) {
-      work.charge_scans(2 + (key.size() + versioned.value.size()) / 128);
-      digest_.value += StateMachine::digest_of_key(key, versioned).value;
-      return true;
-    });
+    return advance_hash(store, work);
   }
   const auto collect = [&](std::string_view key, const VersionedValue& versioned) {
     const bool is_at_limit = options_.limit != 0 && result_.kvs.size() >= options_.limit;
@@ -150,7 +171,9 @@ bool ComparisonRead::visit(std::string_view key,
                            const VersionedValue& versioned,
                            WorkBudget& work) {
   const Value& value = versioned.value;
-  const bool must_load = value.is_large() && needs_bytes(*comparison_, value);
+  // A small value is unloaded only if it is damaged.
+  const bool must_load =
+      (value.is_large() || !value.is_loaded()) && needs_bytes(*comparison_, value);
   const std::size_t bytes =
       must_load ? value.size() : std::min(comparison_->value.size(), value.size());
   visits_ +=
@@ -178,6 +201,38 @@ void ComparisonRead::compare_batch(WorkBudget& work) {
     });
     batch_.reset();
     batch_bytes_ = 0;
+  }
+}
+
+void find_unloaded_inputs(const StateMachine& store,
+                          const Txn& txn,
+                          std::int64_t& visits_left,
+                          std::vector<Value>& values) {
+  const auto add = [&](const VersionedValue* found) {
+    if (found != nullptr && !found->value.is_loaded() && visits_left > 0) {
+      visits_left -= static_cast<std::int64_t>(values.emplace_back(found->value).size() / 1024);
+    }
+  };
+  for (const Comparison& comparison : txn.comparisons) {
+    if (comparison.target != CompareTarget::value) {
+      continue;
+    }
+    for (auto cursor = store.keys().lower_bound(comparison.range.from);
+         cursor.item() != nullptr && comparison.range.contains(cursor.item()->key) &&
+         --visits_left > 0;
+         cursor.advance()) {
+      const VersionedValue& found = cursor.item()->versioned;
+      add(needs_bytes(comparison, found.value) ? &found : nullptr);
+    }
+  }
+  for (const std::vector<Operation>* branch : {&txn.then_ops, &txn.else_ops}) {
+    for (const Operation& operation : *branch) {
+      if (const auto* nested = std::get_if<NestedTxn>(&operation)) {
+        find_unloaded_inputs(store, nested->nested.front(), visits_left, values);
+      } else if (const auto* update = std::get_if<UpdateOp>(&operation)) {
+        add(update->value ? nullptr : store.keys().find(update->key));
+      }
+    }
   }
 }
 

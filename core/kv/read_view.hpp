@@ -121,12 +121,16 @@ class RangeRead {
   }
 
  private:
+  bool advance_hash(const StateMachine& store, WorkBudget& work);
+
   Options options_;
   KeyScan keys_;
   KeyCount count_;
   bool has_keys_ = false;
   RangeResult result_;
   Digest digest_;
+  SharedValueLoad unverified_;  // The values in digest_ that have yet to be read from the disk.
+  std::size_t unverified_bytes_ = 0;
 };
 
 // Evaluates one comparison of a transaction at a revision. It must hold for every key, in any
@@ -162,6 +166,13 @@ class ComparisonRead {
   SharedValueLoad batch_;  // The values that were set aside, or null.
   std::size_t batch_bytes_ = 0;
 };
+
+// Appends the unloaded values whose bytes any branch of `txn` would compare or copy now. It stops
+// after `visits_left` keys, and deducts more than one for a large value.
+void find_unloaded_inputs(const StateMachine& store,
+                          const Txn& txn,
+                          std::int64_t& visits_left,
+                          std::vector<Value>& values);
 
 // Executes a transaction for which is_read_only() is true.
 class TxnRead {
@@ -234,6 +245,7 @@ bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callbac
       return false;
     }
     work.charge_scan(key.size());
+    store.verify(key, *value);
     if (*value != nullptr && !visit(key.view(), **value)) {
       return true;
     }

@@ -484,6 +484,7 @@ struct StatusResponse {
   bool is_disk_stalled = false;
   std::uint64_t member_id = 0;         // This member's numeric ID; see member_id_of().
   std::uint64_t leader_member_id = 0;  // 0 if no live leader is known.
+  IntegrityStatus integrity{};
 };
 
 // The reason why a request failed. The values are part of the peer protocol.

@@ -193,4 +193,15 @@ std::uint64_t Sessions::digest_of_clock() const {
   return time_us_ == 0 ? 0 : digest_of("clock", {to_unsigned(time_us_)}).value;
 }
 
+bool Sessions::is_intact() const {
+  std::uint64_t digest = 0;
+  for (const auto& [id, session] : sessions_) {
+    digest += digest_of_session(id, session).value - session.writes_digest;
+    for (const AppliedWrite& write : session.writes) {
+      digest += digest_of_applied(write).value;
+    }
+  }
+  return digest == digest_;
+}
+
 }  // namespace graftd::kv

@@ -131,6 +131,9 @@ class Sessions {
   // over the records, so each write updates it incrementally.
   Digest digest() const { return {digest_ + digest_of_clock()}; }
 
+  // Returns false if the sessions no longer match digest(). Reads all of them.
+  bool is_intact() const;
+
   // ---- Snapshots (core/kv/session_codec.cpp) ----
   //
   // A snapshot has one record for each session, and one for the clock.

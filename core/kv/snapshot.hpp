@@ -60,6 +60,8 @@ struct SnapshotChunk {
   std::vector<KeyValue> kvs;         // Keys as they were before the history begins.
   std::optional<SnapshotMetadata> metadata;  // Set only in the last chunk.
   std::vector<KeyVersion> changes{};  // The next part of the history, which is loaded after `kvs`.
+  // The snapshot is the member's own state, whose large values stay in their files.
+  bool is_rewrite = false;
 };
 
 // A background write to the snapshot on disk: an incremental save, or one chunk of a full snapshot.

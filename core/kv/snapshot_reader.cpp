@@ -12,6 +12,7 @@ namespace {
 KeyVersion version_written_by(const StateMachine& store, std::size_t index) {
   const KeyChange& change = store.history().changes()[index];
   const VersionedValue* value = store.history().value_after(index, store.find(change.key));
+  store.verify(change.key, value);
   return {
       .key = change.key,
       .versioned =
@@ -70,6 +71,7 @@ std::uint64_t SnapshotReader::read_history(const StateMachine& store,
     }
     if (change.old_value && change.old_value->mod_revision < base_before_) {
       bytes += approximate_bytes(change.key, change.old_value);
+      store.verify(change.key, &*change.old_value);
       kvs.push_back({change.key.str(), *change.old_value});
     }
     changes.push_back(version_written_by(store, index));

@@ -118,20 +118,6 @@ bool StateMachine::relocate(std::uint64_t part) {
   return first < history_.size();
 }
 
-std::optional<std::string> StateMachine::find_key_of(const Value& value) const {
-  for (auto cursor = keys_.first(); cursor.item() != nullptr; cursor.advance()) {
-    if (cursor.item()->versioned.value.shares_cell_with(value)) {
-      return cursor.item()->key.str();
-    }
-  }
-  for (const KeyChange& change : history_.changes()) {
-    if (change.old_value && change.old_value->value.shares_cell_with(value)) {
-      return change.key.str();
-    }
-  }
-  return std::nullopt;
-}
-
 const VersionedValue* StateMachine::find(std::string_view key) const {
   const VersionedValue* latest = keys_.find(key);
   return is_revision_open() ? history_.find(key, latest, revision_) : latest;
@@ -154,15 +140,12 @@ void StateMachine::record_change(KeyChange change, const VersionedValue* written
 }
 
 Digest StateMachine::digest_of_key(std::string_view key, const VersionedValue& versioned) {
-  constexpr std::uint64_t multipliers[] = {
-      0x9e3779b97f4a7c15U, 0xd1342543de82ef95U, 0xbf58476d1ce4e5b9U};
-  return graftd::digest_of(
-      versioned.value,
-      graftd::digest_of(key,
-                        {versioned.mod_revision.value +
-                         versioned.metadata.create_revision.value * multipliers[0] +
-                         versioned.metadata.version * multipliers[1] +
-                         versioned.metadata.lease.value * multipliers[2]}));
+  return digest_of_version(hash_content(key), versioned);
+}
+
+void StateMachine::add_to_digest(std::string_view key, std::uint64_t amount) {
+  digest_ += amount;
+  scrub_.digest += !scrub_.last_key.empty() && scrub_.last_key >= key ? amount : 0;
 }
 
 // A new store has the digest 0, which matches a default SnapshotMetadata.
@@ -186,7 +169,7 @@ void StateMachine::put(
           key.size(), inserted ? std::nullopt : std::optional(stored.value.size()), false));
   quota_.add_key(Quota::key_cost(key.size(), value.size(), lease));
   if (!inserted) {
-    digest_ -= digest_of_key(key, stored).value;
+    add_to_digest(key, -digest_of_version(change.key.content_hash(), stored).value);
     metadata.create_revision = stored.metadata.create_revision;
     metadata.version = stored.metadata.version + 1;
     quota_.remove_key(Quota::key_cost(key.size(), stored.value.size(), stored.metadata.lease));
@@ -194,9 +177,9 @@ void StateMachine::put(
     change.old_value = std::move(stored);
   }
   leases_.attach(lease, key);
-  value.make_evictable();
+  value.make_evictable(make_cell);
   stored = {.value = std::move(value), .mod_revision = revision, .metadata = metadata};
-  digest_ += digest_of_key(key, stored).value;
+  add_to_digest(key, digest_of_version(change.key.content_hash(), stored).value);
   record_change(std::move(change), &stored);
 }
 
@@ -209,7 +192,7 @@ bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::strin
   preserve_for_views(change.key, found);
   quota_.add_change(revision, Quota::change_cost(key.size(), found->value.size(), true));
   quota_.remove_key(Quota::key_cost(key.size(), found->value.size(), found->metadata.lease));
-  digest_ -= digest_of_key(key, *found).value;
+  add_to_digest(key, -digest_of_key(key, *found).value);
   std::optional<VersionedValue> old_value = keys_.extract(key);
   leases_.detach(old_value->metadata.lease, key);
   change.old_value = std::move(old_value);
@@ -248,7 +231,7 @@ void StateMachine::load_compacted(KeyVersion version) {
   }
 }
 
-// The digest does not cover the history, but the version numbers of a key reveal a missing put.
+// The state hash omits the history, but the version numbers of a key reveal a missing put.
 bool StateMachine::load_change(KeyVersion version) {
   KeyChange change{.key = version.key, .revision = version.revision()};
   change.deleted = version.deleted;
@@ -315,7 +298,7 @@ bool StateMachine::finish_loading(const Revisions& revisions, Leases leases) {
 KeyValueMap StateMachine::read_view(const NodeId& reader, std::uint64_t bytes_max) {
   const auto view = views_.find(reader);
   ensure(view != views_.end(), "read_view() is called only for an open view");
-  return view->second.next(keys_, bytes_max);
+  return view->second.next(*this, bytes_max);
 }
 
 bool StateMachine::discard_batch(std::uint64_t count) {
@@ -340,7 +323,8 @@ void SnapshotView::preserve(const SharedBytes& key, const std::optional<Versione
 
 // Merges the live keys with the preserved ones. A preserved value takes precedence, and a key
 // preserved as nullopt was created after the view was opened, so it is skipped.
-KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
+KeyValueMap SnapshotView::next(const StateMachine& store, std::uint64_t bytes_max) {
+  const KeyMap& keys = store.keys();
   constexpr std::size_t omitted_max = 10'000;
   KeyValueMap chunk;
   std::uint64_t bytes = 0;
@@ -350,7 +334,7 @@ KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
   while (!preserved_.empty() || item != nullptr) {
     const bool from_preserved =
         !preserved_.empty() && (item == nullptr || preserved_.begin()->first <= item->key);
-    const std::string_view key = from_preserved ? preserved_.begin()->first : item->key;
+    const SharedBytes& key = from_preserved ? preserved_.begin()->first : item->key;
     const std::optional<VersionedValue> value =
         from_preserved ? preserved_.begin()->second : item->versioned;
     const bool is_omitted = !value || value->mod_revision >= before_;
@@ -361,6 +345,7 @@ KeyValueMap SnapshotView::next(const KeyMap& keys, std::uint64_t bytes_max) {
     bytes += item_bytes;
     last_read_key_ = key;
     if (!is_omitted) {
+      store.verify(key, &*value);
       chunk.emplace_hint(chunk.end(), key, value);
     }
     if (item != nullptr && item->key == key) {

@@ -87,6 +87,8 @@
 
 namespace graftd::kv {
 
+class StateMachine;
+
 // A sorted map from keys to their values, in which nullopt means that the key does not exist.
 using KeyValueMap = std::map<std::string, std::optional<VersionedValue>, std::less<>>;
 
@@ -128,10 +130,10 @@ class SnapshotView {
   bool needs(std::string_view key) const;
 
   // Returns the next keys in order, with the values that they had when the view was opened, up to
-  // about `bytes_max`. `keys` is the live key map. Each call advances by at least one key. Keys
+  // about `bytes_max`. `store` has the live keys. Each call advances by at least one key. Keys
   // created after the view was opened are omitted. One call omits a limited number of keys, so
   // the result can be empty before finished() is true.
-  KeyValueMap next(const KeyMap& keys, std::uint64_t bytes_max);
+  KeyValueMap next(const StateMachine& store, std::uint64_t bytes_max);
 
   // Returns true once next() has returned all keys of the view.
   bool finished() const { return finished_; }
@@ -153,6 +155,9 @@ class SnapshotView {
 // member. Client sessions are kept separately, in Sessions. Not thread-safe.
 class StateMachine {
  public:
+  // Gives the large values of later puts their cells. If it is null, they stay in memory.
+  ValueCell::Factory make_cell = nullptr;
+
   // The outcome of applying one log entry.
   struct ApplyResult {
     Revision revision;                           // The store's revision afterward.
@@ -246,10 +251,6 @@ class StateMachine {
   // the bytes of keys and values become invalid.
   bool relocate(std::uint64_t part);
 
-  // Returns the key that has or had `value`, or nullopt if the store no longer refers to it.
-  // Searches the whole store.
-  std::optional<std::string> find_key_of(const Value& value) const;
-
   // Returns the number of keys that currently exist.
   std::uint64_t size() const { return size_before_open_revision_.value_or(keys_.size()); }
 
@@ -265,6 +266,25 @@ class StateMachine {
 
   // Returns the amount that one key, with its value and metadata, contributes to digest().
   static Digest digest_of_key(std::string_view key, const VersionedValue& versioned);
+
+  // ---- Damage (scrub.cpp) ----
+
+  // Checks `key` and the loaded bytes of `versioned`, which may be null, against their hashes, and
+  // sets memory_damage() if they differ. Reads, comparisons and snapshots call it for what they
+  // use.
+  void verify(const SharedBytes& key, const VersionedValue* versioned) const;
+
+  // Returns what was found damaged in memory, or an empty string. Once there is damage, no result
+  // of this store may be delivered or saved, including that of the operation which has found it.
+  const std::string& memory_damage() const { return memory_damage_; }
+
+  // Verifies about the next `bytes` of the memory. Writes may run in between. Returns true at the
+  // end of a pass, after which the next call starts over.
+  bool scrub(std::uint64_t bytes);
+
+  // Searches the whole store for current and historical values that a read has found damaged on
+  // disk. Returns their keys as a phrase for a message, or an empty string. Does no I/O.
+  std::string find_damaged_keys() const;
 
   // ---- Snapshots ----
 
@@ -343,6 +363,22 @@ class StateMachine {
  private:
   friend class TxnExecution;
 
+  struct ScrubProgress {
+    SharedBytes last_key{};
+    std::uint64_t digest = 0;  // The sum over the keys up to `last_key`, which writes keep current.
+    Revision last_revision{};  // Of the pass; 0 until the keys are done.
+    Revision revision{};
+    std::size_t changes = 0;           // The verified changes of `revision`,
+    std::uint64_t changes_digest = 0;  // and the sum of their digests.
+  };
+
+  // These two deduct their work from `bytes`, and return true when they are done.
+  bool scrub_keys(std::uint64_t& bytes);
+  bool scrub_history(std::uint64_t& bytes);
+  void scrub_version(const SharedBytes& key, const VersionedValue* versioned, std::uint64_t& bytes);
+  void expect_intact(bool is_intact, const char* part) const;
+  void add_to_digest(std::string_view key, std::uint64_t amount);
+
   // Returns nullopt if the key has too many changes to follow one by one.
   std::optional<WatchBatch> watch_events_for_key(const std::string& key,
                                                  Revision from,
@@ -395,6 +431,11 @@ class StateMachine {
   std::deque<KeyVersion> unsaved_;
   std::uint64_t unsaved_cost_ = 0;
   std::map<NodeId, SnapshotView> views_;
+  ScrubProgress scrub_;
+  mutable std::string memory_damage_;
 };
+
+// Returns `key` as an ASCII JSON string, for messages.
+std::string quote_key(std::string_view key);
 
 }  // namespace graftd::kv

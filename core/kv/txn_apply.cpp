@@ -418,6 +418,9 @@ void TxnExecution::read_key(const StateMachine& store, const Step& step) {
       deferred_reads_.push_back({.position = step.position, .op = op});
       return;
     }
+    if (!found->value.is_intact()) {
+      store.verify(key_, found);
+    }
     result.kvs.push_back({key_, std::move(versioned)});
   }
   result.count = op.mode == RangeMode::keys ? 0 : 1;

@@ -1,12 +1,9 @@
 #pragma once
 
-#include "core/random_access_file.hpp"
 #include "core/shared_bytes.hpp"
 
 #include <atomic>
 #include <memory>
-#include <span>
-#include <stdexcept>
 #include <utility>
 #include <vector>
 
@@ -31,11 +28,44 @@ constexpr std::size_t large_value_bytes_min = 512;
 // The size at which a reader of many values ends a batch that it loads at once.
 constexpr std::size_t load_batch_bytes = 256 << 10;
 
+// The place of a value's bytes. store/values and the simulator implement it. Thread-safe.
+class ValueCell {
+ public:
+  // How far a read may go. Only `disk` waits.
+  enum class Reach : std::uint8_t { memory, cache, disk };
+  // Where the bytes were when the latest read found them damaged.
+  enum class Damage : std::uint8_t { none, memory, disk };
+  // Creates a cell that holds `bytes` in memory.
+  using Factory = std::unique_ptr<ValueCell> (*)(SharedBytes bytes);
+
+  ValueCell(std::size_t size_, Digest hash_)
+      : hash(hash_), size(static_cast<std::uint32_t>(size_)) {}
+
+  ValueCell(const ValueCell&) = delete;
+  ValueCell& operator=(const ValueCell&) = delete;
+  virtual ~ValueCell() = default;
+
+  // Returns the bytes if they are within `reach` and match `hash`, and otherwise an empty string.
+  // With Reach::disk, an implementation may throw instead.
+  virtual SharedBytes read(Reach reach) = 0;
+  virtual Damage damage() const = 0;
+  // Returns a cell with the same place, which can be moved separately.
+  virtual std::unique_ptr<ValueCell> clone() const = 0;
+
+  // Returns true if more than one Value refers to this cell.
+  bool is_shared() const { return references_ > 1; }
+
+  const Digest hash;
+  const std::uint32_t size;
+
+ private:
+  friend class Value;
+  std::atomic<std::uint32_t> references_{1};
+};
+
 // The value of one version of a key. Different threads may use different copies.
 class Value {
  public:
-  using File = std::shared_ptr<const RandomAccessFile>;
-
   Value() = default;
 
   // These two create a loaded value.
@@ -44,13 +74,11 @@ class Value {
   template <StringLike T>
   Value(const T& bytes) : bytes_(bytes) {}
 
-  // Refers to the `size` bytes at `offset` of `file`, which should have the hash_content() `hash`.
-  // If `file` is null, loading fails.
-  Value(File file, std::uint64_t offset, std::uint32_t size, Digest hash);
+  explicit Value(std::unique_ptr<ValueCell> cell) : cell_(cell.release()) {}
 
   Value(const Value& other) noexcept : bytes_(other.bytes_), cell_(other.cell_) {
     if (cell_ != nullptr) {
-      cell_->references.fetch_add(1, std::memory_order_relaxed);
+      cell_->references_.fetch_add(1, std::memory_order_relaxed);
     }
   }
 
@@ -93,74 +121,41 @@ class Value {
 
   std::string_view view() const { return bytes().view(); }
 
-  // Loads this copy if the bytes are still in memory. Does no I/O. Returns is_loaded().
-  bool load_if_resident();
-  // Loads this copy if intact bytes can be read without waiting. Returns is_loaded().
-  bool load_if_cached();
-  // Loads this copy, and waits for the disk if necessary. Throws DamagedValueError.
-  void load();
-  // Like load(), but lets the disk read all `values` at once.
-  static void load_all(std::span<Value> values);
+  // These three load this copy, as ValueCell::read() does, and return is_loaded().
+  bool load_if_resident() { return is_loaded() || load_from(ValueCell::Reach::memory); }
+
+  bool load_if_cached() { return is_loaded() || load_from(ValueCell::Reach::cache); }
+
+  bool load() { return is_loaded() || load_from(ValueCell::Reach::disk); }
+
+  // Returns false if this copy is loaded, and its bytes no longer match their hash.
+  bool is_intact() const { return bytes_.is_intact(); }
 
   // ---- Storing ----
 
   // Gives a large value a cell of its own, and unloads it. Call it for each new version of a key.
-  void make_evictable();
-  // Declares that the bytes are now at `offset` of `file`, and releases their previous place.
-  // Affects all copies. Does nothing to a value that has no cell.
-  void evict_to(File file, std::uint64_t offset) const;
+  // If `make_cell` is null, a value without a cell stays as it is.
+  void make_evictable(ValueCell::Factory make_cell);
 
-  // Returns true if another copy of this value keeps `file` open.
-  bool is_shared_in(const File& file) const {
-    return cell_ != nullptr && cell_->references > 1 && place().file == file;
-  }
-
-  // Returns true if both are copies of the same evictable value.
-  bool shares_cell_with(const Value& other) const {
-    return cell_ != nullptr && cell_ == other.cell_;
-  }
+  // Returns the cell that all copies share, or null.
+  ValueCell* cell() const { return cell_; }
 
   // See SharedBytes::relocate().
   void relocate() { bytes_.relocate(); }
 
  private:
-  struct Place {
-    SharedBytes resident{};  // Empty once the bytes are in the file.
-    File file{};
-    std::uint64_t offset = 0;
-  };
-
-  struct Cell {
-    std::atomic<std::uint32_t> references{1};
-    std::uint32_t size = 0;
-    Digest hash;
-    Place place;
-    std::atomic_flag is_locked{};  // Guards `place`. A std::mutex would nearly double the cell.
-
-    void lock();
-    void unlock();
-  };
-
-  Place place() const;
+  bool load_from(ValueCell::Reach reach);
   void release_cell() noexcept;
 
   SharedBytes bytes_;
-  Cell* cell_ = nullptr;
-};
-
-// Thrown when a value cannot be read or does not match its hash. what() names the file, the offset
-// and the cause.
-struct DamagedValueError : std::runtime_error {
-  DamagedValueError(Value damaged, const std::string& message)
-      : std::runtime_error(message), value(std::move(damaged)) {}
-
-  Value value;
+  ValueCell* cell_ = nullptr;
 };
 
 // Values that another thread loads for an event loop, which must not touch them meanwhile.
 struct ValueLoad {
   std::vector<Value> values;
-  bool is_urgent = false;  // Log entries wait for it, so it must not queue behind other loads.
+  bool is_urgent = false;      // Log entries wait for it, so it must not queue behind other loads.
+  bool only_verifies = false;  // The bytes may be too many for the memory, and must not be kept.
 };
 
 using SharedValueLoad = std::shared_ptr<ValueLoad>;

@@ -41,10 +41,10 @@ class WorkBudget {
 
   // Returns true if the values of `load` are loaded on return. Otherwise spends the budget, and the
   // operation must not continue before awaited_load() is complete. A budget that is never spent
-  // waits, and throws DamagedValueError.
+  // waits, as Value::load() does.
   bool load_or_yield(const SharedValueLoad& load) {
     if (may_block_) {
-      Value::load_all(load->values);
+      std::ranges::for_each(load->values, &Value::load);
     } else if (!std::ranges::all_of(load->values, &Value::load_if_resident)) {
       units_ = 0;
       awaited_load_ = load;

@@ -130,6 +130,8 @@ struct LogWrite {
   // changed, because the server may crash before its next log write and needs them after the
   // restart.
   std::optional<PeerIncarnations> peer_incarnations{};
+  // If set, replaces the record of core/integrity, which is stored with the peer incarnations.
+  std::optional<std::string> integrity_record{};
 
   // Returns true if the write changes the log, the term or the vote, as opposed to only the peer
   // incarnations.
@@ -137,7 +139,7 @@ struct LogWrite {
     return reset || truncate_from || !entries.empty() || compact_to || hard_state;
   }
 
-  bool empty() const { return !changes_log() && !peer_incarnations; }
+  bool empty() const { return !changes_log() && !peer_incarnations && !integrity_record; }
 
   // Adds the deletion of entry `from` and all later ones to this write. Affected entries that an
   // earlier step added to `entries` are dropped, so they never reach the disk.
@@ -200,6 +202,10 @@ struct RecoveredLog {
   Position base;  // The position just before the first entry.
   std::vector<Entry> entries;
   PeerIncarnations peer_incarnations{};  // The last known incarnations of the other servers.
+  // The latest incarnation of which the log is known to have lost fsynced writes, or 0. The server
+  // counts as rolled back until a leader has readmitted it.
+  Incarnation lost_incarnation{};
+  std::string integrity_record{};
 };
 
 // All that Raft knows about a snapshot (thesis §5.1). The contents belong to the state machine.

@@ -27,6 +27,7 @@ std::string_view kind_name(const MessageBody& body) {
           [](const ForwardReply&) -> std::string_view { return "ForwardReply"; },
           [](const ReadIndexRequest&) -> std::string_view { return "ReadIndex"; },
           [](const ReadIndexReply&) -> std::string_view { return "ReadIndexReply"; },
+          [](const StateCheck&) -> std::string_view { return "StateCheck"; },
       },
       body);
 }
@@ -47,6 +48,7 @@ enum class Kind : std::uint8_t {
   write_in_progress = 10,
   read_index_request = 11,
   read_index_reply = 12,
+  state_check = 13,
 };
 
 void write_body(ByteWriter& out, const AppendRequest& request) {
@@ -218,6 +220,8 @@ void write_body(ByteWriter& out, const ReadIndexReply& reply) {
   out.varint(reply.index.value);
 }
 
+void write_body(ByteWriter& out, const StateCheck& check) { out.text(check.data); }
+
 Kind tag_of(const MessageBody& body) {
   return std::visit(Overloaded{
                         [](const AppendRequest&) { return Kind::append_request; },
@@ -232,6 +236,7 @@ Kind tag_of(const MessageBody& body) {
                         [](const ForwardReply&) { return Kind::forward_reply; },
                         [](const ReadIndexRequest&) { return Kind::read_index_request; },
                         [](const ReadIndexReply&) { return Kind::read_index_reply; },
+                        [](const StateCheck&) { return Kind::state_check; },
                     },
                     body);
 }
@@ -258,6 +263,8 @@ MessageBody read_body(ByteReader& in, Kind kind) {
       return read_forward_request(in);
     case Kind::forward_reply:
       return read_forward_reply(in);
+    case Kind::state_check:
+      return StateCheck{std::string(in.text())};
     case Kind::read_index_request:
       return ReadIndexRequest{in.varint()};
     case Kind::read_index_reply:

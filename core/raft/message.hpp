@@ -144,6 +144,12 @@ struct ForwardReply {
   std::string data{};  // The response. Opaque to Raft.
 };
 
+// The digests that the leader and a follower exchange to compare their states (core/integrity).
+// Sent only from cluster version 2 on.
+struct StateCheck {
+  std::string data{};  // Opaque to Raft.
+};
+
 // The contents of a Message: one of the requests, replies and notices that servers exchange.
 using MessageBody = std::variant<AppendRequest,
                                  AppendReply,
@@ -156,7 +162,8 @@ using MessageBody = std::variant<AppendRequest,
                                  ForwardReply,
                                  WriteInProgress,
                                  ReadIndexRequest,
-                                 ReadIndexReply>;
+                                 ReadIndexReply,
+                                 StateCheck>;
 
 // A message from one server to another: the header that all kinds share, and the body.
 struct Message {

@@ -60,6 +60,7 @@ event::MessageFields to_event_fields(const MessageBody& body) {
                  [](const WriteInProgress&) {},
                  [](const ForwardRequest&) {},
                  [](const ForwardReply&) {},
+                 [](const StateCheck&) {},
              },
              body);
   return fields;
@@ -79,6 +80,7 @@ Raft::Raft(const Identity& identity,
       incarnation_(identity.incarnation),
       incarnations_(identity.incarnations),
       peer_incarnations_(std::move(recovered.peer_incarnations)),
+      lost_incarnation_(recovered.lost_incarnation),
       options_(options),
       commands_(commands),
       recorder_(recorder),
@@ -186,6 +188,7 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
                  [&](const ReadIndexReply& reply) { on_read_reply(ctx, message, reply); },
                  [](const ForwardRequest&) {},
                  [](const ForwardReply&) {},
+                 [](const StateCheck&) {},
              },
              message.body);
   return true;
@@ -401,7 +404,7 @@ void Raft::record_send(StepContext& ctx, const Message& message) {
 }
 
 void Raft::record_receive(StepContext& ctx, const Message& message, bool resets_timer) {
-  if (!recorder_.is_full_trace()) {
+  if (!recorder_.is_full_trace() || std::holds_alternative<StateCheck>(message.body)) {
     return;
   }
   std::string_view result = message.term < term() ? "stale-term" : "ok";

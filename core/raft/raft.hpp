@@ -348,6 +348,9 @@ class Raft {
   // trailing_bytes_max).
   void compact(StepContext& ctx, std::optional<Index> needed_after);
 
+  // Writes the whole log again from memory, to replace damaged files.
+  void rewrite_log(StepContext& ctx);
+
   // Returns true if this server's log has a committed entry at `position.index` with a different
   // term or hash. Returns false if that index is uncommitted or before the base of the log.
   bool conflicts_with_committed(const Position& position) const;

@@ -57,6 +57,11 @@ void Raft::compact(StepContext& ctx, std::optional<Index> needed_after) {
                    event::LogCompact{.to = log_.base().index, .snapshot_index = snapshot_.index});
 }
 
+void Raft::rewrite_log(StepContext& ctx) {
+  ctx.out.write.reset_to(log_.base());
+  ctx.out.write.entries = log_.slice(log_.base().index.next(), UINT64_MAX, UINT64_MAX);
+}
+
 // ---- On the leader ----
 
 std::vector<NodeId> Raft::peers_awaiting_snapshot() const {

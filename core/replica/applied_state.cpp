@@ -184,6 +184,7 @@ kv::StateMachine AppliedState::restore(Index index,
   txn_.reset();
   sessions_ = std::move(sessions);
   sync_session_clock(now);
+  store.make_cell = store_.make_cell;
   return std::exchange(store_, std::move(store));
 }
 

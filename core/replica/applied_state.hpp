@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/entry.hpp"
+#include "core/integrity/comparison.hpp"
 #include "core/kv/request.hpp"
 #include "core/kv/sessions.hpp"
 #include "core/kv/snapshot.hpp"
@@ -68,6 +69,14 @@ class AppliedState {
   // Returns the hash of the store and the sessions, in constant time.
   Digest state_hash() const {
     return is_applying() ? txn_->old_state_hash : kv::compute_state_hash(store_, sessions_);
+  }
+
+  // Returns what members compare. Requires: !is_applying().
+  integrity::StateDigest digest() const {
+    return {kv::History::digest_version,
+            store_.revisions().current,
+            state_hash(),
+            store_.history().digest()};
   }
 
   const kv::StateMachine& store() const { return store_; }

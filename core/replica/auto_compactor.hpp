@@ -36,6 +36,9 @@ class AutoCompactor {
   // may exceed the quota by a quarter, or by 16 MiB if that is more.
   bool has_room_for_pins() const;
 
+  // The part of advance() that proposes nothing.
+  void free_compacted(Revision keep_from);
+
  private:
   // The store was at `revision` at `time`.
   struct Sample {
@@ -47,7 +50,6 @@ class AutoCompactor {
   static constexpr int samples_per_retention = 20;
   static constexpr Duration proposal_interval = std::chrono::seconds(1);
 
-  void free_compacted(Revision keep_from);
   void update_samples(Instant now);
   // Returns what expired_revision() was at the end of the last Options::compaction_interval.
   Revision due_revision(Instant now);

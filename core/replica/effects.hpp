@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/event/event.hpp"
+#include "core/integrity/monitor.hpp"
 #include "core/kv/request.hpp"
 #include "core/kv/snapshot.hpp"
 #include "core/raft/effects.hpp"
@@ -41,13 +42,27 @@ struct SnapshotWritten {
   std::uint64_t bytes = 0;  // The size of the write. Only reported in events.
   // Nothing was written, because the disk is full. Only a chunk other than the first may end so.
   bool lacks_space = false;
+  // Nothing was written because of the damage that a preceding DamageFound has reported.
+  bool has_failed = false;
 };
 
-// The input that reports the end of a load. If it has failed, a value is damaged: nothing that
-// depends on the value proceeds, and the owner of the replica must stop it.
+// The input that reports the end of a load. If it has failed, a value is damaged, and its cell
+// says so.
 struct ValuesLoaded {
   kv::SharedValueLoad load;
   bool has_failed = false;
+};
+
+// The input that reports damage which a disk thread has found. With Fault::values, the cells of
+// the values say which ones are damaged.
+struct DamageFound {
+  integrity::Fault fault{};
+  std::string description;
+};
+
+// The input that reports that all of the memory and the files has been verified since `started_at`.
+struct ScrubFinished {
+  WallInstant started_at;
 };
 
 // The input that reports a change in the free space of the data directory's disk. Safety does not
@@ -75,6 +90,8 @@ using Input = std::variant<Tick,
                            raft::Persisted,
                            SnapshotWritten,
                            ValuesLoaded,
+                           DamageFound,
+                           ScrubFinished,
                            DiskSpaceChange,
                            raft::PeerLinkChange,
                            raft::MessageArriving,
@@ -124,9 +141,15 @@ struct Effects : raft::Effects {
   std::optional<kv::SnapshotWrite> snapshot_write;
   // Each needs no log write, and ends with a ValuesLoaded, in any order.
   std::vector<kv::SharedValueLoad> loads;
+  // An outvoted state to keep as a backup. It takes the place of a snapshot write, and ends with a
+  // SnapshotWritten even if it fails.
+  std::shared_ptr<const kv::Snapshot> backup;
+  // After the log write, the owner must replace the replica with one that it loads from the disk.
+  bool must_reload = false;
 
   bool empty() const {
-    return raft::Effects::empty() && responses.empty() && !snapshot_write && loads.empty();
+    return raft::Effects::empty() && responses.empty() && !snapshot_write && loads.empty() &&
+           !backup && !must_reload;
   }
 };
 
@@ -145,6 +168,8 @@ struct StepContext : raft::StepContext {
 // of the entries.
 struct RecoveredState : raft::RecoveredLog {
   kv::Snapshot snapshot{};
+  // With Fault::unreadable, `snapshot` has only a position and a configuration.
+  std::optional<DamageFound> damage{};
 };
 
 // Returns the part of a snapshot's metadata that concerns Raft: its position and configuration.

@@ -28,10 +28,11 @@ kv::Error future_revision_error(Revision requested, const Revisions& revisions) 
               std::to_string(revisions.current.value) + ")"};
 }
 
-kv::Error damaged_value_error() {
-  return {
-      kv::ErrorCode::unavailable,
-      "a value on this member's disk is damaged; use another member, and see this member's log"};
+kv::Error out_of_service_error(Condition condition) {
+  return {kv::ErrorCode::unavailable,
+          "this member serves no data, because its state was damaged or differed from the majority "
+          "(it is " +
+              std::string(name_of(condition)) + "); use another member"};
 }
 
 std::string quota_advice(const kv::QuotaStatus& quota) {
@@ -72,7 +73,8 @@ kv::Error command_error(kv::TxnError error, const kv::StateMachine& store) {
     case kv::TxnError::corrupt:
       return {kv::ErrorCode::corrupt,
               "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl "
-              "alarm list names, then run etcdctl alarm disarm"};
+              "alarm list names or, if it names none, all but the one whose data you keep; then "
+              "run etcdctl alarm disarm"};
     case kv::TxnError::too_many_visits:
       return {
           kv::ErrorCode::bad_request,

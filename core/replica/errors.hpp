@@ -30,7 +30,7 @@ kv::Error recovering_error(bool has_leader);
 // Returns the error that ends a watch because its member has lost the leader.
 kv::Error leader_lost_error();
 
-// Returns the error for a read that needs a value which this member cannot load.
-kv::Error damaged_value_error();
+// Returns the error of a member that serves no clients because its state cannot be trusted.
+kv::Error out_of_service_error(Condition condition);
 
 }  // namespace graftd::replica

@@ -69,11 +69,11 @@ void Lessor::on_applied(const AppliedState::Result& result) {
   }
 }
 
-void Lessor::advance(StepContext& ctx) {
+void Lessor::advance(StepContext& ctx, bool trusts_state) {
   constexpr std::size_t revoke_batch_max = 100;
   // Only a leader times leases, and only once it has applied an entry of its term. Until then its
   // state may lack grants and checkpoints of earlier terms.
-  if (!raft_.has_committed_in_term()) {
+  if (!raft_.has_committed_in_term() || !trusts_state) {
     countdown_.stop();
     revocations_.clear();
     return;

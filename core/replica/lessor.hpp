@@ -47,7 +47,8 @@ class Lessor {
   // otherwise drops them. Proposes the revocation of up to 100 expired leases and, if due, a
   // checkpoint (an entry that saves lease deadlines for the next leader). Proposes nothing during a
   // leadership transfer or while disk space is short.
-  void advance(StepContext& ctx);
+  // Without `trusts_state`, it acts as on a follower.
+  void advance(StepContext& ctx, bool trusts_state = true);
 
   // Returns when advance() must run next to expire a lease or write a checkpoint, or nullopt if no
   // timer is running.

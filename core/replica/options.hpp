@@ -99,6 +99,9 @@ struct Options : raft::Options {
   std::uint64_t learners_max = 1;
   bool strict_reconfig_check = true;
 
+  // How often the leader compares the states of the members (core/integrity). 0 leaves those
+  // messages out of a simulation that is only about Raft.
+  Duration state_check_interval{};
   // Selects the events that the replica emits.
   event::TraceLevel trace = event::TraceLevel::core;
 };

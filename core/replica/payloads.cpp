@@ -44,6 +44,7 @@ ChunkPayload read_chunk(ByteReader& in) {
   }
   if (in.boolean()) {
     chunk.metadata = kv::read_snapshot_metadata(in);
+    chunk.history_digest = {in.remaining() > 0 ? in.fixed64() : 0};
   }
   return chunk;
 }
@@ -121,6 +122,9 @@ void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk)
   out.boolean(chunk.metadata.has_value());
   if (chunk.metadata) {
     kv::write_snapshot_metadata(out, *chunk.metadata);
+    if (chunk.metadata->configuration.version >= 2 && chunk.history_digest != Digest{}) {
+      out.fixed64(chunk.history_digest.value);
+    }
   }
 }
 
@@ -130,6 +134,9 @@ std::optional<MessagePayload> decode_payload(const raft::MessageBody& body) {
   }
   if (const auto* reply = std::get_if<raft::ForwardReply>(&body)) {
     return decode_exactly(reply->data, read_forwarded_response);
+  }
+  if (const auto* check = std::get_if<raft::StateCheck>(&body)) {
+    return decode_exactly(check->data, integrity::read_check);
   }
   if (const auto* install = std::get_if<raft::InstallSnapshotRequest>(&body)) {
     return decode_exactly(install->data, [install](ByteReader& in) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/integrity/comparison.hpp"
 #include "core/kv/auth_guard.hpp"
 #include "core/kv/request.hpp"
 #include "core/kv/snapshot.hpp"
@@ -37,6 +38,7 @@ struct ChunkPayload {
   std::vector<kv::KeyValue> kvs{};                 // Keys as they were before the history begins.
   std::optional<kv::SnapshotMetadata> metadata{};  // Present in the last chunk only.
   std::vector<kv::KeyVersion> changes{};  // The next part of the history; loaded after `kvs`.
+  Digest history_digest{};                // Sent with the metadata, from cluster version 2 on.
 };
 
 // Encodes `request` as the `data` of a raft::ForwardRequest. `guard` lets the leader check that the
@@ -56,7 +58,7 @@ void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk)
 // The decoded `data` field of a peer message: a forwarded request, its response or a snapshot
 // chunk. It is monostate for the kinds of messages that have no such field.
 using MessagePayload =
-    std::variant<std::monostate, GuardedRequest, ForwardedResponse, ChunkPayload>;
+    std::variant<std::monostate, GuardedRequest, ForwardedResponse, ChunkPayload, integrity::Check>;
 
 // Decodes the untrusted `data` field of a peer message; the result is monostate if the message has
 // none. Returns nullopt if the data is malformed or contradicts the fields that describe it.

@@ -51,7 +51,8 @@ struct Reading {
   std::uint64_t read_id = 0;  // From raft::Raft::request_read().
 };
 
-// The phase of a long read that waits in ReadViews for its next slice.
+// The phase of a long read that waits in ReadViews for its next slice, or of a write
+// that waits until the stored values that it needs have been read.
 struct Scanning {};
 
 // The phase of a membership change that waits for earlier changes, or for a server to respond or
@@ -125,8 +126,9 @@ struct PendingRequest {
   Phase phase{};
   std::optional<kv::AuthGuard> guard{};  // Checked again when the request takes effect.
   SharedAuthor author{};
-  bool maybe_applied = false;  // An earlier attempt by this member may have taken effect.
-  std::uint64_t bytes = 0;     // The approximate size in bytes; set by PendingRequests::add().
+  bool maybe_applied = false;      // An earlier attempt by this member may have taken effect.
+  bool has_intact_inputs = false;  // The stored values that the write needs have been read.
+  std::uint64_t bytes = 0;         // The approximate size in bytes; set by PendingRequests::add().
   // PendingRequests maintains these. `stages` has the time until the current stage began.
   Stage stage = Stage::quorum;
   Instant stage_since{};
@@ -164,6 +166,10 @@ class PendingRequests {
   // Drops all but the first `count` leases of a keep-alive request.
   void truncate_keep_alive(PendingId pending_id, std::size_t count) {
     std::get<kv::KeepAliveRequest>(requests_.at(pending_id).request).leases.resize(count);
+  }
+
+  void mark_inputs_intact(PendingId pending_id) {
+    requests_.at(pending_id).has_intact_inputs = true;
   }
 
   // Moves a request to another phase and updates the lookup indexes.

@@ -119,6 +119,9 @@ std::optional<kv::Error> ReadService::check_guard(const PendingRequest& request)
 
 kv::Response ReadService::read_key(const kv::GetRequest& get) const {
   const kv::VersionedValue* found = state_.store().find(get.key);
+  if (found != nullptr && !found->value.is_intact()) {
+    state_.store().verify(get.key, found);
+  }
   return found == nullptr ? kv::Response(kv::NotFound{})
                           : kv::Response(kv::GetResponse{found->value, found->mod_revision});
 }

@@ -85,13 +85,13 @@ void ReadViews::enqueue(StepContext& ctx, View&& view) {
   views_.push_back(std::move(view));
 }
 
-void ReadViews::on_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
+void ReadViews::on_loaded(StepContext& ctx, const ValuesLoaded& loaded, const kv::Error& failure) {
   const auto waiting = loading_views_.extract(loaded.load);
   if (waiting.empty() || !pending_.contains(waiting.mapped().pending_id)) {
     return;
   }
   if (loaded.has_failed) {
-    return responder_.respond(ctx, waiting.mapped().pending_id, damaged_value_error());
+    return responder_.respond(ctx, waiting.mapped().pending_id, failure);
   }
   enqueue(ctx, std::move(waiting.mapped()));
 }

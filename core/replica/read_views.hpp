@@ -38,7 +38,7 @@ class ReadViews {
   void run_next_slice(StepContext& ctx);
 
   // Continues or fails the read that waits for this load, if there is one.
-  void on_loaded(StepContext& ctx, const ValuesLoaded& loaded);
+  void on_loaded(StepContext& ctx, const ValuesLoaded& loaded, const kv::Error& failure);
 
   // Returns the time at which run_next_slice() should be called, or nullopt if no read is waiting.
   std::optional<Instant> next_deadline() const {

@@ -45,6 +45,16 @@ constexpr Duration slow_entry_duration = std::chrono::milliseconds(100);
 constexpr std::uint64_t slow_entry_slices = 16;
 // With this many slices, it is logged however fast the machine is.
 constexpr std::uint64_t large_entry_slices = 256;
+// The search for damaged values blocks the replica, so it runs at most once per this time per key.
+constexpr Duration damage_search_pause = std::chrono::microseconds(2);
+// The bound on finding the inputs of a write; see kv::find_unloaded_inputs().
+constexpr std::int64_t input_visits_max = 100'000;
+
+using integrity::Fault;
+
+DamageFound memory_damage(const std::string& part) {
+  return {Fault::memory, part + " was damaged in memory"};
+}
 
 bool has_disk_space_for(const kv::Request& request, DiskSpace space) {
   const DiskUse use = traits_of(request).disk_use;
@@ -71,6 +81,11 @@ class Replica::Impl {
   bool relocate(std::uint64_t part) { return state_.store().relocate(part); }
 
   kv::StateMachine release_store() { return std::move(state_.store()); }
+
+  bool scrub(std::uint64_t bytes);
+  kv::Error damaged_value_error() const;
+
+  Condition condition() const { return integrity_.condition(); }
 
   bool has_recovered() const { return has_recovered_; }
 
@@ -102,6 +117,16 @@ class Replica::Impl {
   void on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change);
   void on_external_event(StepContext& ctx, event::Body body);
   void warn_clock_skew(StepContext& ctx, const raft::Message& message);
+
+  // Damage.
+  void on_damage(StepContext& ctx, const DamageFound& damage);
+  void search_damage(StepContext& ctx);
+  void check_integrity(StepContext& ctx);
+  void take_digest(StepContext& ctx);
+  bool must_refuse(const kv::Request& request) const;
+  void stop_serving(StepContext& ctx);
+  // Returns true if the write waits for a load.
+  bool load_inputs(StepContext& ctx, PendingId pending_id, const kv::Txn& txn);
 
   // The route of a request.
   void on_client_request(StepContext& ctx, ClientRequest client_request);
@@ -146,6 +171,7 @@ class Replica::Impl {
   event::Recorder recorder_;
   AppliedState state_;
   raft::Raft raft_;
+  integrity::Monitor integrity_;
   PendingRequests pending_;
   AdmissionControl admission_{options_};
   RequestTracer tracer_{recorder_};
@@ -161,7 +187,7 @@ class Replica::Impl {
   MembershipController membership_{identity_, options_, raft_, pending_, responder_};
   AutoCompactor compactor_{options_, raft_, state_};
   QuotaMonitor quota_{raft_, state_, compactor_, recorder_};
-  SnapshotSender snapshot_sender_{options_, raft_, state_, recorder_};
+  SnapshotSender snapshot_sender_{options_, raft_, state_, integrity_, recorder_};
   SnapshotManager snapshots_;
   LeaderTracker leader_;
   const Index initial_last_index_ = raft_.log().last_index();
@@ -175,6 +201,16 @@ class Replica::Impl {
   bool has_recovered_ = false;
   bool has_held_requests_ = false;                // A request is queued because of must_hold().
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
+
+  std::optional<DamageFound> unreported_damage_;  // Found outside of a step.
+  Instant next_search_ = Instant::max();          // When search_damage() is due.
+  Instant search_allowed_at_;
+  std::string damaged_keys_;
+  std::string read_error_;  // The latest cause of a failed load.
+  bool has_apply_load_failed_ = false;
+  bool is_serving_ = true;
+  std::map<kv::SharedValueLoad, PendingId> input_loads_;
+  std::optional<Index> scrubbed_down_to_;  // Set while the scrub is in the log.
 };
 
 Replica::Impl::Impl(raft::Identity identity,
@@ -188,12 +224,22 @@ Replica::Impl::Impl(raft::Identity identity,
       raft_(identity_,
             options_,
             {.is_decodable = kv::is_decodable, .summarize = summarize_entry},
-            std::move(static_cast<raft::RecoveredLog&>(recovered)),
+            {recovered.hard_state,
+             recovered.base,
+             std::move(recovered.entries),
+             recovered.peer_incarnations,
+             recovered.lost_incarnation},
             to_raft_metadata(recovered.snapshot.metadata),
             now,
             recorder_),
-      snapshots_(identity_.node, options_, raft_, state_, recorder_, now),
-      leader_(options_, raft_, now.mono) {}
+      integrity_(identity_.node,
+                 options_.state_check_interval,
+                 recovered.integrity_record,
+                 raft_,
+                 recorder_),
+      snapshots_(identity_.node, options_, raft_, state_, integrity_, recorder_, now),
+      leader_(options_, raft_, now.mono),
+      unreported_damage_(std::move(recovered.damage)) {}
 
 void Replica::Impl::step(StepContext& ctx, Input& input) {
   // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the base of StepContext sets `events`.
@@ -213,6 +259,8 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
           [&](const raft::Persisted& persisted) { raft_.on_persisted(ctx, persisted); },
           [&](const SnapshotWritten& written) { on_snapshot_written(ctx, written); },
           [&](const ValuesLoaded& loaded) { on_values_loaded(ctx, loaded); },
+          [&](const DamageFound& damage) { on_damage(ctx, damage); },
+          [&](const ScrubFinished& scrub) { integrity_.on_scrubbed(ctx, scrub.started_at); },
           [&](const DiskSpaceChange& change) { on_disk_space_change(ctx, change); },
           [&](const raft::PeerLinkChange& change) { on_peer_link_change(ctx, change); },
           [&](const raft::MessageArriving& arriving) { raft_.on_message_arriving(ctx, arriving); },
@@ -235,6 +283,8 @@ Instant Replica::Impl::deadline() const {
       state_.index() < raft_.commit_index() ? Instant::max() : snapshots_.next_deadline();
   const Instant due = std::min(raft_.deadline(), next_slice_.value_or(snapshot_check));
   return std::min({due,
+                   integrity_.deadline(),
+                   next_search_,
                    next_discard_.value_or(due),
                    pending_.next_deadline().value_or(due),
                    read_views_.next_deadline().value_or(due),
@@ -304,6 +354,7 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.recent_leader_commit = leader_commit.value_or(Index{});
   response.caught_up = is_caught_up();
   response.is_recovering = !has_recovered_;
+  response.integrity = integrity_.status();
   return response;
 }
 
@@ -338,7 +389,7 @@ std::optional<Index> Replica::Impl::index_to_recover() const {
 
 // The target does not follow later commits, or steady writes could keep it out of reach forever.
 void Replica::Impl::advance_recovery() {
-  if (has_recovered_ || awaits_voters()) {
+  if (has_recovered_ || awaits_voters() || !integrity_.may_serve()) {
     return;
   }
   if (const std::optional<Index> index = index_to_recover()) {
@@ -380,6 +431,8 @@ void Replica::Impl::on_message(StepContext& ctx, raft::ReceivedMessage& received
         ctx, message, *install, std::get<ChunkPayload>(std::move(*payload)));
   } else if (const auto* install_reply = std::get_if<raft::InstallSnapshotReply>(&message.body)) {
     snapshot_sender_.on_snapshot_reply(ctx, message, *install_reply);
+  } else if (const auto* check = std::get_if<integrity::Check>(&*payload)) {
+    integrity_.on_check(ctx, message, *check);
   } else if (std::holds_alternative<raft::WriteInProgress>(message.body)) {
     snapshot_sender_.on_write_in_progress(message.from, ctx.now.mono);
   } else if (std::holds_alternative<raft::AppendRequest>(message.body) &&
@@ -408,7 +461,6 @@ void Replica::Impl::on_peer_link_change(StepContext& ctx, const raft::PeerLinkCh
 
 void Replica::Impl::on_snapshot_written(StepContext& ctx, const SnapshotWritten& written) {
   snapshots_.on_snapshot_written(ctx, written, [&] {
-    apply_load_.reset();
     for (const PendingId pending_id : pending_.proposed_up_to(state_.index())) {
       if (proposer_.abandon(ctx, pending_id)) {
         dispatch(ctx, pending_id);
@@ -420,10 +472,22 @@ void Replica::Impl::on_snapshot_written(StepContext& ctx, const SnapshotWritten&
 // An entry whose values are damaged stays unapplied, because any result could differ from that of
 // the other members.
 void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
-  if (loaded.load == apply_load_ && !loaded.has_failed) {
-    apply_load_.reset();
+  if (loaded.load == apply_load_) {
+    has_apply_load_failed_ = loaded.has_failed;
+    apply_load_ = loaded.has_failed ? apply_load_ : nullptr;
+    next_search_ = loaded.has_failed
+                       ? std::min(next_search_, ctx.now.mono + options_.election_timeout)
+                       : next_search_;
   }
-  read_views_.on_loaded(ctx, loaded);
+  const kv::Error failure = loaded.has_failed ? damaged_value_error() : kv::Error{};
+  if (const auto write = input_loads_.extract(loaded.load);
+      write && pending_.contains(write.mapped())) {
+    pending_.set_phase(write.mapped(), phase::Queued{});
+    pending_.mark_inputs_intact(write.mapped());
+    loaded.has_failed ? responder_.respond(ctx, write.mapped(), failure)
+                      : dispatch(ctx, write.mapped());
+  }
+  read_views_.on_loaded(ctx, loaded, failure);
   snapshot_sender_.on_loaded(ctx, loaded);
 }
 
@@ -473,7 +537,7 @@ void Replica::Impl::on_external_event(StepContext& ctx, event::Body body) {
     stat->last = raft_.log().last_index();
     stat->applied = state_.index();
     stat->log_hash = raft_.log().last_position().log_hash;
-    stat->state_hash = state_.state_hash();
+    stat->state_hash = integrity_.may_apply() ? std::optional(state_.state_hash()) : std::nullopt;
     stat->log_bytes = raft_.log().bytes();
     stat->keys = state_.store().size();
     stat->leader = raft_.live_leader(ctx.now.mono);
@@ -502,12 +566,169 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
                                               {"hint", "synchronize both clocks with NTP"}}});
 }
 
+// ---- Damage ----
+
+// The log is read backward, so that new entries cannot prolong a pass.
+bool Replica::Impl::scrub(std::uint64_t bytes) {
+  const raft::Log& log = raft_.log();
+  if (!scrubbed_down_to_ && !state_.store().scrub(bytes)) {
+    return false;
+  }
+  Index index = std::min(scrubbed_down_to_.value_or(log.last_index()), log.last_index());
+  for (; log.contains(index) && bytes > 0; index = index.prev()) {
+    const Entry& entry = log.at(index);
+    bytes -= std::min<std::uint64_t>(bytes, approximate_bytes(entry));
+    if (!entry.payload.is_intact() ||
+        entry.log_hash !=
+            next_log_hash(log.position_at(index.prev())->log_hash, entry.term, entry.payload)) {
+      unreported_damage_ = memory_damage("log entry " + std::to_string(index.value));
+    }
+  }
+  scrubbed_down_to_ = log.contains(index) ? std::optional(index) : std::nullopt;
+  if (!scrubbed_down_to_ && !state_.sessions().is_intact()) {
+    unreported_damage_ = memory_damage("a session");
+  }
+  return !scrubbed_down_to_;
+}
+
+void Replica::Impl::on_damage(StepContext& ctx, const DamageFound& damage) {
+  if (damage.fault == Fault::values) {
+    read_error_ =
+        damaged_keys_.empty() && !damage.description.empty() ? damage.description : read_error_;
+    next_search_ = std::max(search_allowed_at_, ctx.now.mono);
+    return;
+  }
+  integrity_.on_fault(ctx, damage.fault, damage.description);
+  if (damage.fault != Fault::log_file) {
+    return;
+  }
+  const raft::Log& log = raft_.log();
+  for (Index index = log.last_index(); log.contains(index); index = index.prev()) {
+    if (!log.at(index).payload.is_intact()) {
+      return on_damage(ctx, memory_damage("log entry " + std::to_string(index.value)));
+    }
+  }
+  raft_.rewrite_log(ctx);
+  integrity_.on_fault_gone(Fault::log_file);  // The events of this step wait for the write.
+}
+
+// It repeats while there is damage, because an operator may delete the keys.
+void Replica::Impl::search_damage(StepContext& ctx) {
+  const kv::StateMachine& store = state_.store();
+  damaged_keys_ = store.find_damaged_keys();
+  search_allowed_at_ =
+      ctx.now.mono +
+      damage_search_pause * static_cast<std::int64_t>(store.size() + store.history().size());
+  if (damaged_keys_.empty()) {
+    next_search_ = Instant::max();
+    integrity_.on_fault_gone(Fault::values);
+  } else {
+    next_search_ = search_allowed_at_ + options_.election_timeout;
+    integrity_.on_fault(ctx,
+                        Fault::values,
+                        "a stored value of " + damaged_keys_ + " is damaged" +
+                            (read_error_.empty() ? "" : " (" + read_error_ + ")"));
+  }
+  if (std::exchange(has_apply_load_failed_, false) && apply_load_ != nullptr) {
+    ctx.out.loads.push_back(apply_load_);  // The disk may have failed only for a moment.
+    if (integrity_.may_serve() && !damaged_keys_.empty()) {
+      recorder_.record(
+          ctx,
+          event::LogLine{"error",
+                         "apply",
+                         "cannot apply a log entry that compares a damaged value",
+                         {{"index", std::to_string(state_.index().next().value)},
+                          {"hint",
+                           "start an intact member; if there is none, stop this one, and restore "
+                           "the file that `graftd export -salvage` writes"}}});
+      if (raft_.is_leader() && !raft_.is_transferring()) {
+        raft_.transfer_leadership(ctx, std::nullopt);
+      }
+    }
+  }
+}
+
+kv::Error Replica::Impl::damaged_value_error() const {
+  if (!integrity_.may_serve()) {
+    return out_of_service_error(integrity_.condition());
+  }
+  return {kv::ErrorCode::unavailable,
+          damaged_keys_.empty() ? "this member could not read a value from its disk; try again"
+                                : "this member's copy of a value of " + damaged_keys_ +
+                                      " is damaged; " + std::string(damaged_values_advice)};
+}
+
+void Replica::Impl::take_digest(StepContext& ctx) {
+  if (!state_.is_applying() && integrity_.awaits_digest(state_.index())) {
+    integrity_.on_digest(ctx, state_.index(), state_.digest());
+  }
+}
+
+void Replica::Impl::check_integrity(StepContext& ctx) {
+  if (unreported_damage_) {
+    on_damage(ctx, *std::exchange(unreported_damage_, std::nullopt));
+  }
+  if (ctx.now.mono >= next_search_) {
+    search_damage(ctx);
+  }
+  if (const std::string& part = state_.store().memory_damage(); !part.empty()) {
+    on_damage(ctx, memory_damage(part));
+  }
+  take_digest(ctx);
+  integrity_.advance(ctx, state_.store().has_corrupt_alarm());
+  take_digest(ctx);  // The leader may just have started a comparison.
+  if (std::exchange(is_serving_, integrity_.may_serve()) && !is_serving_) {
+    stop_serving(ctx);
+  }
+  ctx.out.must_reload = integrity_.condition() == Condition::reloading;
+}
+
+// The membership is part of Raft's state, but its changes are authorized by the users in the store.
+bool Replica::Impl::must_refuse(const kv::Request& request) const {
+  if (integrity_.may_serve()) {
+    return false;
+  }
+  const auto* join = std::get_if<kv::JoinRequest>(&request);
+  return !std::holds_alternative<kv::MembersRequest>(request) &&
+         (join == nullptr || !raft_.configuration().contains(join->id));
+}
+
+void Replica::Impl::stop_serving(StepContext& ctx) {
+  has_recovered_ = false;
+  recovery_target_.reset();
+  for (const PendingId pending_id : pending_.expired(Instant::max())) {
+    if (std::holds_alternative<phase::Watching>(pending_.at(pending_id).phase)) {
+      watches_.expire(pending_id, ctx.now.mono);
+    }
+    responder_.refuse(ctx, pending_id, integrity_.condition());
+  }
+}
+
+// An entry that needs a damaged value blocks all later ones until another member repairs this one.
+// Without such a member, the request must fail before it reaches the log.
+bool Replica::Impl::load_inputs(StepContext& ctx, PendingId pending_id, const kv::Txn& txn) {
+  std::vector<kv::Value> values;
+  if (!pending_.at(pending_id).has_intact_inputs && !integrity_.can_be_replaced()) {
+    std::int64_t visits_left = input_visits_max;
+    kv::find_unloaded_inputs(state_.store(), txn, visits_left, values);
+  }
+  if (std::ranges::all_of(values, &kv::Value::load_if_resident)) {
+    return false;
+  }
+  pending_.set_phase(pending_id, phase::Scanning{});
+  ctx.out.loads.push_back(std::make_shared<kv::ValueLoad>(
+      kv::ValueLoad{.values = std::move(values), .only_verifies = true}));
+  input_loads_.emplace(ctx.out.loads.back(), pending_id);
+  return true;
+}
+
 // ---- The route of a request ----
 
 std::optional<kv::Response> Replica::Impl::serve_immediately(const kv::Request& request,
                                                              Instant now) const {
   if (const auto* load = std::get_if<kv::ValuesRequest>(&request)) {
-    return kv::ValuesResponse{load->values};
+    return integrity_.may_serve() ? kv::Response(kv::ValuesResponse{load->values})
+                                  : damaged_value_error();
   }
   if (const auto* query = std::get_if<kv::StatusRequest>(&request)) {
     kv::StatusResponse response = status(now);
@@ -607,6 +828,9 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   ensure(std::holds_alternative<phase::Queued>(pending_.at(pending_id).phase),
          "a request is executed or forwarded by one attempt at a time");
   const kv::Request& request = pending_.at(pending_id).request;
+  if (must_refuse(request)) {
+    return responder_.refuse(ctx, pending_id, integrity_.condition());
+  }
   if (must_hold(request)) {
     has_held_requests_ = true;
     return;
@@ -666,8 +890,11 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
                  [&](const kv::DeleteRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::OpenSessionRequest&) { proposer_.propose_write(ctx, pending_id); },
                  [&](const kv::TxnRequest& txn) {
-                   kv::is_read_only(txn.txn) ? reads_.start_linearizable(ctx, pending_id)
-                                             : proposer_.propose_write(ctx, pending_id);
+                   if (kv::is_read_only(txn.txn)) {
+                     reads_.start_linearizable(ctx, pending_id);
+                   } else if (!load_inputs(ctx, pending_id, txn.txn)) {
+                     proposer_.propose_write(ctx, pending_id);
+                   }
                  },
                  [&](const kv::CompactRequest& compact) {
                    proposer_.propose(ctx, pending_id, kv::CompactHistory{compact.revision});
@@ -728,20 +955,28 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   if (is_tick || raft_.commit_index() != sliced_commit_index_) {
     apply_committed(ctx);
   }
+  check_integrity(ctx);
   pending_.on_log_progress(raft_.persisted_index(), raft_.commit_index());
   advance_recovery();
   has_caught_up_ = has_caught_up_ || has_recovered_ || is_caught_up();
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
-  lessor_.advance(ctx);
+  lessor_.advance(ctx, is_serving_);
   const kv::History& history = state_.store().history();
   const std::uint64_t history_bytes = history.bytes();
-  compactor_.advance(ctx, oldest_pinned_revision(now));
+  if (is_serving_) {
+    compactor_.advance(ctx, oldest_pinned_revision(now));
+    quota_.advance(ctx);
+  } else {
+    compactor_.free_compacted(oldest_pinned_revision(now));
+  }
   // has_discard_backlog() does not cover the old values of the compacted revision.
   next_discard_ = history.has_discard_backlog() || history.bytes() < history_bytes
                       ? std::optional(now + std::chrono::milliseconds(1))
                       : std::nullopt;
-  quota_.advance(ctx);
   snapshots_.advance(ctx, snapshot_sender_.log_needed_after(now));
+  if (!state_.is_applying()) {
+    apply_load_.reset();  // A snapshot has replaced the entry.
+  }
   snapshot_sender_.advance(ctx, !snapshots_.replacement_index());
   if (const std::optional<LeaderView> previous = leader_.update_view(now)) {
     on_leader_view_changed(ctx, *previous);
@@ -773,8 +1008,10 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
 
 Index Replica::Impl::last_applicable() const {
   const Index commit = raft_.commit_index();
-  return apply_load_ != nullptr ? state_.index()
-                                : std::min(commit, snapshots_.replacement_index().value_or(commit));
+  return apply_load_ != nullptr || !integrity_.may_apply() || unreported_damage_ ||
+                 !state_.store().memory_damage().empty()
+             ? state_.index()
+             : std::min(commit, snapshots_.replacement_index().value_or(commit));
 }
 
 void Replica::Impl::apply_committed(StepContext& ctx) {
@@ -784,7 +1021,9 @@ void Replica::Impl::apply_committed(StepContext& ctx) {
   }
   kv::WorkBudget budget(options_.apply_slice_work);
   const Index last = state_.is_applying() ? state_.index().next() : last_applicable();
-  const auto has_work = [&] { return state_.index() < last && !budget.is_spent(); };
+  const auto has_work = [&] {
+    return state_.index() < std::min(last, last_applicable()) && !budget.is_spent();
+  };
   while (has_work()) {
     event::Apply event{.first = state_.index().next(),
                        .last = {},
@@ -793,9 +1032,17 @@ void Replica::Impl::apply_committed(StepContext& ctx) {
                        .state_hash = {}};
     while (has_work() && event.log_hashes.size() < entries_per_apply_event_max) {
       const Entry& entry = raft_.log().at(state_.index().next());
+      if (!state_.is_applying() && !entry.payload.is_intact()) {
+        unreported_damage_ = memory_damage("log entry " + std::to_string(entry.index.value));
+        break;
+      }
       if (!apply_entry(ctx, entry, budget)) {
         break;
       }
+      if (!state_.store().memory_damage().empty()) {
+        return;  // The result is discarded, and the entry is applied again after the reload.
+      }
+      take_digest(ctx);
       event.log_hashes.push_back(entry.log_hash);
       if (recorder_.is_full_trace()) {
         event.revisions.push_back(state_.store().revisions().current);
@@ -874,6 +1121,7 @@ Revision Replica::Impl::oldest_pinned_revision(Instant now) {
   const bool has_room = compactor_.has_room_for_pins();
   const Revision required =
       std::min({snapshot_sender_.oldest_pinned(now),
+                snapshots_.oldest_pinned(),
                 watches_.oldest_needed_by_feeds(has_room),
                 txn_results_.oldest_pinned(),
                 responder_.pins().oldest_pinned(state_.store().history(), has_room, now)});
@@ -990,6 +1238,12 @@ const kv::StateMachine& Replica::store() const { return impl_->store(); }
 const kv::AuthRecord& Replica::auth() const { return impl_->store().auth(); }
 
 bool Replica::has_recovered() const { return impl_->has_recovered(); }
+
+bool Replica::scrub(std::uint64_t bytes) { return impl_->scrub(bytes); }
+
+kv::Error Replica::damaged_value_error() const { return impl_->damaged_value_error(); }
+
+Condition Replica::condition() const { return impl_->condition(); }
 
 bool Replica::relocate(std::uint64_t part) { return impl_->relocate(part); }
 

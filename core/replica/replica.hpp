@@ -34,6 +34,7 @@
 //   QuotaMonitor          logs quota events, and rejects a joining server that is too small
 //   SnapshotManager       saves the state, compacts the log and installs received snapshots
 //   SnapshotSender        streams the state to followers that lag behind the log
+//   integrity::Monitor    compares the state with the others, and decides on repairs
 //   LeaderTracker         detects leader changes and the loss of the leader
 //   Responder             completes a request, locally or toward the follower that forwarded it
 //   RequestTracer         records the events that describe requests
@@ -60,6 +61,7 @@
 //   * A member starts from its last snapshot, which is older than what it has served before. It is
 //     therefore *recovering* until a leader has brought it up to date (has_recovered()), and holds
 //     local reads, watches and reads of the users until then. It still reports its status.
+//   * A member whose state cannot be trusted is recovering too, and refuses all requests for data.
 //   * A member serves a linearizable read only after a quorum has confirmed the leader, and after
 //     it has applied the read index. Only such a confirmed leader renews a lease.
 //
@@ -120,6 +122,13 @@ class Replica {
   // Moves one part of the store to new allocations; see kv::StateMachine::relocate(). Like a step,
   // it invalidates pointers into store().
   bool relocate(std::uint64_t part);
+  // Verifies about the next `bytes` of the state and the log in memory, and returns true at the end
+  // of a pass. The next step acts on any damage.
+  bool scrub(std::uint64_t bytes);
+  // Returns the error for a request that needs a value which this member cannot load.
+  kv::Error damaged_value_error() const;
+  // Returns whether this member's state can be trusted.
+  Condition condition() const;
   // Moves the key-value store out of the replica, which may only be destroyed afterward.
   kv::StateMachine release_store();
   // Returns the term and cumulative hash of the log at `index`. Returns nullopt if `index` is after

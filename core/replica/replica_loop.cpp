@@ -105,9 +105,13 @@ Loop::Loop(Replica& replica, Callbacks callbacks)
 }
 
 void Loop::step(Input&& input) {
-  if (const auto* loaded = std::get_if<ValuesLoaded>(&input);
-      loaded != nullptr && respond_with(*loaded)) {
-    return;
+  if (const auto* loaded = std::get_if<ValuesLoaded>(&input)) {
+    if (loaded->has_failed) {
+      step(DamageFound{integrity::Fault::values, ""});
+    }
+    if (loading_responses_.contains(loaded->load)) {
+      return respond_with(*loaded);
+    }
   }
   const LeaderContact contact = replica_.leader_contact();
   replica_.step(callbacks_.now(), std::move(input), next_);
@@ -151,13 +155,16 @@ void Loop::flush() {
   for (kv::SharedValueLoad& load : std::exchange(next_.loads, {})) {
     start_load(std::move(load));
   }
+  if (next_.backup != nullptr) {
+    callbacks_.write_backup(std::exchange(next_.backup, nullptr));
+  }
   if (!writing_) {
     start_batch();
   }
 }
 
 void Loop::start_load(kv::SharedValueLoad load) {
-  if (std::ranges::all_of(load->values, &kv::Value::load_if_cached)) {
+  if (!load->only_verifies && std::ranges::all_of(load->values, &kv::Value::load_if_cached)) {
     return step(ValuesLoaded{std::move(load)});
   }
   callbacks_.load_values(std::move(load));
@@ -181,11 +188,9 @@ void Loop::respond(ClientResponse&& response) {
   callbacks_.load_values(std::move(load));
 }
 
-bool Loop::respond_with(const ValuesLoaded& loaded) {
+void Loop::respond_with(const ValuesLoaded& loaded) {
   const auto waiting = loading_responses_.extract(loaded.load);
-  if (waiting.empty()) {
-    return false;
-  }
+
   ClientResponse& response = waiting.mapped();
   if (!loaded.has_failed) {
     auto next = loaded.load->values.begin();
@@ -195,13 +200,12 @@ bool Loop::respond_with(const ValuesLoaded& loaded) {
       }
     });
   } else if (response.is_write) {
-    response.body =
-        kv::UnknownOutcome{"the transaction was applied, but " + damaged_value_error().message};
+    response.body = kv::UnknownOutcome{"the transaction was applied, but " +
+                                       replica_.damaged_value_error().message};
   } else {
-    response.body = damaged_value_error();
+    response.body = replica_.damaged_value_error();
   }
   callbacks_.respond(std::move(response));
-  return true;
 }
 
 void Loop::start_batch() {
@@ -213,6 +217,7 @@ void Loop::start_batch() {
   std::swap(batch_.messages_after_persist, next_.messages_after_persist);
   batch_.events = std::exchange(next_.events, {});
   batch_.snapshot_write = std::exchange(next_.snapshot_write, std::nullopt);
+  batch_.must_reload = std::exchange(next_.must_reload, false);
   if (gap_) {
     step(ExternalEvent{*std::exchange(gap_, std::nullopt)});
   }
@@ -242,6 +247,9 @@ void Loop::finish_batch(Duration elapsed) {
   }
   if (batch_.snapshot_write) {
     callbacks_.write_snapshot(*std::exchange(batch_.snapshot_write, std::nullopt));
+  }
+  if (std::exchange(batch_.must_reload, false)) {
+    callbacks_.reload();
   }
 }
 

@@ -37,6 +37,9 @@ struct Callbacks {
   // Starts to load values in the background. When that ends, the owner must pass ValuesLoaded to
   // Loop::step(). Any number of loads may be in flight.
   std::function<void(kv::SharedValueLoad)> load_values = {};
+  // These two execute Effects::backup and Effects::must_reload.
+  std::function<void(std::shared_ptr<const kv::Snapshot>)> write_backup = {};
+  std::function<void()> reload = {};
 };
 
 // Drives a Replica: passes inputs to it and executes its effects through Callbacks, in the order
@@ -76,8 +79,8 @@ class Loop {
   void limit_events();
   void start_load(kv::SharedValueLoad load);
   void respond(ClientResponse&& response);
-  // Returns false if no response waits for that load.
-  bool respond_with(const ValuesLoaded& loaded);
+
+  void respond_with(const ValuesLoaded& loaded);
   void start_batch();
   void finish_batch(Duration elapsed);
 
@@ -89,6 +92,7 @@ class Loop {
     std::vector<raft::Message> messages_after_persist;
     std::vector<event::Event> events;
     std::optional<kv::SnapshotWrite> snapshot_write;
+    bool must_reload = false;
   };
 
   Effects next_;                        // The effects that accumulate for the next batch.

@@ -1,6 +1,7 @@
 #include "core/replica/responder.hpp"
 
 #include "core/kv/response_size.hpp"
+#include "core/replica/errors.hpp"
 #include "core/replica/payloads.hpp"
 #include "core/replica/request_traits.hpp"
 
@@ -53,6 +54,15 @@ kv::Response result_too_large(const kv::Request& request) {
   return kv::Error{kv::ErrorCode::bad_request, "the result is too large; read it in pages"};
 }
 
+kv::Response refusal(const PendingRequest& request, Condition condition) {
+  const kv::Error error = out_of_service_error(condition);
+  if (!is_read_only(request.request) && !std::holds_alternative<phase::Queued>(request.phase) &&
+      !std::holds_alternative<phase::Delayed>(request.phase)) {
+    return kv::UnknownOutcome{"the request may have been applied, but " + error.message};
+  }
+  return request.origin ? kv::Error{kv::ErrorCode::not_leader, error.message} : error;
+}
+
 }  // namespace
 
 Responder::Responder(const ClusterId& cluster,
@@ -74,7 +84,15 @@ void Responder::begin_step(const Effects& out) {
   }
 }
 
+void Responder::refuse(StepContext& ctx, PendingId pending_id, Condition condition) {
+  respond(ctx, pending_id, refusal(pending_.at(pending_id), condition));
+}
+
 void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response response) {
+  if (!state_.store().memory_damage().empty() &&
+      traits_of(pending_.at(pending_id).request).subject != Subject::cluster) {
+    response = refusal(pending_.at(pending_id), Condition::reloading);
+  }
   if (auto* txn = std::get_if<kv::TxnResponse>(&response);
       txn != nullptr && !txn->deferred_reads.empty() && !pending_.at(pending_id).origin) {
     return defer(pending_id, std::move(*txn));

@@ -14,6 +14,8 @@ namespace {
 
 // The number of keys of a replaced store that one step frees.
 constexpr std::uint64_t keys_freed_per_step = 500;
+// The pause after a rewrite that has failed.
+constexpr Duration rewrite_retry_delay = std::chrono::seconds(5);
 
 template <class Item>
 void append_moved(std::vector<Item>& to, std::vector<Item>& from) {
@@ -51,12 +53,14 @@ SnapshotManager::SnapshotManager(const NodeId& self,
                                  const Options& options,
                                  raft::Raft& raft,
                                  AppliedState& state,
+                                 integrity::Monitor& integrity,
                                  event::Recorder& recorder,
                                  Timestamps now)
     : self_(self),
       options_(options),
       raft_(raft),
       state_(state),
+      integrity_(integrity),
       recorder_(recorder),
       next_check_(next_check_after(now)),
       saved_compacted_(state.store().revisions().compacted) {}
@@ -67,7 +71,7 @@ void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_af
   if (incoming_ && incoming_->term < raft_.term() && !incoming_->metadata) {
     abandon(ctx, "the leader changed");
   }
-  if (!incoming_ && !in_flight_ && std::exchange(has_partial_snapshot_, false)) {
+  if (!incoming_ && !rewrite_ && !in_flight_ && std::exchange(has_partial_snapshot_, false)) {
     // An empty first chunk frees the abandoned ones.
     in_flight_ = ChunkWrite{};
     ctx.out.snapshot_write =
@@ -76,11 +80,19 @@ void SnapshotManager::advance(StepContext& ctx, std::optional<Index> keep_log_af
   if (superseded_) {
     adopt_superseded(ctx);
   }
-  if (!superseded_ && can_take_snapshot(raft_, state_) && check_save_due(ctx.now) && !in_flight_) {
+  const bool is_due = !superseded_ && can_take_snapshot(raft_, state_) && check_save_due(ctx.now);
+  if (!integrity_.may_apply() || !state_.store().memory_damage().empty()) {
+    end_rewrite();
+  } else if (integrity_.has(integrity::Fault::state_file)) {
+    rewrite_next_chunk(ctx);
+  } else if (is_due && !in_flight_) {
     save(ctx);
   }
-  raft_.set_write_rate(pacer_.write_rate(ctx.now.mono, unsaved_bytes_));
-  raft_.compact(ctx, keep_log_after);
+  // A member that applies nothing cannot compact its log.
+  const bool is_log_full =
+      !integrity_.may_apply() && raft_.log().bytes() > options_.follower_log_bytes_max();
+  raft_.set_write_rate(is_log_full ? 0 : pacer_.write_rate(ctx.now.mono, unsaved_bytes_));
+  raft_.compact(ctx, integrity_.is_disputed() ? Index{} : keep_log_after);
   if (!replaced_stores_.empty() && replaced_stores_.back().discard_batch(keys_freed_per_step)) {
     replaced_stores_.pop_back();
   }
@@ -93,13 +105,18 @@ void SnapshotManager::on_snapshot_written(StepContext& ctx,
   const DiskWrite completed = *std::exchange(in_flight_, std::nullopt);
   if (const auto* delta = std::get_if<DeltaWrite>(&completed)) {
     on_delta_written(ctx, *delta, written);
+  } else if (std::holds_alternative<RewriteChunk>(completed)) {
+    on_rewritten(ctx, written);
+  } else if (written.has_failed) {
+    has_partial_snapshot_ = true;
+    reject(ctx, "the snapshot was damaged while it was written");
   } else if (written.lacks_space) {
     has_partial_snapshot_ = true;
     reject(ctx,
            "the disk has no room for the snapshot beside the old data; free some space, or delete "
            "keys and compact the history");
-  } else {
-    on_chunk_written(ctx, std::get<ChunkWrite>(completed), on_restored);
+  } else if (const auto* chunks = std::get_if<ChunkWrite>(&completed)) {
+    on_chunk_written(ctx, *chunks, on_restored);
   }
   write_queued_chunks(ctx);
 }
@@ -120,10 +137,11 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
 // The entry threshold is checked once per interval, the size limits in every step. A compaction
 // frees disk space only once it is saved, so a member that is short of space saves it at once. It
 // saves other entries within a second, because each of them keeps a whole segment of the log on
-// disk.
+// disk. So does a member with damaged values, which a replay of the entries might need.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
-  const bool is_space_low = raft_.disk_space() == DiskSpace::low;
-  if (is_space_low) {
+  const bool is_urgent =
+      raft_.disk_space() == DiskSpace::low || integrity_.has(integrity::Fault::values);
+  if (is_urgent) {
     next_check_ = std::min(next_check_, now.mono + std::chrono::seconds(1));
   }
   const bool is_check_time = now.mono >= next_check_;
@@ -136,7 +154,7 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
   const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
   const bool has_compacted = state_.store().revisions().compacted > saved_compacted_;
   return (is_check_time && (entries >= options_.snapshot_threshold || has_compacted)) ||
-         (is_space_low && (is_check_time || has_compacted)) ||
+         (is_urgent && (is_check_time || has_compacted)) ||
          unsaved_bytes_ >= options_.snapshot_bytes_max;
 }
 
@@ -154,12 +172,74 @@ void SnapshotManager::on_delta_written(StepContext& ctx,
                                        const DeltaWrite& delta,
                                        const SnapshotWritten& written) {
   pacer_.on_save_finished(ctx.now.mono);
+  if (written.has_failed) {
+    return;
+  }
   raft_.on_snapshot_written(delta.position);
   recorder_.record(ctx,
                    event::SnapshotEnd{.position = delta.position,
                                       .state_hash = delta.state_hash,
                                       .bytes = written.bytes,
                                       .us = written.elapsed.count()});
+}
+
+// ---- Repairs ----
+
+void SnapshotManager::rewrite_next_chunk(StepContext& ctx) {
+  const bool is_first = !rewrite_;
+  if (in_flight_ || incoming_ || superseded_ || ctx.now.mono < next_rewrite_ ||
+      (is_first && !can_take_snapshot(raft_, state_))) {
+    return;
+  }
+  kv::StateMachine& store = state_.store();
+  if (is_first) {
+    state_.drain_unsaved({});  // The next delta must be relative to the rewritten state.
+    unsaved_bytes_ = 0;
+    rewrite_ = {{store, self_},
+                make_snapshot_metadata(raft_, state_),
+                kv::collect_records(store, state_.sessions())};
+  } else if (rewrite_->reader.is_lost(store)) {
+    return end_rewrite();
+  }
+  kv::SnapshotChunk chunk{
+      .first = is_first, .records = {}, .kvs = {}, .metadata = {}, .is_rewrite = true};
+  rewrite_->reader.read(store, 4 * options_.snapshot_chunk_bytes_max, chunk.kvs, chunk.changes);
+  if (rewrite_->reader.finished()) {
+    chunk.records = std::move(rewrite_->records);
+    chunk.metadata = rewrite_->metadata;
+  }
+  if (store.memory_damage().empty()) {
+    in_flight_ = RewriteChunk{};
+    ctx.out.snapshot_write = std::move(chunk);
+  }
+}
+
+void SnapshotManager::on_rewritten(StepContext& ctx, const SnapshotWritten& written) {
+  if (written.lacks_space || written.has_failed) {
+    has_partial_snapshot_ = true;
+    next_rewrite_ = ctx.now.mono + rewrite_retry_delay;
+    end_rewrite();
+  } else if (rewrite_ && rewrite_->reader.finished()) {
+    const kv::SnapshotMetadata& metadata = rewrite_->metadata;
+    raft_.on_snapshot_written(metadata.position);
+    recorder_.record(ctx, event::SnapshotEnd{metadata.position, metadata.state_hash});
+    integrity_.on_fault_gone(integrity::Fault::state_file);
+    end_rewrite();
+  }
+}
+
+void SnapshotManager::end_rewrite() {
+  state_.store().close_view(self_);
+  rewrite_.reset();
+}
+
+// The files keep the state until its replacement is durable, and the memory is free for that.
+void SnapshotManager::back_up(StepContext& ctx) {
+  in_flight_ = BackupWrite{};
+  ctx.out.backup = std::make_shared<kv::Snapshot>(
+      kv::Snapshot{{.configuration = raft_.configuration()},
+                   state_.restore(state_.index(), {}, {}, ctx.now.mono),
+                   {}});
 }
 
 // ---- Installing a snapshot from the leader ----
@@ -171,6 +251,9 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
   if (message.term != raft_.term()) {
     return;  // Raft has already replied.
   }
+  if (!integrity_.may_apply() && !needs_repair()) {
+    return;
+  }
   if (raft_.conflicts_with_committed(request.position)) {
     raft_.reject_message(ctx, message, "snapshot conflicts with a committed log entry");
     return;
@@ -181,7 +264,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
     return;
   }
   // If the log already has the snapshot's last entry, this advances the commit index to it.
-  if (raft_.try_skip_snapshot(ctx, request.position)) {
+  if (!needs_repair() && raft_.try_skip_snapshot(ctx, request.position)) {
     abandon(ctx, "the log already has the entries");
     raft_.send_snapshot_reply(
         ctx, message.from, {.transfer_id = request.transfer_id, .match = request.position.index});
@@ -200,6 +283,7 @@ void SnapshotManager::on_snapshot_request(StepContext& ctx,
           ctx, message.from, {.transfer_id = request.transfer_id, .next_chunk = 0});
       return;
     }
+    end_rewrite();
     abandon(ctx, "another transfer has begun");
     recorder_.record(ctx, snapshot_log_line("info", "receiving snapshot", message.from));
     incoming_ = IncomingSnapshot{.id = ++last_incoming_id_,
@@ -265,17 +349,22 @@ bool SnapshotManager::load_chunk(const ChunkPayload& chunk) {
     return valid;
   }
   return snapshot.store.finish_loading(chunk.metadata->revisions, std::move(snapshot.leases)) &&
-         kv::compute_state_hash(snapshot.store, snapshot.sessions) == chunk.metadata->state_hash;
+         kv::compute_state_hash(snapshot.store, snapshot.sessions) == chunk.metadata->state_hash &&
+         (chunk.history_digest == Digest{} ||
+          chunk.history_digest == snapshot.store.history().digest());
 }
 
 void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
-  std::ranges::for_each(values_of(chunk), &kv::Value::make_evictable);
+  for (kv::Value* value : values_of(chunk)) {
+    value->make_evictable(state_.store().make_cell);
+  }
   if (incoming_->store.quota().loaded_memory_bytes() > options_.store_memory_max) {
     return reject(ctx,
                   "the keys do not fit in this member's memory; raise its memory limit to that of "
                   "the leader");
   }
-  if (chunk.metadata && chunk.metadata->position.index <= state_.index()) {
+  if (chunk.metadata &&
+      chunk.metadata->position.index < (needs_repair() ? state_.index() : state_.index().next())) {
     return reject(ctx, "the log has caught up with the snapshot");
   }
   if (!load_chunk(chunk)) {
@@ -300,6 +389,9 @@ void SnapshotManager::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
 void SnapshotManager::write_queued_chunks(StepContext& ctx) {
   if (in_flight_ || !incoming_ || !incoming_->queued) {
     return;
+  }
+  if (integrity_.has(integrity::Fault::outvoted) && !std::exchange(has_backed_up_, true)) {
+    return back_up(ctx);
   }
   ensure(!superseded_, "no chunk overwrites a snapshot that is yet to be adopted");
   has_partial_snapshot_ = !incoming_->metadata;
@@ -356,14 +448,22 @@ void SnapshotManager::replace_state(StepContext& ctx, IncomingSnapshot& snapshot
                                             std::move(snapshot.sessions),
                                             ctx.now.mono));
   unsaved_bytes_ = 0;
+  integrity_.on_state_replaced(ctx);
 }
 
 // Until the log is applied up to the snapshot, those entries must not be compacted, and a save
 // would write an older state over the snapshot. The two states are then equal, but the values of
-// the applied one are in files that the snapshot has made obsolete.
+// the applied one are in files that the snapshot has made obsolete. A member that applies
+// nothing skips those entries instead. Either way, the log, the term and the vote stay.
 void SnapshotManager::adopt_superseded(StepContext& ctx) {
   const Position position = superseded_->metadata->position;
-  if (state_.index() < position.index) {
+  if (!integrity_.may_apply()) {
+    recorder_.record(ctx,
+                     event::SnapshotInstall{.position = position,
+                                            .state_hash = superseded_->metadata->state_hash,
+                                            .from = superseded_->from,
+                                            .kept_suffix = true});
+  } else if (state_.index() < position.index) {
     return;
   }
   raft_.on_snapshot_written(position);

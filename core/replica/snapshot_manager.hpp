@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/kv/snapshot_reader.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/applied_state.hpp"
 #include "core/replica/effects.hpp"
@@ -34,9 +35,10 @@ event::LogLine snapshot_log_line(std::string level,
 
 // Maintains the snapshot on this member's disk (thesis §5). It saves the applied state
 // incrementally, compacts the entries that the snapshot includes, and installs snapshots that a
-// leader sends.
+// leader sends. It also carries out the repairs that integrity::Monitor decides on: it writes the
+// state again if the file is damaged, and accepts a snapshot although the log has its entries.
 //
-// Both kinds of write go to Effects::snapshot_write, and only one is in flight at a time. The last
+// All writes go to Effects::snapshot_write, and only one is in flight at a time. The last
 // chunk of a received snapshot therefore never overwrites a newer save. A chunk is acknowledged
 // only when it is durable, because the leader does not send it again. The chunks that arrive during
 // a write share the next one.
@@ -48,6 +50,7 @@ class SnapshotManager {
                   const Options& options,
                   raft::Raft& raft,
                   AppliedState& state,
+                  integrity::Monitor& integrity,
                   event::Recorder& recorder,
                   Timestamps now);
 
@@ -84,6 +87,12 @@ class SnapshotManager {
   // Returns the size of the applied entries that no snapshot on disk includes yet.
   std::uint64_t backlog_bytes() const { return pacer_.saving_bytes() + unsaved_bytes_; }
 
+  // Returns the oldest revision that a rewrite still needs, or json_safe_limit.
+  Revision oldest_pinned() const {
+    return rewrite_ && rewrite_->reader.has_unread_history() ? rewrite_->reader.revision_needed()
+                                                             : Revision{json_safe_limit};
+  }
+
   // Returns true while a snapshot is being received.
   bool is_receiving() const { return incoming_.has_value(); }
 
@@ -116,7 +125,7 @@ class SnapshotManager {
     std::optional<kv::SnapshotMetadata> metadata{};
   };
 
-  // The two kinds of write that can be in flight.
+  // The kinds of write that can be in flight.
   struct DeltaWrite {
     Position position;
     Digest state_hash;
@@ -127,7 +136,25 @@ class SnapshotManager {
     std::uint64_t chunks = 0;  // The number of chunks that are durable after this write.
   };
 
-  using DiskWrite = std::variant<DeltaWrite, ChunkWrite>;
+  struct RewriteChunk {};
+
+  struct BackupWrite {};
+
+  using DiskWrite = std::variant<DeltaWrite, ChunkWrite, RewriteChunk, BackupWrite>;
+
+  // A copy of the applied state that is being written in place of a damaged file.
+  struct Rewrite {
+    kv::SnapshotReader reader;
+    kv::SnapshotMetadata metadata;
+    std::vector<kv::StateRecord> records;
+  };
+
+  bool needs_repair() const { return integrity_.condition() == Condition::repairing; }
+
+  void rewrite_next_chunk(StepContext& ctx);
+  void on_rewritten(StepContext& ctx, const SnapshotWritten& written);
+  void end_rewrite();
+  void back_up(StepContext& ctx);
 
   Instant next_check_after(const Timestamps& now) const;
   // Returns true if a snapshot should be saved now. Also schedules the next periodic check.
@@ -157,6 +184,7 @@ class SnapshotManager {
   const Options& options_;
   raft::Raft& raft_;
   AppliedState& state_;
+  integrity::Monitor& integrity_;
   event::Recorder& recorder_;
 
   SnapshotPacer pacer_{options_};
@@ -165,6 +193,9 @@ class SnapshotManager {
   Revision saved_compacted_;  // The compacted revision of the latest snapshot.
   std::optional<DiskWrite> in_flight_;
   std::optional<IncomingSnapshot> incoming_;
+  std::optional<Rewrite> rewrite_;
+  Instant next_rewrite_;
+  bool has_backed_up_ = false;
   // A received snapshot that is on disk, and waits until its entries are applied from the log.
   std::optional<IncomingSnapshot> superseded_;
   bool has_partial_snapshot_ = false;  // The disk holds chunks, but not their last one.

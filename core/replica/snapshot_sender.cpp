@@ -38,7 +38,7 @@ bool SnapshotSender::Transfer::can_send() const {
     bytes += chunk.request.data.size();
   }
   return must_resend() || (unacknowledged.size() < window && bytes < in_flight_bytes_max &&
-                           !has_sent_all && load == nullptr);
+                           !has_sent_all && load == nullptr && !awaits_confirmation);
 }
 
 void SnapshotSender::Transfer::on_progress(Instant now) {
@@ -47,7 +47,7 @@ void SnapshotSender::Transfer::on_progress(Instant now) {
 }
 
 void SnapshotSender::advance(StepContext& ctx, bool may_start) {
-  const std::vector<NodeId> awaiting = raft_.peers_awaiting_snapshot();
+  const std::vector<NodeId> awaiting = integrity_.snapshot_receivers();
   const auto is_awaiting = [&](const NodeId& peer) {
     return std::ranges::find(awaiting, peer) != awaiting.end();
   };
@@ -56,6 +56,8 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
     if (raft_.progress_of(peer) == nullptr) {
       // A transfer must not outlive the leader's replication state for its receiver.
       finish(ctx, peer, raft_.is_leader() ? "the member was removed" : "the leader stepped down");
+    } else if (integrity_.condition() != Condition::intact) {
+      finish(ctx, peer, "this member's state is damaged");
     } else if (!is_awaiting(peer)) {
       finish(ctx, peer, "");
     } else if (transfer.reader.is_lost(state_.store())) {
@@ -70,6 +72,8 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
     }
   }
   for (auto& [peer, transfer] : transfers_) {
+    transfer.awaits_confirmation =
+        transfer.awaits_confirmation && !is_vouched_for(transfer, ctx.now.mono);
     detect_loss(ctx, peer, transfer);
     if (transfer.must_resend()) {
       send_chunk(ctx, peer, transfer, transfer.unacknowledged.front());
@@ -110,7 +114,7 @@ void SnapshotSender::start(StepContext& ctx, const NodeId& peer) {
                    .reader = {state_.store(), peer},
                    .extensions_left = extensions_max,
                    .waiting_since = ctx.now.mono};
-  set_target(transfers_.emplace(peer, std::move(started)).first->second);
+  set_target(transfers_.emplace(peer, std::move(started)).first->second, ctx.now.mono);
 }
 
 void SnapshotSender::finish(StepContext& ctx, NodeId peer, const std::string& error) {
@@ -122,6 +126,7 @@ void SnapshotSender::finish(StepContext& ctx, NodeId peer, const std::string& er
   state_.store().close_view(peer);
   transfers_.erase(peer);
   if (error.empty()) {
+    integrity_.on_snapshot_sent(peer);
     catching_up_.insert(peer);
     return;
   }
@@ -132,7 +137,14 @@ void SnapshotSender::finish(StepContext& ctx, NodeId peer, const std::string& er
                                   backoff_timeouts_max * options_.election_timeout);
 }
 
-void SnapshotSender::set_target(Transfer& transfer) {
+bool SnapshotSender::is_vouched_for(const Transfer& transfer, Instant now) {
+  return integrity_.vouch_for(transfer.metadata.position.index, transfer.targeted_at, now);
+}
+
+void SnapshotSender::set_target(Transfer& transfer, Instant now) {
+  integrity_.compare_now(now);
+  transfer.targeted_at = now;
+  transfer.history_digest = state_.store().history().digest();
   transfer.metadata = make_snapshot_metadata(raft_, state_);
   transfer.records = kv::collect_records(state_.store(), state_.sessions());
 }
@@ -147,7 +159,7 @@ bool SnapshotSender::needs_extension(const Transfer& transfer) const {
 }
 
 // The records go last, because an extension replaces them.
-ChunkPayload SnapshotSender::next_chunk(Transfer& transfer) {
+ChunkPayload SnapshotSender::next_chunk(Transfer& transfer, Instant now) {
   const std::uint64_t bytes_max = options_.snapshot_chunk_bytes_max;
   ChunkPayload chunk;
   std::uint64_t bytes = 0;
@@ -162,7 +174,7 @@ ChunkPayload SnapshotSender::next_chunk(Transfer& transfer) {
   }
   if (needs_extension(transfer) && transfer.reader.extend(state_.store())) {
     --transfer.extensions_left;
-    set_target(transfer);
+    set_target(transfer, now);
     return chunk;
   }
   transfer.extensions_left = 0;
@@ -178,12 +190,19 @@ ChunkPayload SnapshotSender::next_chunk(Transfer& transfer) {
     bytes += record_bytes;
     chunk.records.push_back(std::move(record));
   }
-  chunk.metadata = transfer.metadata;
+  transfer.awaits_confirmation = !is_vouched_for(transfer, now);
+  if (!transfer.awaits_confirmation) {
+    chunk.metadata = transfer.metadata;
+    chunk.history_digest = transfer.history_digest;
+  }
   return chunk;
 }
 
 void SnapshotSender::prepare_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
-  transfer.next = next_chunk(transfer);
+  transfer.next = next_chunk(transfer, ctx.now.mono);
+  if (!state_.store().memory_damage().empty()) {
+    return;
+  }
   const std::vector<kv::Value*> values = values_of(transfer.next);
   if (std::ranges::all_of(values, &kv::Value::load_if_resident)) {
     return send_new_chunk(ctx, peer, transfer);
@@ -201,8 +220,8 @@ void SnapshotSender::on_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
     return;
   }
   auto& [peer, transfer] = *found;
-  if (loaded.has_failed) {
-    return finish(ctx, peer, "a value on this member's disk is damaged");
+  if (loaded.has_failed || integrity_.condition() != Condition::intact) {
+    return finish(ctx, peer, "this member's state is damaged");
   }
   auto next = loaded.load->values.begin();
   for (kv::Value* value : values_of(transfer.next)) {

@@ -19,7 +19,7 @@
 namespace graftd::replica {
 
 // Streams the leader's applied state to followers that need entries which the log no longer has
-// (thesis §5.3).
+// (thesis §5.3), or a repair. The last chunk waits until integrity::Monitor vouches for the state.
 //
 // A transfer reads a copy-on-write view of the store, so writes continue while it runs. The
 // follower acknowledges chunks when they are durable. As in TCP's slow start, the window of
@@ -37,8 +37,9 @@ class SnapshotSender {
   SnapshotSender(const Options& options,
                  raft::Raft& raft,
                  AppliedState& state,
+                 integrity::Monitor& integrity,
                  event::Recorder& recorder)
-      : options_(options), raft_(raft), state_(state), recorder_(recorder) {}
+      : options_(options), raft_(raft), state_(state), integrity_(integrity), recorder_(recorder) {}
 
   // Starts a transfer to each follower that needs one, ends those that are no longer needed, and
   // sends at most one chunk of each. Call it after every input. `may_start` is false while the
@@ -87,6 +88,9 @@ class SnapshotSender {
     std::uint64_t id = 0;
     kv::SnapshotReader reader;
     kv::SnapshotMetadata metadata{};
+    Digest history_digest{};
+    Instant targeted_at{};  // When `metadata` was taken.
+    bool awaits_confirmation = false;
     // The sessions and leases, encoded along with `metadata` because they have no old versions.
     std::vector<kv::StateRecord> records{};
     std::size_t records_sent = 0;
@@ -116,9 +120,10 @@ class SnapshotSender {
   // Ends the transfer to `peer`, which has succeeded if `error` is empty.
   void finish(StepContext& ctx, NodeId peer, const std::string& error);
   void detect_loss(StepContext& ctx, const NodeId& peer, Transfer& transfer);
-  void set_target(Transfer& transfer);
+  void set_target(Transfer& transfer, Instant now);
+  bool is_vouched_for(const Transfer& transfer, Instant now);
   bool needs_extension(const Transfer& transfer) const;
-  ChunkPayload next_chunk(Transfer& transfer);
+  ChunkPayload next_chunk(Transfer& transfer, Instant now);
   void prepare_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
   void send_new_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer);
   void send_chunk(StepContext& ctx, const NodeId& peer, Transfer& transfer, SentChunk& chunk);
@@ -126,6 +131,7 @@ class SnapshotSender {
   const Options& options_;
   raft::Raft& raft_;
   AppliedState& state_;
+  integrity::Monitor& integrity_;
   event::Recorder& recorder_;
   std::map<NodeId, Transfer> transfers_;
   std::map<NodeId, Backoff> backoffs_;

@@ -50,6 +50,7 @@ constexpr std::array cause_texts = {
     CauseText{CauseCode::leader_churn, "leader-churn", "frequent leader changes"},
     CauseText{CauseCode::version_skew, "version-skew", "a version mismatch"},
     CauseText{CauseCode::settings_skew, "settings-skew", "different settings"},
+    CauseText{CauseCode::data_repaired, "data-repaired", "been repaired"},
     CauseText{CauseCode::repeated_warning, "repeated-warning", "a recurring warning"},
     CauseText{CauseCode::process_stopped, "process-stopped", "stopped"},
     CauseText{CauseCode::peer_unreachable, "peer-unreachable", "become unreachable"},

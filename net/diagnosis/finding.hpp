@@ -55,6 +55,7 @@ enum class CauseCode : std::uint8_t {
   leader_churn,
   version_skew,
   settings_skew,
+  data_repaired,
   repeated_warning,
   process_stopped,   // A process ended without a clean shutdown, for an unknown reason.
   peer_unreachable,  // A member cannot be reached, for an unknown reason.

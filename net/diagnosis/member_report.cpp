@@ -91,6 +91,15 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("last_exit", report.last_exit);
   visit("earlier_exit", report.earlier_exit);
   visit("clean_exit", report.was_exit_clean);
+  visit("condition", report.condition);
+  visit("agreed_age_us", report.agreed_age_us);
+  visit("scrubbed_age_us", report.scrubbed_age_us);
+  visit("incident_age_us", report.incident_age_us);
+  visit("repaired_age_us", report.repaired_age_us);
+  visit("exposure", report.exposure);
+  visit("repairs", report.repairs);
+  visit("disputed_with", report.disputed_with);
+  visit("incident", report.names.incident);
 }
 
 template <class Report, class Visitor>

@@ -72,6 +72,7 @@ struct ReportedNames {
   std::string stalled_prefix{};
   std::string lease_client{};
   std::string largest_prefix{};
+  std::string incident{};  // What was damaged or differed, which may name keys.
   bool operator==(const ReportedNames&) const = default;
 };
 
@@ -148,6 +149,16 @@ struct MemberReport {
   std::string last_exit{};          // How the previous process ended, such as "was killed".
   std::string earlier_exit{};       // How one before it ended, if that differs.
   bool was_exit_clean = false;
+
+  // See IntegrityStatus. An age is nullopt if that has not happened.
+  std::string condition{};  // Empty if the member is intact.
+  std::optional<std::int64_t> agreed_age_us{};
+  std::optional<std::int64_t> scrubbed_age_us{};
+  std::optional<std::int64_t> incident_age_us{};
+  std::optional<std::int64_t> repaired_age_us{};
+  std::string exposure{};
+  std::int64_t repairs = 0;
+  std::string disputed_with{};  // A list for display.
 
   std::int64_t fsyncs = 0;  // The number of completed log writes.
   std::optional<std::int64_t> fsync_p50_us{};

@@ -234,6 +234,8 @@ boost::json::object Monitor::members_json(std::optional<std::int64_t> now_us) co
                                {"address", net::string_value(addresses[id])},
                                {"version", net::string_value(report.version)},
                                {"uptime_us", or_null(report.uptime_us)},
+                               {"agreed_age_us", or_null(report.agreed_age_us)},
+                               {"scrubbed_age_us", or_null(report.scrubbed_age_us)},
                                {"certificate_left_us", or_null(report.certificate_left_us())},
                                {"quota_bytes", report.quota_bytes}};
     const std::deque<Sample> samples =

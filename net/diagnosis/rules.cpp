@@ -1,5 +1,6 @@
 #include "net/diagnosis/rules.hpp"
 
+#include "core/server_state.hpp"
 #include "core/time_format.hpp"
 #include "net/diagnosis/text.hpp"
 
@@ -205,6 +206,8 @@ class RuleEvaluation {
       check_busy_client(*report);
       check_watcher(*report);
       check_restarts(*report);
+      check_incident(*report);
+      check_dispute(*report);
     }
     check_losses();
     check_links();
@@ -1051,14 +1054,71 @@ class RuleEvaluation {
     }
   }
 
+  // A repair stays visible for a day, because it may hide a bug or a failing disk.
+  void check_incident(const MemberReport& report) {
+    constexpr std::int64_t repair_memory_us = 86'400'000'000;
+    if (!report.incident_age_us || report.repaired_age_us > repair_memory_us) {
+      return;
+    }
+    const std::string what =
+        report.names.incident.empty() ? "its log has the details" : report.names.incident;
+    const bool is_degraded = report.condition == "degraded";
+    const bool is_repaired = report.repaired_age_us.has_value();
+    const char* service = report.condition.empty() ? "It serves all requests"
+                          : is_degraded            ? "Requests that need the damaged values fail"
+                                                   : "It still votes, but serves no clients";
+    add({.cause = is_repaired ? CauseCode::data_repaired : CauseCode::data_corrupt,
+         .severity = report.condition.empty() ? Severity::warning : Severity::critical,
+         .members = {report.id},
+         .explanation = is_repaired ? fmt::format("{} was repaired {} ago (repair number {}): {}.",
+                                                  report.id,
+                                                  duration_text(*report.repaired_age_us),
+                                                  report.repairs,
+                                                  what)
+                                    : fmt::format("{} {}: {}.",
+                                                  report.id,
+                                                  report.condition == "excluded"
+                                                      ? "stays out after repeated repairs"
+                                                      : "needs a repair",
+                                                  what),
+         .consequence = fmt::format("{}; {}.", service, report.exposure),
+         .advice = is_repaired ? "Check this machine's disk and memory. If they are sound, report "
+                                 "a bug with the member's log."
+                   : is_degraded ? fmt::format("To end this, {}.", damaged_values_advice)
+                   : report.condition == "excluded"
+                       ? fmt::format("To end this, {}.", exclusion_advice)
+                       : "The repair is automatic. If it does not finish, check that all voters "
+                         "run and that the disk has room."},
+        0,
+        *report.incident_age_us);
+  }
+
+  void check_dispute(const MemberReport& report) {
+    if (!report.disputed_with.empty()) {
+      add({.cause = CauseCode::data_corrupt,
+           .severity = Severity::critical,
+           .members = {report.id},
+           .subject = "dispute",
+           .explanation =
+               fmt::format("The state of {} differs from that of {}, and no majority decides.",
+                           report.id,
+                           report.disputed_with),
+           .consequence =
+               fmt::format("Nothing is repaired, and clients may have seen wrong data {}.",
+                           report.agreed_age_us ? "for " + duration_text(*report.agreed_age_us)
+                                                : "since its start, or longer"),
+           .advice = fmt::format("To decide, {}.", dispute_advice)});
+    }
+  }
+
   void check_corrupt_alarm(const MemberReport& report) {
     if (report.has_corrupt_alarm) {
       add({.cause = CauseCode::data_corrupt,
            .severity = Severity::critical,
            .explanation = "The CORRUPT alarm is active.",
            .consequence = "All members reject writes.",
-           .advice =
-               "`etcdctl alarm list` names the member, and the members' logs say what to do."});
+           .advice = "Replace the member that `etcdctl alarm list` names or, if it names none, all "
+                     "but the one whose data you keep. Then run `etcdctl alarm disarm`."});
     }
   }
 

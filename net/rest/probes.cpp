@@ -132,6 +132,13 @@ bool check_status(ProbeState& probe, const kv::StatusResponse& status) {
     probe.failures[serializable_read] =
         replica::recovering_error(status.leader.has_value()).message;
   }
+  // A restart would not help, so the form of /health that serves as a liveness probe passes.
+  if (const Condition condition = status.integrity.condition; condition > Condition::degraded) {
+    const std::string reason = replica::out_of_service_error(condition).message;
+    probe.failures[data_corruption] = probe.failures[linearizable_read] = reason;
+    probe.failures[serializable_read] = probe.is_health ? "" : reason;
+    return false;
+  }
   probe.health_reason = probe.is_health ? write_obstacle(probe, status) : "";
   if (!probe.health_reason.empty() || !probe.is_selected[linearizable_read]) {
     return false;

@@ -6,6 +6,7 @@
 #include "store/etcd/fence.hpp"
 #include "store/etcd/row_name.hpp"
 #include "store/etcd/wal.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -153,7 +154,9 @@ std::string_view verify(std::string_view file, SnapshotFile::Checksum checksum) 
 
 }  // namespace
 
-SnapshotFile::SnapshotFile(std::string_view bytes, Checksum checksum, kv::Value::File file)
+SnapshotFile::SnapshotFile(std::string_view bytes,
+                           Checksum checksum,
+                           std::shared_ptr<const File> file)
     : bytes_(bytes), file_(std::move(file)), bolt_(verify(bytes, checksum)) {
   read_meta();
   read_keys();
@@ -287,9 +290,9 @@ void SnapshotFile::leave_in_file(kv::Value& value, std::string_view record) cons
   record.remove_prefix(record.size() -
                        std::min(record.size(), value.size() + lease_field_bytes_max));
   const std::size_t position = record.rfind(value.view());
-  value.make_evictable();
+  value.make_evictable(values::make_cell);
   if (position != std::string_view::npos) {
-    value.evict_to(file_, static_cast<std::uint64_t>(&record[position] - bytes_.data()));
+    values::evict(value, file_, static_cast<std::uint64_t>(&record[position] - bytes_.data()));
   }
 }
 
@@ -300,6 +303,7 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
         fmt::format("its history has a gap at or before revision {}", revision.value));
   };
   kv::StateMachine store;
+  store.make_cell = values::make_cell;
   std::uint32_t order = 0;
   Revision previous;
   StampReader stamps(bolt_);

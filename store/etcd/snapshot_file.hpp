@@ -4,6 +4,7 @@
 #include "core/kv/state_machine.hpp"
 #include "store/etcd/bolt_file.hpp"
 #include "store/etcd/users.hpp"
+#include "store/file.hpp"
 
 #include <cstdint>
 #include <map>
@@ -74,7 +75,9 @@ class SnapshotFile {
   // Reads the whole file once, and keeps about 60 bytes for each key while it does. `bytes` must
   // outlive this object. If `file` is set, it has the same bytes, and load() leaves large values
   // there.
-  SnapshotFile(std::string_view bytes, Checksum checksum, kv::Value::File file = nullptr);
+  SnapshotFile(std::string_view bytes,
+               Checksum checksum,
+               std::shared_ptr<const File> file = nullptr);
 
   const Summary& summary() const { return summary_; }
 
@@ -98,7 +101,7 @@ class SnapshotFile {
   kv::Leases read_leases() const;
 
   std::string_view bytes_;
-  kv::Value::File file_;
+  std::shared_ptr<const File> file_;
   BoltFile bolt_;
   Summary summary_;
 };

@@ -1,5 +1,6 @@
 #include "store/log/files.hpp"
 
+#include "core/bytes.hpp"
 #include "core/ensure.hpp"
 #include "core/entry.hpp"
 #include "store/coalescing_vfs.hpp"
@@ -223,7 +224,55 @@ void check_against_identity_file(const DataDirectory& directory,
   }
 }
 
+Digest digest_of_vote(const raft::HardState& state) {
+  return digest_of(state.vote.value_or(NodeId{}).text, {state.term.value});
+}
+
+// Writes are counted, so a later truncation or snapshot never looks like a loss. Without its
+// earlier incarnations, the directory looks rolled back to the peers too.
+void detect_lost_writes(const DataDirectory& directory, VerifiedLog& log) {
+  const std::string bytes = directory.read(synced_file, identity_file_bytes_max).value_or("");
+  ByteReader in(bytes);
+  const std::uint64_t writes = in.varint();
+  const Position end = read_position(in);
+  const Digest vote{in.fixed64()};
+  const Digest checksum =
+      digest_of(bytes.substr(0, bytes.size() - in.remaining()), {log.identity.storage_id.value});
+  const HardStateRow& row = log.current->row;
+  if (in.fixed64() == checksum.value && writes > row.writes &&
+      (end != row.end || vote != digest_of_vote(row.hard_state))) {
+    log.loss = fmt::format("{} is damaged: it had fsynced {}, but ends with entry {}",
+                           directory.path_of(segment_file(row.segment) + "-wal"),
+                           end != row.end
+                               ? fmt::format("entry {} of term {}", end.index.value, end.term.value)
+                               : "a later term or vote",
+                           row.end.index.value);
+    log.incarnations.lost = log.identity.incarnation;
+    log.identity.incarnations.clear();
+  }
+}
+
 }  // namespace
+
+std::string encode_synced_file(StorageId owner, const HardStateRow& row) {
+  std::string bytes;
+  ByteWriter out(bytes);
+  out.varint(row.writes);
+  write_position(out, row.end);
+  out.fixed64(digest_of_vote(row.hard_state).value);
+  out.fixed64(digest_of(bytes, {owner.value}).value);
+  bytes.resize(page_bytes(Journal::wal));  // Overwriting a whole page needs no read.
+  return bytes;
+}
+
+void verify_small_files(const DataDirectory& directory, const VerifiedLog& log) {
+  if (!decode_identity_file(directory.read("identity", identity_file_bytes_max).value_or(""))) {
+    throw CorruptionError("the file identity does not match its checksum");
+  }
+  if (!has_incarnations_file(directory, log.identity, log.incarnations)) {
+    throw CorruptionError("the file incarnations does not match its checksum");
+  }
+}
 
 std::unique_ptr<Segment> open_segment(const DataDirectory& directory, std::uint64_t number) {
   std::unique_ptr<Segment> segment;
@@ -266,7 +315,11 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
     throw_corruption(directory, "identity", "is missing although raft.db exists");
   }
   log->is_first_start = !identity_file;
-  log->recovered.peer_incarnations = read_incarnations_file(directory, log->identity);
+  log->incarnations = read_incarnations_file(directory, log->identity);
+  detect_lost_writes(directory, *log);
+  log->recovered.peer_incarnations = log->incarnations.peers;
+  log->recovered.lost_incarnation = log->incarnations.lost;
+  log->recovered.integrity_record = log->incarnations.integrity_record;
   return log;
 }
 
@@ -301,7 +354,7 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
     Transaction transaction(segment.database);
     rewrite_metadata_rows(segment.statements, identity, segment.row, log.recovered.base);
     transaction.commit();
-    write_incarnations_file(directory, identity, log.recovered.peer_incarnations);
+    write_incarnations_file(directory, identity, log.incarnations);
   } catch (const SqliteError& error) {
     throw StoreError(
         fmt::format("cannot write {}: {}; free space or repair the disk, and start again",

@@ -2,6 +2,7 @@
 
 #include "core/raft/effects.hpp"
 #include "store/data_directory.hpp"
+#include "store/log/incarnations_file.hpp"
 #include "store/log/recovery.hpp"
 #include "store/log/tables.hpp"
 #include "store/sqlite.hpp"
@@ -44,6 +45,12 @@ std::string encode_identity_file(const IdentityFile& identity_file);
 // format version or does not match its checksum.
 std::optional<IdentityFile> decode_identity_file(std::string_view bytes);
 
+// The file `synced` describes a recent write that was fsynced, because a WAL cannot tell whether
+// its last transaction is torn or damaged. The file itself is never waited for, so it may be
+// outdated, torn or missing, and then proves nothing.
+constexpr const char* synced_file = "synced";
+std::string encode_synced_file(StorageId owner, const HardStateRow& row);
+
 // An open database of the log. It cannot be moved, because `statements` refers to `database`.
 struct Segment {
   explicit Segment(Database opened) : database(std::move(opened)) {}
@@ -66,6 +73,8 @@ struct VerifiedLog {
   Index first_in_current;  // The entries before this one are in `previous`, or are compacted.
   raft::Identity identity;
   raft::RecoveredLog recovered;
+  IncarnationsFile incarnations;
+  std::string loss;  // Describes the fsynced writes that this start has found missing, if any.
   bool is_first_start = false;    // True if the `identity` file does not exist yet.
   bool needs_checkpoint = false;  // The start had no room for it.
 };
@@ -105,5 +114,8 @@ void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log);
 // Atomically replaces the `identity` file with one that describes `log`. With `clean_shutdown`,
 // the current segment must have been checkpointed. Durable on return. Throws StoreError.
 void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown);
+
+// Rereads the `identity` and `incarnations` files. Throws CorruptionError.
+void verify_small_files(const DataDirectory& directory, const VerifiedLog& log);
 
 }  // namespace graftd::store::log

@@ -24,25 +24,28 @@ void write_incarnation(ByteWriter& out,
   out.byte(incarnation.max_version);
 }
 
-std::string encode_incarnations(const raft::Identity& identity,
-                                const raft::PeerIncarnations& peers) {
+std::string encode_incarnations(const raft::Identity& identity, const IncarnationsFile& file) {
   std::string bytes(incarnations_file_header);
   ByteWriter out(bytes);
-  out.varint(identity.incarnations.size() + peers.size());
+  out.varint(identity.incarnations.size() + file.peers.size());
   for (const Incarnation incarnation : identity.incarnations) {
     write_incarnation(out, identity.node, {identity.storage_id, incarnation});
   }
-  for (const auto& [node, incarnation] : peers) {
+  for (const auto& [node, incarnation] : file.peers) {
     write_incarnation(out, node, incarnation);
+  }
+  if (file.lost != Incarnation{} || !file.integrity_record.empty()) {
+    out.varint(file.lost.value);
+    out.text(file.integrity_record);
   }
   out.fixed64(digest_of(bytes).value);
   return bytes;
 }
 
-// Appends this node's incarnations to `identity` and returns those of the peers. Returns nullopt if
+// Appends this node's incarnations to `identity` and returns the rest. Returns nullopt if
 // the file is malformed or does not match its checksum.
-std::optional<raft::PeerIncarnations> decode_incarnations(std::string_view bytes,
-                                                          raft::Identity& identity) {
+std::optional<IncarnationsFile> decode_incarnations(std::string_view bytes,
+                                                    raft::Identity& identity) {
   constexpr std::size_t checksum_bytes = 8;
   if (!bytes.starts_with(incarnations_file_header) ||
       bytes.size() < incarnations_file_header.size() + checksum_bytes) {
@@ -54,41 +57,51 @@ std::optional<raft::PeerIncarnations> decode_incarnations(std::string_view bytes
     return std::nullopt;
   }
   ByteReader in(body.substr(incarnations_file_header.size()));
-  raft::PeerIncarnations peers;
+  IncarnationsFile file;
   for (std::uint64_t remaining = in.list_size(11); remaining > 0; --remaining) {
     const NodeId node{std::string(in.text())};
     const raft::PeerIncarnation record{{in.fixed64()}, {in.varint()}, in.byte()};
     if (node == identity.node) {
       identity.incarnations.push_back(record.incarnation);
     } else {
-      peers.emplace(node, record);
+      file.peers.emplace(node, record);
     }
   }
-  return in.finished() ? std::optional(std::move(peers)) : std::nullopt;
+  if (in.remaining() > 0) {
+    file.lost = {in.varint()};
+    file.integrity_record = in.text();
+  }
+  return in.finished() ? std::optional(std::move(file)) : std::nullopt;
 }
 
 }  // namespace
 
-raft::PeerIncarnations read_incarnations_file(const DataDirectory& directory,
-                                              raft::Identity& identity) {
+IncarnationsFile read_incarnations_file(const DataDirectory& directory, raft::Identity& identity) {
   const auto bytes = directory.read(incarnations_file_name, incarnations_file_bytes_max);
   if (!bytes) {
     return {};
   }
-  auto peers = decode_incarnations(*bytes, identity);
-  if (!peers) {
+  auto file = decode_incarnations(*bytes, identity);
+  if (!file) {
     throw StoreError(directory.path_of(incarnations_file_name) +
                      " is damaged: it does not match its checksum. Restore an intact copy of the "
                      "whole directory as it was when the node last stopped; or delete this file, "
                      "if you are sure that the directory was not restored from an older copy");
   }
-  return std::move(*peers);
+  return std::move(*file);
 }
 
 void write_incarnations_file(DataDirectory& directory,
                              const raft::Identity& identity,
-                             const raft::PeerIncarnations& peers) {
-  directory.replace(incarnations_file_name, encode_incarnations(identity, peers));
+                             const IncarnationsFile& file) {
+  directory.replace(incarnations_file_name, encode_incarnations(identity, file));
+}
+
+bool has_incarnations_file(const DataDirectory& directory,
+                           const raft::Identity& identity,
+                           const IncarnationsFile& file) {
+  return directory.read(incarnations_file_name, incarnations_file_bytes_max) ==
+         encode_incarnations(identity, file);
 }
 
 }  // namespace graftd::store::log

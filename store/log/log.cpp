@@ -5,10 +5,12 @@
 #include "store/data_directory.hpp"
 #include "store/database_file.hpp"
 #include "store/failed_write.hpp"
+#include "store/file.hpp"
 #include "store/log/files.hpp"
 #include "store/log/incarnations_file.hpp"
 #include "store/log/recovery.hpp"
 #include "store/log/tables.hpp"
+#include "store/log/wal_check.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -56,6 +58,13 @@ struct LogStore::Impl {
     segment_bytes =
         wal_page_bytes * static_cast<std::uint64_t>(database().query_integer("PRAGMA page_count"));
     checkpoint_threshold = log->needs_checkpoint ? 0 : wal_pages_max;
+    directory.remove(synced_file);
+    try_with_space([&] {
+      synced = directory.create_for_writing(synced_file);
+      synced->write(0, encode_synced_file(log->identity.storage_id, row()));
+      synced->sync();  // Later writes change no metadata.
+    });
+    synced_writes = row().writes;
   }
 
   // Performs a clean shutdown. If a step fails, the next start recovers as after a crash. The
@@ -98,7 +107,10 @@ struct LogStore::Impl {
   void release_space();
   void shrink(Index saved);
   void begin_segment();
+  void switch_to(std::unique_ptr<Segment> next, Index first);
   void record_segment();
+  void replace_files(const raft::LogWrite& write);
+  bool scrub_segment(Segment& segment, std::uint64_t bytes);
   void checkpoint();
   void execute(const raft::LogWrite& write);
   Position position_at(Index index) const;
@@ -117,6 +129,19 @@ struct LogStore::Impl {
   // True from a checkpoint until the next commit, which must call rewrite_metadata_rows().
   bool wal_is_new = false;
   bool is_identity_file_stale = false;  // It names the previous segment.
+  std::shared_ptr<File> synced;         // Null if the disk was full at the start.
+  std::uint64_t synced_writes = 0;
+  bool is_damaged = false;
+
+  // A pass covers what the two segments had when it reached each of them.
+  struct ScrubProgress {
+    std::uint64_t last_segment = 0;
+    std::uint64_t segment = 0;
+    std::size_t frames_left = SIZE_MAX;
+    Index last_entry_left{json_safe_limit};
+  };
+
+  std::optional<ScrubProgress> scrubbed;
 };
 
 // Returns false, with the log unchanged, if the disk is full.
@@ -146,6 +171,9 @@ void LogStore::Impl::release_space() {
 }
 
 void LogStore::Impl::shrink(Index saved) {
+  if (is_damaged) {
+    return;
+  }
   if (saved > base.index && saved <= row().end.index) {
     commit({.compact_to = position_at(saved)});
   }
@@ -161,7 +189,8 @@ void LogStore::Impl::shrink(Index saved) {
 void LogStore::Impl::run_maintenance(int pages) {
   const auto wal_bytes = static_cast<std::uint64_t>(database().wal_pages()) * wal_page_bytes;
   const auto bytes_min = static_cast<std::uint64_t>(pages) * wal_page_bytes;
-  if (database().wal_pages() < maintenance_postponed_until || is_identity_file_stale) {
+  if (database().wal_pages() < maintenance_postponed_until || is_identity_file_stale ||
+      is_damaged) {
     return;
   }
   if (segment_bytes >= bytes_min && !needs_previous()) {
@@ -199,8 +228,12 @@ void LogStore::Impl::begin_segment() {
     return;
   }
   next->row = next_row;
+  switch_to(std::move(next), next_row.end.index.next());
+}
+
+void LogStore::Impl::switch_to(std::unique_ptr<Segment> next, Index first) {
   log->previous = std::exchange(log->current, std::move(next));
-  log->first_in_current = next_row.end.index.next();
+  log->first_in_current = first;
   segment_bytes = wal_entry_bytes = 0;
   checkpoint_threshold = wal_pages_max;
   maintenance_postponed_until = recorded_wal_pages = 0;
@@ -233,9 +266,77 @@ void LogStore::Impl::checkpoint() {
   }
 }
 
+// This overwrites the previous segment. A crash can therefore leave a log that is refused at the
+// next start, but so would the damage.
+void LogStore::Impl::replace_files(const raft::LogWrite& write) {
+  const HardStateRow next_row{
+      write.hard_state.value_or(row().hard_state),
+      write.entries.empty() ? *write.reset : position_of(write.entries.back()),
+      row().segment + 1,
+      row().writes + 1};
+  log->previous.reset();
+  create_database(directory, segment_file(next_row.segment), Journal::wal, [&](Database& empty) {
+    create_tables(empty, log->identity, next_row, *write.reset, write.entries);
+  });
+  base = *write.reset;
+  switch_to(open_segment(directory, next_row.segment), base.index.next());
+  log->previous.reset();
+  release_space();
+  is_damaged = false;
+  scrubbed.reset();
+}
+
+// Both the frames and the entries are read backward, so that writes cannot prolong a pass.
+bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
+  std::size_t& frames = scrubbed->frames_left;
+  frames = std::min(frames, static_cast<std::size_t>(segment.database.wal_pages()));
+  if (frames > 0) {
+    const std::string name = segment_file(segment.row.segment) + "-wal";
+    if (!directory.contains(name)) {
+      throw CorruptionError("its write-ahead log was deleted");
+    }
+    const std::size_t end =
+        std::exchange(frames, frames - std::min(frames, bytes / wal_page_bytes + 1));
+    verify_wal_frames(*directory.open_for_reading(name), wal_page_bytes, frames, end);
+    if (frames > 0) {
+      return false;
+    }
+  }
+  segment.database.release_cache();
+  Statement rows(segment.database,
+                 "SELECT idx, term, log_hash, payload, checksum FROM entry WHERE idx > ? AND idx "
+                 "<= ? ORDER BY idx DESC");
+  for (rows.bind(base.index.value, scrubbed->last_entry_left.value); rows.step();) {
+    const Entry entry{{rows.integer(0)}, {rows.integer(1)}, {rows.integer(2)}, rows.blob(3)};
+    if (row_checksum(entry).value != rows.integer(4)) {
+      throw CorruptionError("entry " + std::to_string(entry.index.value) +
+                            " does not match its checksum");
+    }
+    scrubbed->last_entry_left = entry.index.prev();
+    if ((bytes -= std::min<std::uint64_t>(bytes, approximate_bytes(entry))) == 0) {
+      return false;
+    }
+  }
+  check_format(segment.database);
+  read_identity(segment.statements.read_identity);
+  read_base(segment.statements.read_base);
+  read_hard_state(segment.statements.read_hard_state);
+  check_page_integrity(segment.database);
+  verify_small_files(directory, *log);
+  segment.database.release_cache();
+  return true;
+}
+
 void LogStore::Impl::execute(const raft::LogWrite& write) {
-  if (write.peer_incarnations) {
-    write_incarnations_file(directory, log->identity, *write.peer_incarnations);
+  const bool replaces_files = is_damaged && write.reset;
+  if (write.peer_incarnations || write.integrity_record || replaces_files) {
+    IncarnationsFile& file = log->incarnations;
+    file.peers = write.peer_incarnations.value_or(file.peers);
+    file.integrity_record = write.integrity_record.value_or(file.integrity_record);
+    write_incarnations_file(directory, log->identity, file);
+  }
+  if (replaces_files) {
+    return replace_files(write);
   }
   if (!write.changes_log()) {
     return;
@@ -359,6 +460,10 @@ const raft::Identity& LogStore::identity() const { return impl_->log->identity; 
 
 Position LogStore::base() const { return impl_->base; }
 
+const raft::RecoveredLog& LogStore::recovered() const { return impl_->log->recovered; }
+
+const std::string& LogStore::loss() const { return impl_->log->loss; }
+
 raft::RecoveredLog LogStore::release_recovered() {
   return std::exchange(impl_->log->recovered, raft::RecoveredLog());
 }
@@ -400,6 +505,8 @@ void LogStore::force_new_cluster(const ClusterId& cluster, const raft::LogWrite&
     impl_->row().hard_state = write.hard_state.value();
     write_hard_state_row(impl_->statements(), impl_->row());
     transaction.commit();
+    impl_->log->incarnations = {impl_->log->incarnations.peers};
+    write_incarnations_file(impl_->directory, identity, impl_->log->incarnations);
     write_identity_file(impl_->directory, *impl_->log, false);
   } catch (const std::exception& error) {
     abort_on_failed_write(impl_->path(), error);
@@ -434,6 +541,46 @@ void LogStore::run_maintenance(int pages) {
   } catch (const std::runtime_error& error) {
     abort_on_failed_write(impl_->path(), error);
   }
+}
+
+void LogStore::record_synced() {
+  const HardStateRow& row = impl_->row();
+  if (std::exchange(impl_->synced_writes, row.writes) == row.writes || impl_->synced == nullptr) {
+    return impl_->database().release_cache();  // An idle page could be damaged, and then written.
+  }
+  try {
+    try_with_space(
+        [&] { impl_->synced->write(0, encode_synced_file(identity().storage_id, row)); });
+    impl_->synced->release_cache();
+  } catch (const StoreError& error) {
+    abort_on_failed_write(impl_->synced->path(), error);
+  }
+}
+
+bool LogStore::scrub(std::uint64_t bytes) {
+  const VerifiedLog& log = *impl_->log;
+  const std::uint64_t newest = log.current->row.segment;
+  const std::uint64_t oldest = impl_->needs_previous() ? newest - 1 : newest;
+  std::optional<Impl::ScrubProgress>& progress = impl_->scrubbed;
+  if (!progress || progress->segment < oldest) {
+    progress = Impl::ScrubProgress{progress ? progress->last_segment : newest, oldest};
+  }
+  try {
+    if (!impl_->is_damaged && progress->segment <= progress->last_segment &&
+        impl_->scrub_segment(progress->segment == newest ? *log.current : *log.previous, bytes)) {
+      progress = Impl::ScrubProgress{progress->last_segment, progress->segment + 1};
+    }
+  } catch (const StoreError&) {
+    return false;  // A lack of descriptors, for example, is no damage.
+  } catch (const std::runtime_error& error) {
+    impl_->is_damaged = true;
+    throw CorruptionError(impl_->directory.path_of(segment_file(progress->segment)) +
+                          " is damaged: " + error.what());
+  }
+  if (progress->segment > progress->last_segment) {
+    progress.reset();
+  }
+  return !progress;
 }
 
 }  // namespace graftd::store::log

@@ -99,6 +99,11 @@ class LogStore {
   // needed after a crash between installing a leader's snapshot and resetting the log. Call it
   // before release_recovered() and before any write.
   void align_with_snapshot(const Position& snapshot_position);
+  // Returns what release_recovered() will return.
+  const raft::RecoveredLog& recovered() const;
+  // Describes the fsynced writes that open() has found missing. Empty if there are none.
+  const std::string& loss() const;
+
   // Moves out what was read at startup: the hard state, the entries and each peer's last known
   // incarnation (start number). Call it once, before the first write(). The snapshot is not
   // included; StateStore provides it.
@@ -126,6 +131,15 @@ class LogStore {
   // entries in memory and compact them later. Call it between writes while the disk is nearly full.
   // A failure aborts the process.
   void release_space(Index saved = {});
+
+  // Notes that the writes so far are durable, so that the next start notices if they are lost. Does
+  // not wait for the disk, and ignores a full one. Call it soon after a write.
+  void record_synced();
+
+  // Verifies about the next `bytes` of the files, and returns true at the end of a pass. Throws
+  // CorruptionError with the file and the defect. The next write that resets the log then goes to
+  // new files, and no pass continues before.
+  bool scrub(std::uint64_t bytes);
 
  private:
   struct Impl;

@@ -100,8 +100,9 @@ class WalFrames {
   bool is_commit_frame(std::size_t index) const { return load_big_endian32(frame(index), 4) != 0; }
 
   // Returns the number of frames before the first invalid one.
-  std::size_t count_valid_frames() {
-    std::size_t index = 0;
+  // Those before `index` are trusted.
+  std::size_t count_valid_frames(std::size_t index = 0) {
+    running_checksum_ = index > 0 ? checksum_at(frame(index - 1), 16) : running_checksum_;
     while (verify_frame(index)) {
       ++index;
     }
@@ -169,6 +170,22 @@ bool is_unused_wal(std::string_view wal) {
 bool lacks_complete_transaction(std::string_view wal) {
   WalFrames frames(wal);
   return !frames.has_valid_header() || !frames.has_complete_transaction();
+}
+
+void verify_wal_frames(File& wal, std::size_t page_bytes, std::size_t first, std::size_t end) {
+  const std::size_t frame_bytes = frame_header_bytes + page_bytes;
+  const std::size_t from = first > 0 ? first - 1 : 0;  // That frame has the running checksum.
+  std::string bytes(header_bytes + (end - from) * frame_bytes, '\0');
+  try {
+    wal.read_uncached(0, std::span(bytes).first(header_bytes));
+    wal.read_uncached(header_bytes + from * frame_bytes, std::span(bytes).subspan(header_bytes));
+  } catch (const std::runtime_error& error) {
+    throw CorruptionError(fmt::format("its write-ahead log cannot be read: {}", error.what()));
+  }
+  WalFrames frames(bytes);
+  if (!frames.has_valid_header() || frames.count_valid_frames(first - from) != end - from) {
+    throw CorruptionError("its write-ahead log does not match its checksums");
+  }
 }
 
 std::optional<std::string> find_wal_corruption(std::string_view wal) {

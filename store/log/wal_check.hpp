@@ -1,5 +1,7 @@
 #pragma once
 
+#include "store/file.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,8 +14,8 @@
 // Storage", FAST 2018).
 //
 // The two cases can be distinguished because every commit is fsynced, so only the last transaction
-// can be torn. An invalid frame that is followed by a later transaction is corruption. As in any
-// log, corruption of the very last transaction looks like a crash.
+// can be torn. An invalid frame that is followed by a later transaction is corruption. Only
+// the file `synced` (files.hpp) reveals corruption of the very last transaction.
 
 namespace graftd::store::log {
 
@@ -31,6 +33,10 @@ bool lacks_complete_transaction(std::string_view wal);
 // or an invalid frame followed by a later transaction. Returns nullopt if the WAL is intact or only
 // its last transaction is torn, as after a crash.
 std::optional<std::string> find_wal_corruption(std::string_view wal);
+
+// Reads the header and the committed frames [first, end) of `wal` from the disk. Throws
+// CorruptionError if one is invalid.
+void verify_wal_frames(File& wal, std::size_t page_bytes, std::size_t first, std::size_t end);
 
 // Returns `wal` with a valid header and the checksums of what its frames contain now, so that
 // SQLite reads on behind a corruption. Only for salvage, which verifies each row on its own.

@@ -2,6 +2,7 @@
 
 #include "core/digest.hpp"
 #include "store/database_file.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <fmt/core.h>
 
@@ -30,19 +31,45 @@ Digest checksum_of_keys(const Block& block) {
   throw CorruptionError(fmt::format("block {} {}", block.number, problem));
 }
 
+// A small value is unloaded only if it is damaged, and the row must match its checksum.
+bool belongs_in_file(const kv::Value& value) { return value.is_large() || !value.is_loaded(); }
+
+// Returns the values that must be appended to a file, in order.
+std::vector<kv::Value> load_new_values(const std::vector<StoredVersion>& versions,
+                                       bool keeps_damage) {
+  std::vector<kv::Value> loaded;
+  bool is_memory_intact = true;
+  for (const StoredVersion& version : versions) {
+    is_memory_intact &= version.key.is_intact() && version.versioned.value.is_intact();
+    if (belongs_in_file(version.versioned.value) && !version.location) {
+      loaded.push_back(version.versioned.value);
+    }
+  }
+  try {
+    values::load_all(loaded);
+  } catch (const values::DamagedValueError&) {
+    is_memory_intact &= std::ranges::all_of(loaded, [](const kv::Value& value) {
+      return value.is_loaded() || value.cell()->damage() != kv::ValueCell::Damage::memory;
+    });
+    if (is_memory_intact && !keeps_damage) {
+      throw;
+    }
+  }
+  if (!is_memory_intact) {
+    throw DamageError(integrity::Fault::memory, "an unsaved key or value was damaged in memory");
+  }
+  return loaded;
+}
+
 }  // namespace
 
 void write_block(Statement& statement,
                  ValueFiles& files,
                  BlockId id,
-                 const std::vector<StoredVersion>& versions) {
-  std::vector<kv::Value> loaded;
-  for (const StoredVersion& version : versions) {
-    if (version.versioned.value.is_large() && !version.location) {
-      loaded.push_back(version.versioned.value);
-    }
-  }
-  kv::Value::load_all(loaded);
+                 const std::vector<StoredVersion>& versions,
+                 bool keeps_damage) {
+  const std::vector<kv::Value> loaded = load_new_values(versions, keeps_damage);
+  std::string hashes;
   Block block{
       .generation = id.generation, .number = id.number, .oldest = versions.front().revision()};
   ByteWriter out(block.keys);
@@ -50,19 +77,21 @@ void write_block(Statement& statement,
     const kv::Value& value = version.versioned.value;
     block.oldest = std::min(block.oldest, version.revision());
     kv::write_version_header(out, version);
-    if (!value.is_large()) {
+    if (!belongs_in_file(value)) {
       out.varint(value.size());
       block.values += value.view();
+      ByteWriter(hashes).fixed64(value.content_hash().value);
       block.values_checksum = digest_of(value, block.values_checksum);
       continue;
     }
     const ValueLocation location =
-        version.location ? *version.location : files.append(id, value, next_loaded++->view());
+        version.location ? *version.location : files.append(id, value, *next_loaded++);
     out.varint(in_file_flag + value.size());
     out.varint(location.file);
     out.varint(location.offset);
     out.fixed64(value.content_hash().value);
   }
+  block.values += hashes;
   statement
       .bind(block.generation,
             block.number,
@@ -89,8 +118,8 @@ Block read_block(Statement& query, std::uint64_t generation) {
 }
 
 StoredVersion BlockEntry::to_version(std::string_view value) const {
-  const auto size = static_cast<std::uint32_t>(value_bytes);
-  return {header.with_value(location ? kv::Value(nullptr, 0, size, value_hash) : value), location};
+  return {header.with_value(location ? values::unplaced_value(value_bytes, value_hash) : value),
+          location};
 }
 
 std::vector<BlockEntry> decode_entries(const Block& block) {
@@ -110,7 +139,7 @@ std::vector<BlockEntry> decode_entries(const Block& block) {
   return entries;
 }
 
-std::vector<StoredVersion> decode_versions(const Block& block) {
+std::vector<StoredVersion> decode_versions(const Block& block, bool keeps_damage) {
   const std::vector<BlockEntry> entries = decode_entries(block);
   std::vector<StoredVersion> versions;
   versions.reserve(entries.size());
@@ -122,7 +151,18 @@ std::vector<StoredVersion> decode_versions(const Block& block) {
     versions.push_back(entry.to_version(value));
     checksum = entry.location ? checksum : digest_of(versions.back().versioned.value, checksum);
   }
-  if (!values.empty() || checksum != block.values_checksum) {
+  if (checksum != block.values_checksum && keeps_damage) {
+    ByteReader hashes(values);
+    checksum = {};
+    for (StoredVersion& version : versions) {
+      if (kv::Value& value = version.versioned.value; !version.location) {
+        const Digest hash{hashes.fixed64()};
+        value = hash == value.content_hash() ? value : values::unplaced_value(value.size(), hash);
+        checksum = digest_of(value, checksum);
+      }
+    }
+  }
+  if (checksum != block.values_checksum) {
     throw_block_error(block, "has values that do not match their checksum");
   }
   return versions;
@@ -162,7 +202,7 @@ void BlockUsage::add(const BlockUsage& later) {
 
 void BlockWriter::add(const kv::KeyVersion& version) {
   const kv::Value& value = version.versioned.value;
-  versions_.push_back({version});
+  versions_.push_back({version, files_.reclaim(usage_.next_number, value)});
   usage_.add(version);
   row_bytes_ += kv::stored_bytes(version.key.size(), 0);
   (value.is_large() ? file_bytes_ : row_bytes_) += value.size();
@@ -175,7 +215,11 @@ void BlockWriter::flush() {
   if (versions_.empty()) {
     return;
   }
-  write_block(statements_.insert_block, files_, {generation_, usage_.next_number++}, versions_);
+  write_block(statements_.insert_block,
+              files_,
+              {generation_, usage_.next_number++},
+              versions_,
+              keeps_damage_);
   versions_.clear();
   written_row_bytes_ += std::exchange(row_bytes_, 0);
   file_bytes_ = 0;

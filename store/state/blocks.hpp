@@ -32,7 +32,7 @@ struct Block {
   Revision oldest{};         // The lowest revision of the block's versions.
   Digest values_checksum{};  // Combines the hashes of `values`, in order.
   std::string keys{};        // Each version as a BlockEntry.
-  std::string values{};      // The concatenated values that are not in files.
+  std::string values{};      // The values that are not in files, and from format 2 on their hashes.
 };
 
 // A version, and where its value is if that is in a file.
@@ -41,11 +41,14 @@ struct StoredVersion : kv::KeyVersion {
 };
 
 // Executes `statement`, which must be `insert_block` or `update_block`, for a block of `versions`.
-// Appends each large value that has no location to `files`. Throws kv::DamagedValueError.
+// Appends each large value that has no location to `files`. Throws DamageError for damaged memory.
+// If a value cannot be read, throws values::DamagedValueError, or with `keeps_damage` stores it as
+// damaged.
 void write_block(Statement& statement,
                  ValueFiles& files,
                  BlockId id,
-                 const std::vector<StoredVersion>& versions);
+                 const std::vector<StoredVersion>& versions,
+                 bool keeps_damage = false);
 
 // Returns the block in the current row of `query`, which must be one of the statements that select
 // blocks. Reads the values only if `query` selects them. Throws CorruptionError if the keys do not
@@ -67,8 +70,9 @@ struct BlockEntry {
 // Returns the entries of `block`, which point into it. Throws CorruptionError.
 std::vector<BlockEntry> decode_entries(const Block& block);
 // Returns the versions of `block`. Throws CorruptionError, also if the values do not match their
-// checksum.
-std::vector<StoredVersion> decode_versions(const Block& block);
+// checksum. With `keeps_damage`, a value that is known to be the damaged one cannot be loaded
+// instead.
+std::vector<StoredVersion> decode_versions(const Block& block, bool keeps_damage = false);
 // Reads and decodes one block. Throws CorruptionError.
 std::vector<StoredVersion> read_versions(PreparedStatements& statements, BlockId id);
 
@@ -93,11 +97,12 @@ struct BlockUsage {
 // Appends versions to the blocks of one generation, in the caller's transaction.
 class BlockWriter {
  public:
-  // `statements` and `files` must outlive the writer.
-  BlockWriter(PreparedStatements& statements, ValueFiles& files, BlockId first)
+  // `statements` and `files` must outlive the writer. See write_block() for `keeps_damage`.
+  BlockWriter(PreparedStatements& statements, ValueFiles& files, BlockId first, bool keeps_damage)
       : statements_(statements),
         files_(files),
         generation_(first.generation),
+        keeps_damage_(keeps_damage),
         usage_{.next_number = first.number} {}
 
   // Adds `version` to the current block, and writes the block once it is complete.
@@ -115,6 +120,7 @@ class BlockWriter {
   PreparedStatements& statements_;
   ValueFiles& files_;
   std::uint64_t generation_;
+  bool keeps_damage_;
   BlockUsage usage_;
   std::uint64_t written_row_bytes_ = 0;
   // The current block.

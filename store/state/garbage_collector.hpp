@@ -44,7 +44,7 @@ class GarbageCollector {
   // compacted revision on disk. Starts no collection for less than `garbage_bytes_min`; if that is
   // 0, removes all garbage, whatever it costs. Returns false if there was nothing to do. After an
   // exception, the next call starts the collection over. Throws CorruptionError if a block is
-  // corrupt, and kv::DamagedValueError.
+  // corrupt, and values::DamagedValueError.
   bool step(Revision compacted, std::uint64_t garbage_bytes_min);
 
  private:

@@ -8,6 +8,7 @@
 #include "store/log/tables.hpp"
 #include "store/state/tables.hpp"
 #include "store/throttled_vfs.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <fmt/core.h>
 
@@ -23,7 +24,7 @@ namespace graftd::store::state {
 namespace {
 
 [[noreturn]] void throw_corruption(const DataDirectory& directory, const std::string& problem) {
-  throw StoreError(fmt::format("{} {}{}", directory.path_of("state.db"), problem, damage_advice));
+  throw DamagedStateError(directory.path_of("state.db") + " " + problem);
 }
 
 void check_header(const DataDirectory& directory) {
@@ -80,30 +81,37 @@ BlockBatch read_block_batch(Statement& query, std::uint64_t generation) {
 
 // Verifies the large values of a block, and keeps none of them in memory.
 void verify_values(VerifiedState& state, BlockId block, std::vector<StoredVersion>& versions) {
+  std::vector<kv::Value> copies;
+  bool is_outdated = false;
+  for (StoredVersion& version : versions) {
+    kv::Value& value = version.versioned.value;
+    if (version.location) {
+      state.files.adopt(block, *version.location, value);
+    }
+    if (!value.is_loaded()) {
+      copies.push_back(value);
+    } else if (value.is_large()) {
+      value = values::unplaced_value(value.size(), value.content_hash());
+      is_outdated = true;
+    }
+  }
+  if (is_outdated) {
+    state.outdated_blocks.push_back(block.number);
+  }
   try {
-    std::vector<kv::Value> copies;
-    bool is_outdated = false;
-    for (StoredVersion& version : versions) {
-      kv::Value& value = version.versioned.value;
-      if (version.location) {
-        state.files.adopt(block, *version.location, copies.emplace_back(value));
-      } else if (value.is_large()) {
-        value = {nullptr, 0, static_cast<std::uint32_t>(value.size()), value.content_hash()};
-        is_outdated = true;
-      }
+    values::load_all(copies);
+  } catch (const values::DamagedValueError& error) {
+    const auto damaged = std::ranges::find(
+        versions,
+        std::ranges::find_if_not(copies, &kv::Value::is_loaded)->cell(),
+        [](const StoredVersion& version) { return version.versioned.value.cell(); });
+    if (state.value_damage.empty()) {
+      state.damaged_key = damaged->key;
+      state.value_damage =
+          damaged->location
+              ? error.what()
+              : fmt::format("block {} of state.db does not match its checksum", block.number);
     }
-    if (is_outdated) {
-      state.outdated_blocks.push_back(block.number);
-    }
-    kv::Value::load_all(copies);
-  } catch (const kv::DamagedValueError& error) {
-    const auto damaged = std::ranges::find_if(versions, [&](const StoredVersion& version) {
-      return version.versioned.value.shares_cell_with(error.value);
-    });
-    throw StoreError(fmt::format("a value of key {} is damaged: {}{}",
-                                 quote_key(damaged->key),
-                                 error.what(),
-                                 damage_advice));
   }
 }
 
@@ -114,7 +122,7 @@ void load_block(VerifiedState& state, const Block& block) {
     return;  // Left by an interrupted save. The next save deletes it.
   }
   state.usage.next_number = block.number + 1;
-  std::vector<StoredVersion> versions = decode_versions(block);
+  std::vector<StoredVersion> versions = decode_versions(block, true);
   verify_values(state, {block.generation, block.number}, versions);
   for (kv::KeyVersion& version : versions) {
     state.usage.add(version);
@@ -268,8 +276,10 @@ SnapshotRow read_snapshot_row(Statement& query) {
   return row;
 }
 
-void create_state_database(DataDirectory& directory, const raft::Identity& identity) {
-  create_database(directory, "state.db", Journal::rollback, [&](Database& database) {
+void create_state_database(DataDirectory& directory,
+                           const raft::Identity& identity,
+                           const std::string& name) {
+  create_database(directory, name, Journal::rollback, [&](Database& database) {
     create_tables(database, identity.node, identity.storage_id);
   });
 }
@@ -279,6 +289,11 @@ std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
                                                      Position log_base,
                                                      std::uint64_t memory_max) {
   const LoadProgress::Scope loading(directory.load_progress(), "state.db");
+  if (!directory.contains("state.db")) {
+    throw_corruption(
+        directory,
+        fmt::format("is missing, and the log begins after entry {}", log_base.index.value));
+  }
   check_header(directory);
   std::unique_ptr<VerifiedState> state;
   with_read_errors_translated(
@@ -326,10 +341,22 @@ std::unique_ptr<VerifiedState> open_and_upgrade_state(DataDirectory& directory,
   return open_and_upgrade_state(directory, identity, log_base, memory_max);
 }
 
-std::string quote_key(std::string_view key) {
-  std::string quoted;
-  append_ascii_json_string(quoted, key);
-  return quoted;
+std::optional<MembersFile> read_members_file(const DataDirectory& directory, StorageId owner) {
+  const std::string bytes = directory.read("members", std::size_t{1} << 20).value_or("");
+  ByteReader in(bytes);
+  const Digest checksum{in.fixed64()};
+  const MembersFile file{kv::read_snapshot_metadata(in), in.boolean()};
+  return in.finished() && checksum == digest_of(bytes.substr(8), {owner.value})
+             ? std::optional(file)
+             : std::nullopt;
+}
+
+void write_members_file(DataDirectory& directory, StorageId owner, const MembersFile& file) {
+  std::string body = encode_snapshot_metadata(file.metadata);
+  ByteWriter(body).boolean(file.has_users);
+  std::string checksum;
+  ByteWriter(checksum).fixed64(digest_of(body, {owner.value}).value);
+  directory.replace("members", checksum + body);
 }
 
 }  // namespace graftd::store::state

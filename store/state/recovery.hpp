@@ -20,7 +20,9 @@ namespace graftd::store::state {
 struct VerifiedState {
   // Takes ownership of the open state.db. It verifies nothing; open_and_verify_state() does that.
   VerifiedState(DataDirectory& directory, Database opened)
-      : database(std::move(opened)), files(directory) {}
+      : database(std::move(opened)), files(directory) {
+    state_machine.make_cell = values::make_cell;
+  }
 
   VerifiedState(const VerifiedState&) = delete;
   VerifiedState& operator=(const VerifiedState&) = delete;
@@ -35,17 +37,23 @@ struct VerifiedState {
   BlockUsage usage;
   // The blocks of format 1 that contain large values. Those values cannot be loaded.
   std::vector<std::uint64_t> outdated_blocks;
+  // The first value that cannot be loaded, and why. Empty if all are intact.
+  std::string damaged_key;
+  std::string value_damage;
 };
 
 // Creates state.db with an empty snapshot that belongs to the node `identity`. Durable on return;
 // after a crash the file is either complete or absent. Throws StoreError.
-void create_state_database(DataDirectory& directory, const raft::Identity& identity);
+void create_state_database(DataDirectory& directory,
+                           const raft::Identity& identity,
+                           const std::string& name = "state.db");
 
 // Runs the query PreparedStatements::read_snapshot and verifies its row. Throws CorruptionError.
 SnapshotRow read_snapshot_row(Statement& query);
 
 // Opens state.db, loads the snapshot except for its large values, and verifies all of it. Changes
-// the file only by rolling back an interrupted transaction. Throws StoreError if the file is
+// the file only by rolling back an interrupted transaction. Reports damaged values in the result.
+// Throws DamagedStateError if the file is
 // corrupt, belongs to a node or directory other than `identity`, or ends before `log_base`, the
 // position just before the Raft log's first entry. Throws StoreTooLargeError if the snapshot needs
 // more than `memory_max` bytes.
@@ -62,7 +70,16 @@ std::unique_ptr<VerifiedState> open_and_upgrade_state(DataDirectory& directory,
                                                       Position log_base,
                                                       std::uint64_t memory_max = UINT64_MAX);
 
-// Returns `key` as an ASCII JSON string, for messages.
-std::string quote_key(std::string_view key);
+// The file `members` has a second copy of what a member needs to vote while state.db is unreadable.
+// It is written before a snapshot that changes it.
+struct MembersFile {
+  kv::SnapshotMetadata metadata;  // Only the position and the configuration.
+  bool has_users = false;         // If false, the log has all changes of users and roles.
+};
+
+// Returns nullopt if the file is missing, damaged or from another directory.
+std::optional<MembersFile> read_members_file(const DataDirectory& directory, StorageId owner);
+// Atomically replaces the file. Throws StoreError.
+void write_members_file(DataDirectory& directory, StorageId owner, const MembersFile& file);
 
 }  // namespace graftd::store::state

@@ -6,6 +6,7 @@
 #include "store/log/files.hpp"
 #include "store/log/wal_check.hpp"
 #include "store/state/recovery.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <fmt/core.h>
 
@@ -38,6 +39,10 @@ Log read_log(DataDirectory& directory) {
 }
 
 kv::Snapshot release_snapshot(VerifiedState& state) {
+  if (!state.value_damage.empty()) {
+    throw DamagedStateError(fmt::format(
+        "a value of key {} is damaged: {}", kv::quote_key(state.damaged_key), state.value_damage));
+  }
   return {state.row.metadata, std::move(state.state_machine), std::move(state.sessions)};
 }
 
@@ -111,7 +116,8 @@ FinalState apply_log(kv::Snapshot snapshot,
     skip_to(log.last_index);
   }
   for (const std::string& key : doubtful_keys) {
-    on_loss(fmt::format("a transaction on key {} may have depended on lost data", quote_key(key)));
+    on_loss(
+        fmt::format("a transaction on key {} may have depended on lost data", kv::quote_key(key)));
   }
   result.store = std::move(state.store());
   return result;
@@ -332,7 +338,7 @@ class StateSalvage {
     try {
       Statement row(state_.database, "SELECT vals FROM block WHERE rowid = ?");
       block.values = row.bind(rowid).step() ? row.blob(0) : "";
-      versions = decode_versions(block);
+      versions = decode_versions(block, true);
     } catch (const std::runtime_error&) {
       has_values = false;
       for (const BlockEntry& entry : decode_entries(block)) {
@@ -340,7 +346,8 @@ class StateSalvage {
       }
     }
     for (StoredVersion& version : versions) {
-      const bool has_value = version.location ? is_intact_in_file(version) : has_values;
+      const bool has_value = version.location ? is_intact_in_file(version)
+                                              : has_values && version.versioned.value.is_loaded();
       latest_ = std::max(latest_, version.revision());
       lost_keys_.erase(version.key.str());
       // A placeholder remains the latest version if the change that replaced it is lost.
@@ -362,7 +369,7 @@ class StateSalvage {
       state_.files.adopt({}, *version.location, version.versioned.value);
       kv::Value(version.versioned.value).load();
       return true;
-    } catch (const kv::DamagedValueError&) {
+    } catch (const values::DamagedValueError&) {
       return false;
     }
   }
@@ -370,7 +377,7 @@ class StateSalvage {
   void report_lost_keys(Revision revision) {
     for (const std::string& key : lost_keys_) {
       on_loss_(fmt::format(
-          "the value that key {} had at revision {} is lost", quote_key(key), revision.value));
+          "the value that key {} had at revision {} is lost", kv::quote_key(key), revision.value));
     }
     if (has_unknown_keys_ || lost_keys_.empty()) {
       on_loss_(

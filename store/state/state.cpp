@@ -7,7 +7,9 @@
 #include "store/log/files.hpp"
 #include "store/state/garbage_collector.hpp"
 #include "store/state/recovery.hpp"
+#include "store/state/scrub.hpp"
 #include "store/throttled_vfs.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <fmt/core.h>
 
@@ -70,79 +72,136 @@ std::vector<bool> find_unreachable(const kv::SnapshotDelta& delta) {
   return is_unreachable;
 }
 
-// Returns true if state.db exists. Throws StoreError if it is missing although the log has been
-// compacted.
-bool has_state_database(const DataDirectory& directory, Position log_base) {
-  if (directory.contains("state.db")) {
-    return true;
+constexpr const char* incoming_file = "incoming.db";
+// Hashing large values is this many times cheaper than decoding rows.
+constexpr std::uint64_t value_scrub_factor = 4;
+
+// Returns what a member whose state.db is unreadable needs to wait for a repair, or nullopt if it
+// does not know of another voter.
+std::optional<MembersFile> find_repairers(const DataDirectory& directory,
+                                          const raft::Identity& identity,
+                                          const raft::RecoveredLog& log) {
+  std::optional<MembersFile> file = read_members_file(directory, identity.storage_id);
+  if (!file) {
+    return std::nullopt;
   }
-  if (log_base.index.value > 0) {
-    throw StoreError(fmt::format("{} is missing, and the log begins after entry {}{}",
-                                 directory.path_of("state.db"),
-                                 log_base.index.value,
-                                 damage_advice));
+  Position& position = file->metadata.position;
+  position = position.index < log.base.index ? log.base : position;
+  Configuration latest = file->metadata.configuration;
+  for (const Entry& entry : log.entries) {
+    if (entry.index > position.index && is_configuration_entry(entry.payload)) {
+      latest = decode_configuration_entry(entry.payload).value_or(latest);
+    }
   }
-  return false;
+  return latest.voters().size() > (latest.is_voter(identity.node) ? 1U : 0U) ? file : std::nullopt;
+}
+
+// Returns true if replaying the log yields everything that the snapshot had.
+bool can_replay(const DataDirectory& directory,
+                const raft::Identity& identity,
+                const raft::RecoveredLog& log) {
+  const std::optional<MembersFile> file = read_members_file(directory, identity.storage_id);
+  return log.base.index == Index{} && log.lost_incarnation == Incarnation{} && file &&
+         file->metadata.position.index <= log::last_position(log).index;
 }
 
 }  // namespace
 
 struct StateStore::Impl {
-  Impl(DataDirectory& directory_, std::unique_ptr<VerifiedState> verified_)
+  Impl(DataDirectory& directory_, ValueFiles files_, SnapshotRow row_)
       : directory(directory_),
-        verified(std::move(verified_)),
-        collector(std::in_place,
-                  verified->statements,
-                  verified->files,
-                  verified->row.generation,
-                  std::move(verified->usage)) {
-    // Each spill of the cache would need two more fsyncs of the journal.
-    verified->database.execute("PRAGMA cache_spill=OFF");
-    incoming.generation = verified->statements.newest_generation.step()
-                              ? verified->statements.newest_generation.integer(0)
-                              : 0;
-    verified->statements.newest_generation.reset();
+        files(std::move(files_)),
+        row(std::move(row_)),
+        members(read_members_file(directory, row.storage_id)),
+        last_generation(row.generation) {
+    recovered.metadata = row.metadata;
+    recovered.state_machine.make_cell = values::make_cell;
+    remove_incoming();
   }
 
-  // The progress of a snapshot transfer from the leader.
-  struct IncomingSnapshot {
-    // The generation that receives the chunks. Each transfer uses a number above all existing ones,
-    // so that the rows of an interrupted transfer never mix with those of another.
+  // An open state.db.
+  struct Current : Tables {
+    Current(Impl& store, Database opened, BlockUsage usage)
+        : Tables(std::move(opened)),
+          collector(statements, store.files, store.row.generation, std::move(usage)),
+          scrub(store.directory, *this) {}
+
+    GarbageCollector collector;
+    DatabaseScrub scrub;
+  };
+
+  // A complete snapshot that is being written.
+  struct Incoming {
     std::uint64_t generation = 0;
-    bool receiving = false;
+    std::unique_ptr<Tables> tables{};  // Created for the first chunk that has contents.
+    BlockUsage usage{};
   };
 
-  // Changes to the in-memory bookkeeping, which on_committed() applies only after the transaction
-  // is durable.
-  struct WriteResult {
-    std::uint64_t bytes = 0;
-    std::optional<SnapshotRow> row;  // Set if the `snapshot` row changed.
-    IncomingSnapshot incoming;
-    BlockUsage usage{};  // The blocks that were written.
-  };
-
+  template <class Action>
+  auto guarded(const Action& action);
   bool try_writing(const std::function<void()>& action);
   std::optional<std::uint64_t> commit(const kv::SnapshotWrite& write);
-  void on_committed(const kv::SnapshotWrite& write, WriteResult result);
   bool run_maintenance(std::uint64_t garbage_bytes_min);
   bool collect_garbage(std::uint64_t garbage_bytes_min);
   void collect_overdue_garbage(std::uint64_t bytes);
   BlockUsage save_versions(const kv::SnapshotDelta& delta);
-  WriteResult save(const kv::SnapshotDelta& delta);
-  WriteResult save(const kv::SnapshotChunk& chunk);
-  SnapshotRow write_metadata(std::uint64_t generation, const kv::SnapshotMetadata& metadata);
-  bool delete_stale_generations();
+  std::uint64_t save(const kv::SnapshotDelta& delta);
+  std::uint64_t save(const kv::SnapshotChunk& chunk);
+  SnapshotRow write_metadata(Tables& tables,
+                             std::uint64_t generation,
+                             const kv::SnapshotMetadata& metadata);
+  void update_members_file(Tables& tables, const kv::SnapshotMetadata& metadata);
+  void begin_incoming(bool is_rewrite);
+  void remove_incoming();
+  void install_incoming();
+  bool delete_stale_rows();
   bool vacuum_step(bool keeps_spare_pages);
+  bool scrub(std::uint64_t bytes);
+
+  Database open_database(const char* name) const {
+    return {directory.real_path_of(name), Journal::rollback, throttled_vfs()};
+  }
 
   DataDirectory& directory;
-  std::unique_ptr<VerifiedState> verified;
-  std::optional<GarbageCollector> collector;  // For the current generation; always set.
-  std::uint64_t bytes_since_collected = 0;    // Saved since `collector` last had nothing to do.
-  IncomingSnapshot incoming;
-  BlockUsage incoming_usage;
-  bool has_stale_generations = true;
+  ValueFiles files;
+  SnapshotRow row;
+  std::optional<MembersFile> members;
+  std::uint64_t last_generation;
+  kv::Snapshot recovered;
+  std::string value_damage;
+  std::unique_ptr<Current> current;  // Null while state.db is damaged.
+  std::optional<Incoming> incoming;
+  std::uint64_t bytes_since_collected = 0;  // Saved since the collector last had nothing to do.
+  bool has_stale_rows = true;
+  bool is_scrubbing_values = false;
   std::chrono::steady_clock::time_point last_commit_at{};  // When the previous commit() began.
 };
+
+// Turns all damage into a DamageError, and aborts the process after any other failure.
+template <class Action>
+auto StateStore::Impl::guarded(const Action& action) {
+  const std::string path = directory.path_of("state.db");
+  std::optional<DamageError> damage;
+  try {
+    return action();
+  } catch (const DamageError& error) {
+    damage = error;
+  } catch (const values::DamagedValueError& error) {
+    damage.emplace(integrity::Fault::values, error.what());
+  } catch (const std::runtime_error& error) {
+    const auto* sqlite = dynamic_cast<const SqliteError*>(&error);
+    if (sqlite != nullptr ? !sqlite->suggests_damage()
+                          : dynamic_cast<const CorruptionError*>(&error) == nullptr) {
+      abort_on_failed_write(path, error);
+    }
+    damage.emplace(integrity::Fault::state_file, path + " is damaged: " + error.what());
+  }
+  files.roll_back();
+  if (damage->damage.fault == integrity::Fault::state_file) {
+    current.reset();
+  }
+  throw *damage;
+}
 
 // Returns false if `action` has found the disk full. Its last transaction is then rolled back.
 bool StateStore::Impl::try_writing(const std::function<void()>& action) {
@@ -153,12 +212,9 @@ bool StateStore::Impl::try_writing(const std::function<void()>& action) {
     if (!error.is_no_space()) {
       throw;
     }
-    verified->files.roll_back();
+    files.roll_back();
   } catch (const NoSpaceError&) {
-    verified->files.roll_back();
-  } catch (const kv::DamagedValueError&) {
-    verified->files.roll_back();
-    throw;
+    files.roll_back();
   }
   return false;
 }
@@ -180,25 +236,13 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
   } else {
     bulk_write.emplace();
   }
-  WriteResult result;
-  const bool is_written = try_writing([&] {
-    if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
-        chunk != nullptr && chunk->first) {
-      // The new snapshot may need the space of an abandoned one.
-      has_stale_generations = std::exchange(incoming.receiving, false) || has_stale_generations;
-      while (delete_stale_generations() || verified->files.delete_unused_file()) {
-      }
-    }
-    collect_overdue_garbage(version_bytes);
-    Transaction transaction(verified->database);
-    result = std::visit([this](const auto& content) { return save(content); }, write);
-    verified->files.commit(transaction);
-  });
-  if (!is_written) {
-    return std::nullopt;
+  collect_overdue_garbage(version_bytes);
+  std::optional<std::uint64_t> bytes;
+  try_writing([&] { bytes = std::visit([this](const auto& part) { return save(part); }, write); });
+  if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
+      bytes && chunk != nullptr && chunk->metadata) {
+    install_incoming();
   }
-  const std::uint64_t bytes = result.bytes;
-  on_committed(write, std::move(result));
   return bytes;
 }
 
@@ -207,14 +251,15 @@ bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
   const ScopedThrottle throttle(maintenance_sleep_max);
   bool has_more = false;
   try_writing([&] { has_more = collect_garbage(garbage_bytes_min); });
-  try_writing([&] { has_more = has_more || vacuum_step(garbage_bytes_min > 0); });
+  try_writing([&] { has_more = has_more || (current && vacuum_step(garbage_bytes_min > 0)); });
   return has_more;
 }
 
 bool StateStore::Impl::collect_garbage(std::uint64_t garbage_bytes_min) {
   const bool has_more =
-      verified->files.delete_unused_file() || delete_stale_generations() ||
-      collector->step(verified->row.metadata.revisions.compacted, garbage_bytes_min);
+      files.delete_unused_file() ||
+      (current && (delete_stale_rows() ||
+                   current->collector.step(row.metadata.revisions.compacted, garbage_bytes_min)));
   if (!has_more) {
     bytes_since_collected = 0;
   }
@@ -227,62 +272,56 @@ void StateStore::Impl::collect_overdue_garbage(std::uint64_t bytes) {
   try_writing([&] {
     for (std::uint64_t covered = 0; covered < bytes && bytes_since_collected > overdue_bytes;
          covered += bytes_per_overdue_step) {
-      collect_garbage(default_garbage_bytes_min);
+      try {
+        collect_garbage(default_garbage_bytes_min);
+      } catch (const values::DamagedValueError&) {
+        files.roll_back();  // The delta must not fail for this. The scrub reports the value.
+      }
     }
   });
 }
 
-void StateStore::Impl::on_committed(const kv::SnapshotWrite& write, WriteResult result) {
-  if (std::holds_alternative<kv::SnapshotDelta>(write)) {
-    collector->add(result.usage);
-  } else {
-    if (result.incoming.generation != incoming.generation) {
-      incoming_usage = {};
-    }
-    incoming_usage.add(result.usage);
+void StateStore::Impl::update_members_file(Tables& tables, const kv::SnapshotMetadata& metadata) {
+  Statement users(
+      tables.database,
+      "SELECT 1 FROM metadata WHERE generation = (SELECT generation FROM snapshot) AND name = ?");
+  const MembersFile file{
+      {metadata.position, metadata.configuration_index, metadata.configuration, {}},
+      users.bind(Blob{kv::auth_record_name}).step()};
+  if (!members || members->has_users != file.has_users ||
+      members->metadata.configuration_index != metadata.configuration_index) {
+    write_members_file(directory, row.storage_id, file);
+    members = file;
   }
-  incoming = result.incoming;
-  if (!result.row) {
-    return;
-  }
-  if (result.row->generation != verified->row.generation) {
-    collector.emplace(verified->statements,
-                      verified->files,
-                      result.row->generation,
-                      std::exchange(incoming_usage, {}));
-    has_stale_generations = true;
-  }
-  verified->row = std::move(*result.row);
 }
 
-SnapshotRow StateStore::Impl::write_metadata(std::uint64_t generation,
+SnapshotRow StateStore::Impl::write_metadata(Tables& tables,
+                                             std::uint64_t generation,
                                              const kv::SnapshotMetadata& metadata) {
-  ensure(metadata.position.index > verified->row.metadata.position.index,
-         "a new snapshot has a higher log index than the stored one");
-  SnapshotRow row{.generation = generation,
-                  .node = verified->row.node,
-                  .storage_id = verified->row.storage_id,
-                  .metadata = metadata};
-  write_snapshot_row(verified->statements, row);
-  return row;
+  ensure(metadata.position.index >= row.metadata.position.index,
+         "a new snapshot has no lower log index than the stored one");
+  SnapshotRow written{generation, row.node, row.storage_id, metadata};
+  write_snapshot_row(tables.statements, written);
+  update_members_file(tables, metadata);
+  return written;
 }
 
 // May commit the caller's transaction and begin another. That keeps the delta atomic, because
 // startup ignores blocks that are newer than the revision in the `snapshot` row.
 BlockUsage StateStore::Impl::save_versions(const kv::SnapshotDelta& delta) {
-  const std::uint64_t generation = verified->row.generation;
-  const std::uint64_t first_number = collector->next_block_number();
-  verified->statements.delete_blocks_from.bind(generation, first_number).run();
-  BlockWriter writer(verified->statements, verified->files, {generation, first_number});
+  const std::uint64_t generation = row.generation;
+  const std::uint64_t first_number = current->collector.next_block_number();
+  current->statements.delete_blocks_from.bind(generation, first_number).run();
+  BlockWriter writer(current->statements, files, {generation, first_number}, true);
   std::uint64_t committed_bytes = 0;
   const std::vector<bool> is_unreachable = find_unreachable(delta);
   for (std::size_t i = 0; const kv::KeyVersion& version : delta.versions) {
     if (writer.row_bytes() - committed_bytes >= transaction_bytes_max) {
       committed_bytes = writer.row_bytes();
-      verified->database.execute("COMMIT");
-      verified->database.execute("BEGIN IMMEDIATE");
+      current->database.execute("COMMIT");
+      current->database.execute("BEGIN IMMEDIATE");
     }
-    if (!is_unreachable[i++] && version.revision() > verified->row.metadata.revisions.current) {
+    if (!is_unreachable[i++] && version.revision() > row.metadata.revisions.current) {
       writer.add(version);
     }
   }
@@ -290,36 +329,74 @@ BlockUsage StateStore::Impl::save_versions(const kv::SnapshotDelta& delta) {
   return writer.usage();
 }
 
-StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotDelta& delta) {
-  WriteResult result{.row = {}, .incoming = incoming, .usage = save_versions(delta)};
-  result.bytes = result.usage.bytes;
-  const std::uint64_t generation = verified->row.generation;
+std::uint64_t StateStore::Impl::save(const kv::SnapshotDelta& delta) {
+  if (current == nullptr) {
+    throw CorruptionError("it has not been replaced yet");
+  }
+  Transaction transaction(current->database);
+  const BlockUsage usage = save_versions(delta);
+  std::uint64_t written_bytes = usage.bytes;
   for (const auto& [name, bytes] : delta.records) {
     if (bytes) {
-      write_record(verified->statements, generation, name, *bytes);
+      write_record(current->statements, row.generation, name, *bytes);
     } else {
-      verified->statements.delete_record.bind(generation, Blob{name}).run();
+      current->statements.delete_record.bind(row.generation, Blob{name}).run();
     }
-    result.bytes += kv::approximate_record_bytes(name, bytes.value_or(""));
+    written_bytes += kv::approximate_record_bytes(name, bytes.value_or(""));
   }
-  result.row = write_metadata(generation, delta.metadata);
-  return result;
+  SnapshotRow written = write_metadata(*current, row.generation, delta.metadata);
+  files.commit(transaction);
+  current->collector.add(usage);
+  row = std::move(written);
+  return written_bytes;
 }
 
-StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotChunk& chunk) {
-  WriteResult result{.row = {}, .incoming = incoming};
+void StateStore::Impl::remove_incoming() {
+  incoming.reset();
+  for (const char* name : {incoming_file, "incoming.db-journal"}) {
+    if (directory.contains(name)) {
+      directory.remove(name);
+    }
+  }
+}
+
+// The new snapshot may need the space of an abandoned one.
+void StateStore::Impl::begin_incoming(bool is_rewrite) {
+  remove_incoming();
+  files.keep_only(row.generation);
+  while (files.delete_unused_file()) {
+  }
+  incoming = Incoming{is_rewrite ? row.generation : ++last_generation};
+  if (is_rewrite) {
+    current.reset();
+    files.begin_rewrite();
+  }
+}
+
+std::uint64_t StateStore::Impl::save(const kv::SnapshotChunk& chunk) {
   if (chunk.first) {
-    result.incoming = {.generation = std::max(incoming.generation, verified->row.generation) + 1,
-                       .receiving = true};
+    begin_incoming(chunk.is_rewrite);
   }
-  ensure(result.incoming.receiving, "a snapshot transfer begins with its first chunk");
+  ensure(incoming.has_value(), "a snapshot transfer begins with its first chunk");
+  if (chunk.records.empty() && chunk.kvs.empty() && chunk.changes.empty() && !chunk.metadata) {
+    return 0;
+  }
+  if (incoming->tables == nullptr) {
+    create_state_database(
+        directory, {.node = row.node, .storage_id = row.storage_id}, incoming_file);
+    incoming->tables = std::make_unique<Tables>(open_database(incoming_file));
+  }
+  Tables& tables = *incoming->tables;
+  Transaction transaction(tables.database);
+  std::uint64_t bytes = 0;
   for (const kv::StateRecord& record : chunk.records) {
-    write_record(verified->statements, result.incoming.generation, record.name, record.bytes);
-    result.bytes += kv::approximate_record_bytes(record.name, record.bytes);
+    write_record(tables.statements, incoming->generation, record.name, record.bytes);
+    bytes += kv::approximate_record_bytes(record.name, record.bytes);
   }
-  BlockWriter writer(verified->statements,
-                     verified->files,
-                     {result.incoming.generation, chunk.first ? 0 : incoming_usage.next_number});
+  BlockWriter writer(tables.statements,
+                     files,
+                     {incoming->generation, incoming->usage.next_number},
+                     chunk.is_rewrite);
   for (const kv::KeyValue& kv : chunk.kvs) {
     writer.add({.key = kv.key, .versioned = kv.versioned});
   }
@@ -327,47 +404,78 @@ StateStore::Impl::WriteResult StateStore::Impl::save(const kv::SnapshotChunk& ch
     writer.add(change);
   }
   writer.flush();
-  result.usage = writer.usage();
-  result.bytes += result.usage.bytes;
-  if (chunk.metadata) {
-    result.row = write_metadata(result.incoming.generation, *chunk.metadata);
-    result.incoming.receiving = false;
+  SnapshotRow written =
+      chunk.metadata ? write_metadata(tables, incoming->generation, *chunk.metadata) : row;
+  if (chunk.metadata && chunk.is_rewrite) {
+    files.end_rewrite();
   }
-  return result;
+  files.commit(transaction);
+  incoming->usage.add(writer.usage());
+  row = std::move(written);
+  return bytes + writer.usage().bytes;
 }
 
-// Deletes some rows of generations other than the current one, and returns true if there were any.
-// Does nothing during a snapshot transfer, whose generation is not current yet.
-bool StateStore::Impl::delete_stale_generations() {
-  if (!has_stale_generations || incoming.receiving) {
+// There is no way back, so any failure aborts the process.
+void StateStore::Impl::install_incoming() {
+  try {
+    BlockUsage usage = std::move(incoming->usage);
+    incoming.reset();
+    current.reset();
+    directory.remove("state.db-journal");
+    directory.rename(incoming_file, "state.db");
+    remove_incoming();
+    current = std::make_unique<Current>(*this, open_database("state.db"), std::move(usage));
+    files.keep_only(row.generation);
+    files.delete_orphans();
+  } catch (const std::runtime_error& error) {
+    abort_on_failed_write(directory.path_of("state.db"), error);
+  }
+}
+
+// Deletes some rows that a transfer in format 1 has left, and returns true if there were any.
+bool StateStore::Impl::delete_stale_rows() {
+  if (has_stale_rows) {
+    Database& database = current->database;
+    Statement(database, "DELETE FROM metadata WHERE generation < ?1 OR generation > ?1")
+        .bind(row.generation)
+        .run();
+    Statement(
+        database,
+        "DELETE FROM block WHERE rowid IN (SELECT rowid FROM block WHERE generation != ? LIMIT 64)")
+        .bind(row.generation)
+        .run();
+    has_stale_rows = database.changes() > 0;
+  }
+  return has_stale_rows;
+}
+
+bool StateStore::Impl::scrub(std::uint64_t bytes) {
+  if (current == nullptr) {
     return false;
   }
-  const std::uint64_t current = verified->row.generation;
-  verified->files.keep_only(current);
-  Transaction transaction(verified->database);
-  bool deleted = false;
-  PreparedStatements& statements = verified->statements;
-  for (Statement* statement : {&statements.delete_older_records,
-                               &statements.delete_newer_records,
-                               &statements.delete_older_blocks,
-                               &statements.delete_newer_blocks}) {
-    statement->bind(current).run();
-    deleted = deleted || verified->database.changes() > 0;
+  if (!is_scrubbing_values) {
+    is_scrubbing_values = current->scrub.step(
+        row.generation, current->collector.next_block_number(), static_cast<std::int64_t>(bytes));
   }
-  transaction.commit();
-  has_stale_generations = deleted;
-  return deleted;
+  if (!is_scrubbing_values || !files.scrub(value_scrub_factor * bytes)) {
+    return false;
+  }
+  is_scrubbing_values = false;
+  if (members && !(members = read_members_file(directory, row.storage_id))) {
+    throw DamageError(integrity::Fault::state_file, directory.path_of("members") + " is damaged");
+  }
+  return true;
 }
 
 // Returns some free pages to the file system. Returns false if there are no excess free pages.
 bool StateStore::Impl::vacuum_step(bool keeps_spare_pages) {
   const std::int64_t free_pages_limit =
-      std::max(free_pages_min, verified->database.query_integer("PRAGMA page_count") / 2);
-  if (verified->database.query_integer("PRAGMA freelist_count") <=
+      std::max(free_pages_min, current->database.query_integer("PRAGMA page_count") / 2);
+  if (current->database.query_integer("PRAGMA freelist_count") <=
       (keeps_spare_pages ? free_pages_limit : 0)) {
     return false;
   }
-  verified->database.execute("PRAGMA incremental_vacuum(64)");
+  current->database.execute("PRAGMA incremental_vacuum(64)");
   return true;
 }
 
@@ -375,11 +483,27 @@ StateStore StateStore::open(DataDirectory& directory,
                             const raft::Identity& identity,
                             Position log_base,
                             std::uint64_t memory_max) {
-  if (!has_state_database(directory, log_base)) {
+  if (!directory.contains("state.db") && log_base.index == Index{}) {
     create_state_database(directory, identity);
   }
-  return StateStore(std::make_unique<Impl>(
-      directory, open_and_upgrade_state(directory, identity, log_base, memory_max)));
+  const auto state = open_and_upgrade_state(directory, identity, log_base, memory_max);
+  auto impl = std::make_unique<Impl>(directory, std::move(state->files), state->row);
+  impl->recovered = {
+      state->row.metadata, std::move(state->state_machine), std::move(state->sessions)};
+  impl->value_damage = state->value_damage;
+  impl->current =
+      std::make_unique<Impl::Current>(*impl, std::move(state->database), std::move(state->usage));
+  impl->try_writing([&] { impl->update_members_file(*impl->current, impl->row.metadata); });
+  return StateStore(std::move(impl));
+}
+
+StateStore StateStore::open_unreadable(DataDirectory& directory,
+                                       const raft::Identity& identity,
+                                       const kv::SnapshotMetadata& metadata) {
+  return StateStore(
+      std::make_unique<Impl>(directory,
+                             ValueFiles(directory),
+                             SnapshotRow{1, identity.node, identity.storage_id, metadata}));
 }
 
 StateStore::StateStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -388,11 +512,9 @@ StateStore::~StateStore() = default;
 StateStore::StateStore(StateStore&&) noexcept = default;
 StateStore& StateStore::operator=(StateStore&&) noexcept = default;
 
-kv::Snapshot StateStore::release_recovered() {
-  return {impl_->verified->row.metadata,
-          std::exchange(impl_->verified->state_machine, {}),
-          std::exchange(impl_->verified->sessions, {})};
-}
+kv::Snapshot StateStore::release_recovered() { return std::exchange(impl_->recovered, {}); }
+
+const std::string& StateStore::value_damage() const { return impl_->value_damage; }
 
 std::uint64_t StateStore::write(const kv::SnapshotWrite& write) {
   const std::optional<std::uint64_t> bytes = try_write(write);
@@ -404,36 +526,60 @@ std::uint64_t StateStore::write(const kv::SnapshotWrite& write) {
 }
 
 std::optional<std::uint64_t> StateStore::try_write(const kv::SnapshotWrite& write) {
-  try {
-    return impl_->commit(write);
-  } catch (const kv::DamagedValueError&) {
-    throw;
-  } catch (const std::runtime_error& error) {
-    abort_on_failed_write(impl_->directory.path_of("state.db"), error);
-  }
+  return impl_->guarded([&] { return impl_->commit(write); });
 }
 
 bool StateStore::run_maintenance(std::uint64_t garbage_bytes_min) {
-  try {
-    return impl_->run_maintenance(garbage_bytes_min);
-  } catch (const kv::DamagedValueError&) {
-    throw;
-  } catch (const std::runtime_error& error) {
-    abort_on_failed_write(impl_->directory.path_of("state.db"), error);
-  }
+  return impl_->guarded([&] { return impl_->run_maintenance(garbage_bytes_min); });
 }
 
-ValueFiles::Usage StateStore::value_usage() const { return impl_->verified->files.usage(); }
+bool StateStore::scrub(std::uint64_t bytes) {
+  return impl_->guarded([&] {
+    try {
+      return impl_->scrub(bytes);
+    } catch (const StoreError&) {
+      return false;  // A lack of descriptors, for example, is no damage.
+    }
+  });
+}
+
+ValueFiles::Usage StateStore::value_usage() const { return impl_->files.usage(); }
 
 replica::RecoveredState Stores::release_recovered() {
-  return {log.release_recovered(), std::move(snapshot)};
+  return {log.release_recovered(), std::move(snapshot), damage};
 }
 
 Stores open_stores(DataDirectory& directory, log::LogStore log, std::uint64_t memory_max) {
-  StateStore state = StateStore::open(directory, log.identity(), log.base(), memory_max);
-  kv::Snapshot snapshot = state.release_recovered();
+  const raft::Identity& identity = log.identity();
+  const bool is_replayable = can_replay(directory, identity, log.recovered());
+  std::optional<StateStore> state;
+  std::optional<replica::DamageFound> damage;
+  bool knows_users = true;
+  try {
+    state = StateStore::open(directory, identity, log.base(), memory_max);
+    if (!state->value_damage().empty()) {
+      damage = {integrity::Fault::values, state->value_damage()};
+    }
+  } catch (const DamagedStateError& error) {
+    damage = {integrity::Fault::unreadable, error.problem};
+    if (!is_replayable) {
+      const std::optional<MembersFile> file = find_repairers(directory, identity, log.recovered());
+      if (!file) {
+        throw;
+      }
+      state = StateStore::open_unreadable(directory, identity, file->metadata);
+      knows_users = !file->has_users;
+    }
+  }
+  if (damage && is_replayable) {
+    damage->fault = integrity::Fault::state_file;
+    state.reset();
+    directory.remove("state.db");
+    state = StateStore::open(directory, identity, {}, memory_max);
+  }
+  kv::Snapshot snapshot = state->release_recovered();
   log.align_with_snapshot(snapshot.metadata.position);
-  return {std::move(log), std::move(state), std::move(snapshot)};
+  return {std::move(log), *std::move(state), std::move(snapshot), damage, knows_users};
 }
 
 bool verify_stores(DataDirectory& directory,
@@ -442,15 +588,23 @@ bool verify_stores(DataDirectory& directory,
   const std::unique_ptr<log::VerifiedLog> log = log::open_and_verify_log(directory, expected_node);
   const Position base = log->recovered.base;
   const Position end = log::last_position(log->recovered);
-  if (!has_state_database(directory, base)) {
+  if (!directory.contains("state.db") && base.index == Index{}) {
     return end.index.value > 0;
   }
   if (!directory.read("state.db-journal", 1).value_or("").empty()) {
     return end.index.value > 0;  // Opening state.db would roll a transaction back.
   }
-  const std::unique_ptr<VerifiedState> state =
-      open_and_verify_state(directory, log->identity, base, memory_max);
-  return end.index.value > 0 || state->row.metadata.position.index.value > 0;
+  try {
+    const std::unique_ptr<VerifiedState> state =
+        open_and_verify_state(directory, log->identity, base, memory_max);
+    return end.index.value > 0 || state->row.metadata.position.index.value > 0;
+  } catch (const DamagedStateError&) {
+    if (!can_replay(directory, log->identity, log->recovered) &&
+        !find_repairers(directory, log->identity, log->recovered)) {
+      throw;
+    }
+    return true;
+  }
 }
 
 }  // namespace graftd::store::state

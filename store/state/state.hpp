@@ -18,10 +18,9 @@
 //
 //   * A delta is a local, incremental snapshot. It stores only what has changed since the previous
 //     snapshot, so its cost does not depend on the size of the state.
-//   * A chunk is part of a complete snapshot from the leader. Every row belongs to a generation,
-//     and only the generation named in the `snapshot` row is valid. Chunks fill a new generation,
-//     and the last chunk makes it current, so an interrupted transfer leaves the old snapshot
-//     intact.
+//   * A chunk is part of a complete snapshot from the leader. Chunks fill incoming.db, and
+//     the last one renames it to state.db. An interrupted transfer therefore leaves the old
+//     snapshot intact, and a repair needs nothing of a damaged file.
 //
 // The database has a rollback journal, so a new value is written once.
 //
@@ -34,10 +33,11 @@
 //   value_files.hpp        the files with the large values
 //   garbage_collector.hpp  removing the versions that compaction has made unreachable
 //   recovery.hpp           loading and verifying the snapshot at startup
+//   scrub.hpp              verifying it again while the node runs
 //   salvage.hpp            reading the state of a stopped node, even if it is damaged
 //   wipe.hpp               deleting the files of a node
 //
-// Invariants: the snapshot's log index only increases, and is never before the base of the log.
+// Invariants: the snapshot's log index never decreases, and is never before the base of the log.
 // Every row has a checksum, and a hash of the whole state reveals missing or stale rows at startup.
 //
 // The replica decides when to take a snapshot and what it contains. See docs/internals/storage.md.
@@ -50,7 +50,8 @@ namespace graftd::store::state {
 // After startup only one thread may use the object. The DataDirectory must outlive it. open()
 // throws StoreError if the stored data is invalid, and leaves it unchanged. Any later I/O failure
 // aborts the process, except for a full disk in try_write() and run_maintenance(). The methods that
-// write throw kv::DamagedValueError if a value that they copy is damaged, and then change nothing.
+// write or scrub throw DamageError, and then change nothing. After one with Fault::state_file,
+// only a complete snapshot can be written.
 class StateStore {
  public:
   // Opens state.db, loads the snapshot and verifies that it is intact and belongs to `identity`.
@@ -62,6 +63,12 @@ class StateStore {
                          Position log_base,
                          std::uint64_t memory_max = UINT64_MAX);
 
+  // Returns a store whose state.db is unreadable. It keeps all files until a complete snapshot
+  // replaces them, and reports an empty snapshot with `metadata`.
+  static StateStore open_unreadable(DataDirectory& directory,
+                                    const raft::Identity& identity,
+                                    const kv::SnapshotMetadata& metadata);
+
   ~StateStore();
   StateStore(StateStore&&) noexcept;
   StateStore& operator=(StateStore&&) noexcept;
@@ -72,8 +79,8 @@ class StateStore {
 
   // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, atomically;
   // durable on return. Returns the approximate size of its keys and records in bytes.
-  // Aborts the process on any failure, including a full disk. Requires: a completed snapshot has a
-  // higher log index than the stored one.
+  // Aborts the process on any failure, including a full disk. Requires: a completed snapshot has no
+  // lower log index than the stored one.
   std::uint64_t write(const kv::SnapshotWrite& write);
   // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, atomically;
   // durable on return. Returns the approximate size of its keys and records in bytes.
@@ -89,6 +96,12 @@ class StateStore {
   // system. Returns true if the caller should call again, and false if nothing is left to do or the
   // disk is full. If `garbage_bytes_min` is 0, no garbage and no free page is kept.
   bool run_maintenance(std::uint64_t garbage_bytes_min = default_garbage_bytes_min);
+
+  // Verifies about the next `bytes` of the files, and returns true at the end of a pass.
+  bool scrub(std::uint64_t bytes);
+
+  // Returns why the first damaged value could not be read by open(), or an empty string.
+  const std::string& value_damage() const;
 
   // Returns the size of the value files. While some are deleted but open, run_maintenance() must be
   // called from time to time to close them.
@@ -107,6 +120,8 @@ struct Stores {
   log::LogStore log;
   StateStore state;
   kv::Snapshot snapshot;  // Loaded from `state`; valid until release_recovered().
+  std::optional<replica::DamageFound> damage{};
+  bool knows_users = true;  // False if the users and roles were in an unreadable snapshot.
 
   // Moves out the log contents and the snapshot that were read at startup, from which the replica
   // is constructed. Call it once, before the first write.
@@ -115,7 +130,8 @@ struct Stores {
 
 // Opens the snapshot store in `directory`, whose Raft log `log` is already open, and returns both.
 // If the log does not contain the snapshot's last entry, resets it to begin after the snapshot.
-// Throws StoreError.
+// Damage is reported in the result if it is confined to values, if the log has all entries, or if
+// there is another voter. Otherwise throws StoreError.
 Stores open_stores(DataDirectory& directory,
                    log::LogStore log,
                    std::uint64_t memory_max = UINT64_MAX);

@@ -10,7 +10,7 @@
 // The schema of state.db and the functions that write its rows. See docs/internals/storage.md.
 //
 // Every row belongs to a generation. Only the generation named in the `snapshot` row is valid; the
-// others hold replaced snapshots or one that is still being received.
+// others were left by format 1, which received snapshots into the same file.
 
 namespace graftd::store::state {
 
@@ -72,24 +72,19 @@ struct PreparedStatements {
                          "keys = ?6, vals = ?7 WHERE generation = ?1 AND number = ?2"};
   Statement delete_block{database, "DELETE FROM block WHERE generation = ? AND number = ?"};
   Statement delete_blocks_from{database, "DELETE FROM block WHERE generation = ? AND number >= ?"};
-  // Each of the next four statements deletes a limited number of rows whose generation is older or
-  // newer than the given one. Repeat them until no row changes.
-  Statement delete_older_records{database,
-                                 "DELETE FROM metadata WHERE (generation, name) IN (SELECT "
-                                 "generation, name FROM metadata WHERE generation < ? LIMIT 2000)"};
-  Statement delete_newer_records{database,
-                                 "DELETE FROM metadata WHERE (generation, name) IN (SELECT "
-                                 "generation, name FROM metadata WHERE generation > ? LIMIT 2000)"};
-  Statement delete_older_blocks{
-      database,
-      "DELETE FROM block WHERE rowid IN (SELECT rowid FROM block WHERE generation < ? LIMIT 64)"};
-  Statement delete_newer_blocks{
-      database,
-      "DELETE FROM block WHERE rowid IN (SELECT rowid FROM block WHERE generation > ? LIMIT 64)"};
-  // Returns the highest generation of any block or record, or 0 if there are none.
-  Statement newest_generation{database,
-                              "SELECT max(coalesce((SELECT max(generation) FROM metadata), 0), "
-                              "coalesce((SELECT max(generation) FROM block), 0))"};
+};
+
+// An open database with this schema.
+struct Tables {
+  explicit Tables(Database opened) : database(std::move(opened)) {
+    database.execute("PRAGMA cache_spill=OFF");  // Each spill needs two more fsyncs of the journal.
+  }
+
+  Tables(const Tables&) = delete;
+  Tables& operator=(const Tables&) = delete;
+
+  Database database;
+  PreparedStatements statements{database};
 };
 
 // Replaces the `snapshot` row in the caller's transaction. From then on, the current snapshot

@@ -1,6 +1,7 @@
 #include "store/state/value_files.hpp"
 
 #include "core/ensure.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <fmt/core.h>
 
@@ -28,6 +29,10 @@ std::uint64_t value_file_number(std::string_view name) {
   return name == value_file_name(number) ? number : 0;
 }
 
+bool is_damaged(const kv::Value& value) {
+  return value.cell()->damage() != kv::ValueCell::Damage::none;
+}
+
 }  // namespace
 
 bool is_value_file(std::string_view name) { return value_file_number(name) != 0; }
@@ -39,31 +44,35 @@ ValueFiles::Reference& ValueFiles::OpenFile::at(std::uint64_t offset) {
 }
 
 void ValueFiles::OpenFile::prune() {
-  const kv::Value::File readable = file;
   std::erase_if(references, [&](const Reference& reference) {
-    return reference.block == Reference::released && !reference.value.is_shared_in(readable);
+    return reference.block == Reference::released &&
+           !(reference.value.cell()->is_shared() && values::place_of(reference.value).file == file);
   });
+}
+
+ValueFiles::ValueFiles(DataDirectory& directory) : directory_(directory) {
+  for (const std::string& name : directory_.list()) {
+    last_number_ = std::max(last_number_, value_file_number(name));
+  }
 }
 
 void ValueFiles::adopt(BlockId block, ValueLocation location, const kv::Value& value) {
   if (!files_.contains(location.file)) {
     const std::string name = value_file_name(location.file);
-    if (!directory_.contains(name)) {
-      throw kv::DamagedValueError(value, directory_.path_of(name) + " is missing");
-    }
     const std::uint64_t size = directory_.file_size(name);
-    files_[location.file] = {.file = directory_.open_for_reading(name),
-                             .generation = block.generation,
-                             .size = size,
-                             .committed_size = size,
-                             .garbage_bytes = size};
+    files_[location.file] = {
+        .file = directory_.contains(name) ? directory_.open_for_reading(name) : nullptr,
+        .generation = block.generation,
+        .size = size,
+        .committed_size = size,
+        .garbage_bytes = size};
     last_number_ = std::max(last_number_, location.file);
   }
   OpenFile& open = files_.at(location.file);
-  value.evict_to(open.file, location.offset);
+  values::evict(value, open.file, location.offset);
   open.references.push_back({location.offset, block.number, value});
   ++open.live_values;
-  open.garbage_bytes -= value.size();
+  open.garbage_bytes -= std::min<std::uint64_t>(open.garbage_bytes, value.size());
 }
 
 void ValueFiles::delete_orphans() {
@@ -90,7 +99,9 @@ std::uint64_t ValueFiles::choose_file(std::uint64_t generation) {
   return number;
 }
 
-ValueLocation ValueFiles::append(BlockId block, const kv::Value& value, std::string_view bytes) {
+ValueLocation ValueFiles::append(BlockId block, const kv::Value& value, const kv::Value& loaded) {
+  const std::string zeros(loaded.is_loaded() ? 0 : value.size(), '\0');
+  std::string_view bytes = loaded.is_loaded() ? loaded.view() : zeros;
   if (!appending_to_) {
     appending_to_ = choose_file(block.generation);
   }
@@ -145,9 +156,10 @@ void ValueFiles::commit(Transaction& transaction) {
     OpenFile& open = files_.at(number);
     open.committed_size = open.size;
     if (reference.value.is_loaded()) {
-      reference.value.make_evictable();  // The caller keeps its bytes, but this object must not.
+      reference.value.make_evictable(
+          values::make_cell);  // The caller keeps its bytes, but this object must not.
     }
-    reference.value.evict_to(open.file, reference.offset);
+    values::evict(reference.value, open.file, reference.offset);
     open.references.push_back(std::move(reference));
     ++open.live_values;
   }
@@ -175,6 +187,106 @@ void ValueFiles::roll_back() {
   }
 }
 
+void ValueFiles::begin_rewrite() {
+  is_rewriting_ = true;
+  for (auto& [number, open] : files_) {
+    for (Reference& reference : open.references) {
+      reference.block = std::max(reference.block, Reference::unclaimed);
+    }
+  }
+}
+
+std::optional<ValueLocation> ValueFiles::reclaim(std::uint64_t block, const kv::Value& value) {
+  const values::Place place = is_rewriting_ ? values::place_of(value) : values::Place{};
+  for (auto next = files_.begin(); place.file != nullptr && next != files_.end(); ++next) {
+    auto& [number, open] = *next;
+    if (open.file != place.file || open.is_unreliable) {
+      continue;
+    }
+    const auto found =
+        std::ranges::lower_bound(open.references, place.offset, {}, &Reference::offset);
+    if (found != open.references.end() && found->value.cell() == value.cell() &&
+        found->block != Reference::released) {
+      found->block = block;
+      return ValueLocation{number, place.offset};
+    }
+  }
+  return std::nullopt;
+}
+
+void ValueFiles::end_rewrite() {
+  for (auto& [number, open] : files_) {
+    for (const Reference& reference : open.references) {
+      if (reference.block == Reference::unclaimed) {
+        released_.push_back({number, reference.offset});
+      }
+    }
+  }
+}
+
+// The file is opened again, which also shows whether it still exists.
+void ValueFiles::scrub_run(std::uint64_t number, const std::vector<Reference>& run) {
+  const std::string name = value_file_name(number);
+  const std::uint64_t first = run.front().offset;
+  std::string bytes(run.back().offset + run.back().value.size() - first, '\0');
+  std::string problem = "does not match the checksums";
+  try {
+    directory_.open_for_reading(name)->read_uncached(first, bytes);
+  } catch (const StoreError&) {
+    if (directory_.contains(name)) {
+      return;  // A lack of descriptors, for example, is no damage.
+    }
+    problem = "is missing";
+  } catch (const std::runtime_error& error) {
+    problem = fmt::format("cannot be read: {}", error.what());
+  }
+  std::vector<kv::Value> suspects;
+  bool has_mismatch = false;
+  for (const auto& [offset, block, value] : run) {
+    const bool differs =
+        hash_content({&bytes[offset - first], value.size()}) != value.content_hash();
+    has_mismatch |= differs;
+    if (differs || is_damaged(value)) {
+      suspects.push_back(value);
+    }
+  }
+  values::load_all(suspects);
+  if (has_mismatch) {
+    files_.at(number).is_unreliable = true;
+    files_.at(number).size_max = 0;
+    throw DamageError(integrity::Fault::state_file, directory_.path_of(name) + " " + problem);
+  }
+}
+
+bool ValueFiles::scrub(std::uint64_t bytes) {
+  last_scrubbed_file_ = last_scrubbed_file_ == 0 ? last_number_ : last_scrubbed_file_;
+  const auto file = files_.lower_bound(next_scrubbed_.file);
+  if (file == files_.end() || file->first > last_scrubbed_file_) {
+    next_scrubbed_ = {};
+    last_scrubbed_file_ = 0;
+    return true;
+  }
+  const auto& [number, open] = *file;
+  std::vector<Reference> run;
+  auto next = std::ranges::lower_bound(open.references,
+                                       number == next_scrubbed_.file ? next_scrubbed_.offset : 0,
+                                       {},
+                                       &Reference::offset);
+  for (;
+       next != open.references.end() && (run.empty() || next->offset < run.front().offset + bytes);
+       ++next) {
+    if (next->block != Reference::released) {
+      run.push_back(*next);
+    }
+  }
+  next_scrubbed_ = next == open.references.end() ? ValueLocation{number + 1}
+                                                 : ValueLocation{number, next->offset};
+  if (!run.empty()) {
+    scrub_run(number, run);
+  }
+  return false;
+}
+
 std::optional<ValueFiles::SparseFile> ValueFiles::find_sparse_file(std::uint64_t generation,
                                                                    std::uint64_t garbage_percent) {
   std::optional<SparseFile> sparse;
@@ -184,7 +296,12 @@ std::optional<ValueFiles::SparseFile> ValueFiles::find_sparse_file(std::uint64_t
         open.size_max == 0 && open.size < moved_bytes_per_step && number != files_.rbegin()->first;
     if (open.generation == generation && open.live_values > 0 &&
         (is_tiny || open.garbage_bytes * 100 >= open.size * garbage_percent) &&
-        open.size - open.garbage_bytes < fewest_bytes) {
+        open.size - open.garbage_bytes < fewest_bytes &&
+        std::ranges::none_of(
+            open.references,
+            [](const Reference& reference) {
+              return reference.block != Reference::released && is_damaged(reference.value);
+            })) {
       fewest_bytes = open.size - open.garbage_bytes;
       sparse = {number, {}};
     }
@@ -209,6 +326,7 @@ std::optional<ValueFiles::SparseFile> ValueFiles::find_sparse_file(std::uint64_t
 }
 
 void ValueFiles::keep_only(std::uint64_t generation) {
+  is_rewriting_ = false;
   for (auto& [number, open] : files_) {
     if (open.generation != generation) {
       for (Reference& reference : open.references) {
@@ -228,7 +346,8 @@ bool ValueFiles::shrink(OpenFile& deleted) {
   for (const Reference& reference : deleted.references) {
     held_bytes += reference.value.size();
   }
-  if (held_bytes == 0 || held_bytes > deleted.size / 4) {
+  if (held_bytes == 0 || held_bytes > deleted.size / 4 ||
+      std::ranges::any_of(deleted.references, is_damaged, &Reference::value)) {
     return false;
   }
   OpenFile copy;
@@ -246,7 +365,7 @@ bool ValueFiles::shrink(OpenFile& deleted) {
     return false;
   }
   for (const Reference& reference : copy.references) {
-    reference.value.evict_to(copy.file, reference.offset);
+    values::evict(reference.value, copy.file, reference.offset);
   }
   deleted.references.clear();
   deleted_.push_back(std::move(copy));
@@ -260,7 +379,7 @@ bool ValueFiles::delete_unused_file() {
   if (unused == files_.end()) {
     const bool has_shrunk =
         std::ranges::any_of(deleted_, std::bind_front(&ValueFiles::shrink, this));
-    std::erase_if(deleted_, [](const OpenFile& open) { return open.file.use_count() == 1; });
+    std::erase_if(deleted_, [](const OpenFile& open) { return open.file.use_count() <= 1; });
     return has_shrunk;
   }
   directory_.remove(value_file_name(unused->first));

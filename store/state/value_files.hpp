@@ -1,9 +1,11 @@
 #pragma once
 
 #include "core/kv/value.hpp"
+#include "core/replica/effects.hpp"
 #include "store/file.hpp"
 #include "store/sqlite.hpp"
 #include "store/throttled_vfs.hpp"
+#include "store/values/file_cell.hpp"
 
 #include <deque>
 #include <list>
@@ -21,6 +23,14 @@
 // appends only to files that it has created.
 
 namespace graftd::store::state {
+
+// Thrown when a running store finds damage, which the replica must be informed of.
+struct DamageError : std::runtime_error {
+  DamageError(integrity::Fault fault, const std::string& description)
+      : std::runtime_error(description), damage{fault, description} {}
+
+  replica::DamageFound damage;
+};
 
 // Returns true if `name` is that of a value file.
 bool is_value_file(std::string_view name);
@@ -46,27 +56,41 @@ class ValueFiles {
   static constexpr std::uint64_t file_bytes_min = 16 << 20;
 
   // `directory` must outlive this object.
-  explicit ValueFiles(DataDirectory& directory) : directory_(directory) {}
+  explicit ValueFiles(DataDirectory& directory);
 
   // ---- Startup ----
 
-  // Points `value`, which `block` lists at `location`, to its file. Throws kv::DamagedValueError if
-  // the file is missing.
+  // Points `value`, which `block` lists at `location`, to its file. If that is missing, the
+  // value cannot be loaded.
   void adopt(BlockId block, ValueLocation location, const kv::Value& value);
   // Deletes the files from which nothing was adopted. Call it after the last adopt().
   void delete_orphans();
 
   // ---- Transactions ----
 
-  // Writes `bytes`, those of `value`, for `block`. Requires: all blocks of a transaction have the
-  // same generation.
-  ValueLocation append(BlockId block, const kv::Value& value, std::string_view bytes);
+  // Writes the bytes of `loaded`, a copy of `value`, for `block`; zeros if it has none. Requires:
+  // all blocks of a transaction have the same generation.
+  ValueLocation append(BlockId block, const kv::Value& value, const kv::Value& loaded);
   // Declares that no block refers to `location` any longer, and returns the value that is there.
   kv::Value release(ValueLocation location);
   // Fsyncs the appended bytes, commits `transaction`, and evicts the values to their new places.
   void commit(Transaction& transaction);
   // Undoes all calls since the last commit, and frees their space.
   void roll_back();
+
+  // ---- Damage ----
+
+  // A rewrite of state.db lists the same values in new blocks. Between these two calls, reclaim()
+  // assigns `value` to `block` and returns its location, unless it must be appended. The end
+  // releases all other values in the current transaction.
+  void begin_rewrite();
+  std::optional<ValueLocation> reclaim(std::uint64_t block, const kv::Value& value);
+  void end_rewrite();
+
+  // Reads about the next `bytes` from the disk itself, and marks the damaged values. Returns true
+  // at the end of a pass. Throws values::DamagedValueError or DamageError, after which the pass can
+  // continue.
+  bool scrub(std::uint64_t bytes);
 
   // ---- Collection ----
 
@@ -84,7 +108,7 @@ class ValueFiles {
   // Releases all values of the other generations, without a transaction.
   void keep_only(std::uint64_t generation);
   // Deletes one file that no block refers to, or frees the space of one deleted file that readers
-  // keep open. Returns false if there is none. Throws kv::DamagedValueError.
+  // keep open. Returns false if there is none.
   bool delete_unused_file();
 
   struct Usage {
@@ -99,6 +123,7 @@ class ValueFiles {
  private:
   struct Reference {
     static constexpr std::uint64_t released = UINT64_MAX;
+    static constexpr std::uint64_t unclaimed = UINT64_MAX - 1;
 
     std::uint64_t offset = 0;
     std::uint64_t block = 0;  // Or `released`, for a value that only readers still need.
@@ -113,6 +138,7 @@ class ValueFiles {
     std::uint64_t size_max = 0;  // Values are appended until the file has reached this size.
     std::uint64_t garbage_bytes = 0;
     std::uint64_t live_values = 0;
+    bool is_unreliable = false;  // Some values survive only in the page cache or the open file.
     std::deque<Reference> references{};  // Sorted by offset.
 
     Reference& at(std::uint64_t offset);
@@ -124,11 +150,15 @@ class ValueFiles {
   void write_buffer();
   void finish_appending();
   bool shrink(OpenFile& deleted);
+  void scrub_run(std::uint64_t number, const std::vector<Reference>& run);
 
   DataDirectory& directory_;
   std::map<std::uint64_t, OpenFile> files_;  // By number.
   std::uint64_t last_number_ = 0;
   std::list<OpenFile> deleted_;
+  bool is_rewriting_ = false;
+  ValueLocation next_scrubbed_;
+  std::uint64_t last_scrubbed_file_ = 0;  // Of the current pass, or 0.
 
   // The current transaction.
   std::optional<std::uint64_t> appending_to_;

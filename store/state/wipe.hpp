@@ -9,7 +9,11 @@
 namespace graftd::store::state {
 
 // The files of the log and the snapshot, in the order in which they can be deleted.
-inline constexpr std::array store_files = {"state.db-journal",
+inline constexpr std::array store_files = {"incoming.db-journal",
+                                           "incoming.db",
+                                           "members",
+                                           "synced",
+                                           "state.db-journal",
                                            "state.db",
                                            "raft2.db-shm",
                                            "raft2.db-wal",

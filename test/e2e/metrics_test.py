@@ -123,7 +123,7 @@ class MonitoringFiles(unittest.TestCase):
         rules = os.path.join(MONITORING, "alerts.yml")
         text, document = read(rules), read(MONITORING_DOC)
         alerts = re.findall(r"- alert: (\w+)", text)
-        self.assertEqual(len(alerts), 13)
+        self.assertEqual(len(alerts), 15)
         self.assertEqual(re.findall(r"^### (Graftd\w+)$", document, re.MULTILINE), alerts)
         self.assertEqual(re.findall(r"runbook: docs/operations/monitoring\.md#(\w+)", text),
                          [alert.lower() for alert in alerts])

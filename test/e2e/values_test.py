@@ -162,29 +162,6 @@ class DiskSpace(ValuesTest):
         self.assertEqual(status(member)["state_hash"], before)
 
 
-class Damage(ValuesTest):
-    def test_no_reader_receives_a_damaged_value(self):
-        member = self.create()
-        (key, value), = self.fill(1, 5000)
-        compare = [{"key": key, "target": "VALUE", "value": value}]
-        path = pathlib.Path(member.data_file("values-000001"))
-        for name, succeeds in {
-                "get": lambda: post(member, "kv/range", key=key).status == 200,
-                "watch": lambda: resume_watch(member, 1),
-                "backup": lambda: request(member.client_port, "GET", "/v1/snapshot").status == 200,
-                "comparison": lambda: post(member, "kv/txn", compare=compare).status == 200,
-                "write": lambda: post(member, "kv/txn", compare=compare, success=[{"request_put": {"key": b"equal"}}],
-                                      failure=[{"request_put": {"key": b"different"}}]).status == 200}.items():
-            path.write_bytes(value[:-1] + b"?")
-            with contextlib.suppress(OSError):
-                self.assertFalse(succeeds(), name)
-            self.assertEqual(member.wait_exit(), 1)
-            self.assertRegex(member.wait_log("a stored value is damaged"), "v/0000.*values-000001 at offset 0")
-            path.write_bytes(value)
-            self.cluster.run(GRAFTD)
-        self.assertEqual([base64.b64decode(pair["key"]) for pair in member.keys()], [b"equal", key])
-
-
 @unittest.skipIf(is_sanitized(), "a sanitizer cannot run with a memory limit")
 class Limits(ValuesTest):
     def test_a_store_larger_than_memory_is_copied_in_every_way(self):

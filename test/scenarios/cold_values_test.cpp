@@ -61,7 +61,7 @@ TEST_CASE_FIXTURE(ColdCluster, "a cold get delays nothing else, and outlives its
   CHECK(run("put n0 a=2; delete n0 a; compact n0; stabilize n0 n1; local_get n0 a") ==
         Contains("not found"));
   SUBCASE("intact") { CHECK(finish_load(n0) == Contains(value.c_str())); }
-  SUBCASE("damaged") { CHECK(finish_load(n0, true) == Contains("rejected: a value")); }
+  SUBCASE("damaged") { CHECK(finish_load(n0, true) == Contains("could not read a value")); }
 }
 
 TEST_CASE_FIXTURE(ColdCluster, "a leader sends heartbeats while a comparison waits for the disk") {

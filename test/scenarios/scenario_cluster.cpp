@@ -118,7 +118,9 @@ replica::Callbacks ScenarioCluster::make_callbacks(const NodeId& id, Server& ser
           .schedule_flush = [&server] { server.flush_due = true; },
           .schedule_tick = [&server](Instant instant) { server.deadline = instant; },
           .load_values =
-              [&server](kv::SharedValueLoad load) { server.loads.push_back(std::move(load)); }};
+              [&server](kv::SharedValueLoad load) { server.loads.push_back(std::move(load)); },
+          .write_backup = [this, id](const auto&) { print_line(id.text + " writes a backup"); },
+          .reload = [this, id] { print_line(id.text + " reloads"); }};
 }
 
 void ScenarioCluster::step(const NodeId& id, replica::Input input) {
@@ -157,7 +159,7 @@ bool ScenarioCluster::finish_load(const NodeId& id, bool fails) {
   const kv::SharedValueLoad load = loads.front();
   loads.pop_front();
   if (!fails) {
-    kv::Value::load_all(load->values);
+    std::ranges::for_each(load->values, &kv::Value::load);
   }
   step(id, replica::ValuesLoaded{load, fails});
   return true;

@@ -106,6 +106,11 @@ class ScenarioCluster {
 
   bool is_running(const NodeId& id) const { return servers_.at(id).loop != nullptr; }
 
+  void step(const NodeId& id, replica::Input input);
+
+  // Requires: the server is running.
+  replica::Replica& replica_of(const NodeId& id) { return *servers_.at(id).replica; }
+
   std::list<Packet> in_flight;  // Sent but not yet delivered, oldest first.
   std::string output;           // One line per delivered message, event and client response.
 
@@ -127,7 +132,7 @@ class ScenarioCluster {
 
   void reset_handshakes(const NodeId& id);
   replica::Callbacks make_callbacks(const NodeId& id, Server& server);
-  void step(const NodeId& id, replica::Input input);
+
   // Flushes the server's loop and completes the writes that are not held, until no work remains.
   void run_until_idle(Server& server);
   static void complete_log_write(Server& server);

@@ -58,6 +58,7 @@ struct Arguments {
   bool forged_messages = false;
   bool etcd_membership = false;
   bool links = false;
+  bool damage = false;
   bool auth_changes = false;
   bool formation = false;
   bool stream = false;
@@ -92,6 +93,9 @@ void print_last_lines(const Plan& plan, RunOptions run_options) {
 // Returns the mode flags for a replay command, with a leading space, or an empty string.
 std::string format_mode_flags(const Arguments& arguments) {
   std::string flags = arguments.twice ? " --twice" : "";
+  if (arguments.damage) {
+    flags += " --damage";
+  }
   if (arguments.etcd_membership) {
     flags += " --etcd-membership";
   }
@@ -181,6 +185,7 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
                              : arguments.etcd_membership ? random_etcd_membership_plan
                                                          : random_plan;
   Plan plan = generate_plan(seed, std::chrono::seconds(arguments.seconds));
+  plan.damages_state = arguments.damage;
   plan.clients.auth_clients = arguments.auth_changes ? 3 : 0;
   if (arguments.stream || arguments.stream_only) {
     // Each server reports the leader that it recognizes. Forged messages can make servers report
@@ -238,11 +243,13 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
           .stream_had_faults = result.stream_had_faults};
 }
 
-std::size_t coverage_counter_count(const Arguments& arguments) {
+bool can_advance(const Arguments& arguments, std::size_t counter) {
   if (arguments.formation || arguments.links) {
-    return 0;
+    return false;
   }
-  return arguments.storage == "real" ? counter_count : counter_count_without_storage;
+  return static_cast<Counter>(counter) >= Counter::repairs
+             ? arguments.damage
+             : arguments.storage == "real" || counter < counter_count_without_storage;
 }
 
 // Returns the coverage counters that are possible in this mode but stayed at 0 in all runs. Over
@@ -252,12 +259,15 @@ std::vector<Counter> missed_counters(const Arguments& arguments,
                                      const std::vector<SeedResult>& results) {
   const bool with_forged_messages = !arguments.stream && !arguments.stream_only;
   std::vector<Counter> missed;
-  for (std::size_t i = 0; i < coverage_counter_count(arguments); ++i) {
+  for (std::size_t i = 0; i < counter_count; ++i) {
+    if (!can_advance(arguments, i)) {
+      continue;
+    }
     const Counter counter = static_cast<Counter>(i);
     const bool model_only =
         counter == Counter::disk_rollbacks;  // The real storage does not support rollbacks.
     const bool excluded =
-        (model_only && arguments.storage == "real") ||
+        counter >= Counter::undecidable_disputes || (model_only && arguments.storage == "real") ||
         (counter == Counter::forged_messages ? !with_forged_messages : arguments.forged_messages);
     if (!excluded && std::ranges::none_of(results, [&](const SeedResult& result) {
           return result.coverage.get(counter) > 0;
@@ -288,7 +298,10 @@ bool print_summary(const Arguments& arguments,
     hash ^= result.trace_hash * (2 * result.seed + 1);
     failed = failed || result.failed;
   }
-  for (std::size_t i = 0; i < coverage_counter_count(arguments); ++i) {
+  for (std::size_t i = 0; i < counter_count; ++i) {
+    if (!can_advance(arguments, i)) {
+      continue;
+    }
     const Counter counter = static_cast<Counter>(i);
     std::printf(
         "%12" PRIu64 "  %s\n", coverage.get(counter), std::string(name_of(counter)).c_str());
@@ -395,6 +408,7 @@ int run_program(int argc, char** argv) {
   app.add_flag("--etcd-membership",
                arguments.etcd_membership,
                "change the membership often, with the requests of etcd's API");
+  app.add_flag("--damage", arguments.damage, "also damage the state of one member at a time");
   app.add_flag("--links", arguments.links, "check bounds on slow and distant links instead");
   app.add_flag("--auth-changes", arguments.auth_changes, "add clients that change users and roles");
   app.add_flag("--formation", arguments.formation, "simulate starts, restores and forces instead");

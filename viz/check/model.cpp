@@ -292,7 +292,9 @@ void Model::update(NodeModel& node, const Event&, const Snapshot& snapshot) {
   if (!snapshot.installed) {
     return;
   }
-  node.committed = snapshot.last_entry;  // The `commit` event that follows updates node.commit.
+  if (snapshot.last_entry.index >= node.commit.value_or(0)) {  // A repair can be older.
+    node.committed = snapshot.last_entry;  // The `commit` event that follows updates node.commit.
+  }
   if (node.applied) {
     node.applied = std::max(*node.applied, snapshot.last_entry.index);
   }

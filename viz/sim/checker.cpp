@@ -95,8 +95,14 @@ void Checker::check_snapshot_metadata(const Node& node, const kv::SnapshotMetada
   require(index <= ledger_.commit_index() && ledger_.position_at(index) == metadata.position,
           "a snapshot ends with a committed entry",
           [&] { return fmt::format("{} at {}", node.id().text, index.value); });
-  ledger_.record_state_hash(index, metadata.state_hash);
+  record_state_hash(node, index, metadata.state_hash);
   ledger_.check_configuration(index, metadata.configuration_index, metadata.configuration);
+}
+
+void Checker::record_state_hash(const Node& node, Index index, Digest hash) {
+  if (!node.is_diverged) {
+    ledger_.record_state_hash(index, hash);
+  }
 }
 
 void Checker::on_response(const Node& node,

@@ -116,6 +116,7 @@ class Checker {
   // Checks of snapshots, durability and event headers (checker.cpp).
   void check_snapshot_metadata(const Node& node, const kv::SnapshotMetadata& metadata);
   void infer_commit_from_snapshot(const Node& receiver, const kv::SnapshotMetadata& metadata);
+  void record_state_hash(const Node& node, Index index, Digest hash);
   void check_envelope(const Node& node, NodeView& view, const event::Event& event);
   void check_committed_durable(Index from) const;
   std::size_t count_replicas(Index index,

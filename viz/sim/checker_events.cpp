@@ -150,7 +150,8 @@ void Checker::check_event(const Node& node,
                           NodeView& view,
                           const event::Event&,
                           const event::SnapshotInstall& body) {
-  require(body.position.index > view.commit_index,
+  require(body.kept_suffix ? body.position.index >= view.applied_index
+                           : body.position.index > view.commit_index,
           "an installed snapshot is newer than the commit index (S3)",
           [&] { return fmt::format("{} at {}", node.id().text, body.position.index.value); });
   require(body.position.index <= ledger_.commit_index() &&
@@ -218,7 +219,7 @@ void Checker::check_event(const Node& node,
             "state machine safety",
             detail);
   }
-  ledger_.record_state_hash(body.last, body.state_hash);
+  record_state_hash(node, body.last, body.state_hash);
   view.applied_index = body.last;
   coverage_.add(Counter::entries_applied, body.log_hashes.size());
 }

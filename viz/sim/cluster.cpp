@@ -254,6 +254,9 @@ void Cluster::run_check(const Check& check) {
 }
 
 void Cluster::on_send(Node& node, const raft::Message& message) {
+  if (message_filter && !message_filter(node, message)) {
+    return;
+  }
   if (print_) {
     trace("  " + describe(message));
   }
@@ -306,6 +309,9 @@ void Cluster::deliver(const Packet& packet) {
 }
 
 void Cluster::on_response(Node& node, replica::ClientResponse response) {
+  if (response_filter) {
+    response_filter(node, response);
+  }
   if (print_) {
     trace(fmt::format(
         "  {} responds to {}: {}", node.id().text, response.id.value, describe(response.body)));
@@ -319,7 +325,8 @@ void Cluster::on_events(Node& node, std::vector<event::Event> events) {
     event_emitter_->emit(events, [&](Instant instant) { return node.step_time_at(instant); });
   }
   run_check([&] { checker.on_events(node, events); });
-  if (plan.quota_bytes != 0 && node.running()) {
+  if (plan.quota_bytes != 0 && node.running() && !node.is_diverged &&
+      node.replica().condition() == Condition::intact) {
     run_check([&] { checker.check_quota(node); });
   }
   for (const event::Event& event : events) {
@@ -329,6 +336,9 @@ void Cluster::on_events(Node& node, std::vector<event::Event> events) {
           node.crash(clean_shutdown_reason);
         }
       });
+    }
+    if (event_handler) {
+      event_handler(node, event);
     }
     trace_hash.add(event);
     if (print_) {

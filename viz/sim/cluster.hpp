@@ -120,6 +120,11 @@ class Cluster final : public NodeObserver {
   TraceHash trace_hash;
   // Called after a node has crashed or shut down. Must be set before the first crash.
   std::function<void(std::size_t node_index)> crash_handler;
+  // Let a test examine the output of the nodes first. A message is dropped if its filter returns
+  // false.
+  std::function<bool(Node&, const raft::Message&)> message_filter;
+  std::function<void(Node&, replica::ClientResponse&)> response_filter;
+  std::function<void(Node&, const event::Event&)> event_handler;
   FaultEmitter* fault_emitter = nullptr;  // Null if faults are not reported.
 
  private:

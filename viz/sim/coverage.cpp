@@ -84,6 +84,10 @@ constexpr std::array<std::string_view, counter_count> counter_names{
     "exits after a disk error",
     "disk corruptions",
     "harmless disk corruptions",
+    "repairs",
+    "outvoted states",
+    "disputes that needed the operator",
+    "unconfirmed snapshots withheld",
 };
 
 }  // namespace

@@ -81,7 +81,7 @@ enum class Counter : std::uint8_t {
   failed_reads,
   full_disks,
   no_space_retries,  // Log writes that found the disk full.
-  // The remaining counters advance only with real storage.
+  // The next counters advance only with real storage.
   crashes_during_write,
   torn_files,         // Crashes that left a write partly on disk.
   unreported_writes,  // Starts that found a write whose completion was never reported.
@@ -90,10 +90,15 @@ enum class Counter : std::uint8_t {
   disk_error_exits,
   corruptions,
   harmless_corruptions,  // Corruptions after which the storage still opened.
+  // These advance only with Plan::damages_state.
+  repairs,
+  outvoted_states,
+  undecidable_disputes,
+  unconfirmed_snapshots,  // Last chunks from a diverged leader that no voter could correct.
 };
 
 // The number of Counter values.
-constexpr std::size_t counter_count = static_cast<std::size_t>(Counter::harmless_corruptions) + 1;
+constexpr std::size_t counter_count = static_cast<std::size_t>(Counter::unconfirmed_snapshots) + 1;
 // The number of leading Counter values that can advance in a run that does not use the production
 // storage code (see Storage in disk.hpp).
 constexpr std::size_t counter_count_without_storage =

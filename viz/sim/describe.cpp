@@ -220,6 +220,8 @@ std::string describe_body(const raft::ReadIndexRequest& request) {
   return fmt::format("read index request for read {}", request.last_read);
 }
 
+std::string describe_body(const raft::StateCheck&) { return "state check"; }
+
 std::string describe_body(const raft::ReadIndexReply& reply) {
   return fmt::format("read index {} for read {}", reply.index.value, reply.last_read);
 }

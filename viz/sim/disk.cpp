@@ -30,36 +30,30 @@ std::uint64_t digest_of_record(const std::string& name, const std::string& bytes
   return digest->value;
 }
 
-// A file that holds one value.
-class SimulatedFile final : public RandomAccessFile {
- public:
-  explicit SimulatedFile(SharedBytes bytes) : bytes_(std::move(bytes)) {}
-
-  std::string path() const override { return "simulated"; }
-
-  void read(std::uint64_t offset, std::span<char> out) const override {
-    bytes_.view().copy(out.data(), out.size(), offset);
-  }
-
-  bool try_read(std::uint64_t offset, std::span<char> out) const override {
-    read(offset, out);
-    return bytes_.size() % 2 == 1;
-  }
-
- private:
-  SharedBytes bytes_;
-};
-
 void evict_all(const auto& versions) {
   for (const auto& version : versions) {
-    if (kv::Value value = version.versioned.value; !value.is_loaded()) {
-      value.load();
-      value.evict_to(std::make_shared<SimulatedFile>(value.bytes()), 0);
+    if (auto* cell = dynamic_cast<SimulatedCell*>(version.versioned.value.cell())) {
+      cell->is_evicted = true;
     }
   }
 }
 
 }  // namespace
+
+SharedBytes SimulatedCell::read(Reach reach) {
+  if (is_evicted && reach < (size % 2 == 1 ? Reach::cache : Reach::disk)) {
+    return {};
+  }
+  has_failed_ = is_damaged;
+  return is_damaged ? SharedBytes() : bytes_;
+}
+
+std::unique_ptr<kv::ValueCell> SimulatedCell::clone() const {
+  auto copy = std::make_unique<SimulatedCell>(bytes_);
+  copy->is_evicted = is_evicted;
+  copy->is_damaged = is_damaged;
+  return copy;
+}
 
 void evict_values(const kv::SnapshotWrite& write) {
   if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write)) {
@@ -116,6 +110,9 @@ void Disk::apply(const raft::LogWrite& write) {
   if (write.hard_state) {
     save_hard_state(*write.hard_state);
   }
+  if (write.integrity_record) {
+    integrity_record_ = *write.integrity_record;
+  }
   if (write.peer_incarnations) {
     peer_incarnations_ = *write.peer_incarnations;
   }
@@ -164,12 +161,14 @@ replica::RecoveredState Disk::recover() {
   return {raft::RecoveredLog{.hard_state = hard_state_,
                              .base = base_,
                              .entries = {entries_.begin(), entries_.end()},
-                             .peer_incarnations = peer_incarnations_},
+                             .peer_incarnations = peer_incarnations_,
+                             .integrity_record = integrity_record_},
           load_snapshot()};
 }
 
 kv::Snapshot Disk::load_snapshot() const {
   kv::Snapshot snapshot{.metadata = snapshot_, .state_machine = {}, .sessions = {}};
+  snapshot.state_machine.make_cell = SimulatedCell::make;
   const auto detail = [&] { return std::to_string(snapshot_.position.index.value); };
   for (const auto& [key, versioned] : content_.base) {
     snapshot.state_machine.load(key, versioned);
@@ -214,8 +213,8 @@ void Disk::compact(const Position& to) {
 
 void Disk::save(const kv::SnapshotDelta& delta) {
   const auto detail = [&] { return fmt::format("at {}", delta.metadata.position.index.value); };
-  require(delta.metadata.position.index > snapshot_.position.index,
-          "the stored snapshot index only increases (S3)",
+  require(delta.metadata.position.index >= snapshot_.position.index,
+          "the stored snapshot index never decreases (S3)",
           detail);
   require(in_log(delta.metadata.position),
           "the stored log contains the last entry of a saved snapshot",
@@ -310,8 +309,8 @@ void Disk::save(const kv::SnapshotChunk& chunk) {
   }
   if (chunk.metadata) {
     const auto detail = [&] { return fmt::format("at {}", chunk.metadata->position.index.value); };
-    require(chunk.metadata->position.index > snapshot_.position.index,
-            "the stored snapshot index only increases (S3)",
+    require(chunk.metadata->position.index >= snapshot_.position.index,
+            "the stored snapshot index never decreases (S3)",
             detail);
     content_ = std::move(*std::exchange(incoming_, std::nullopt));
     content_.compact(chunk.metadata->revisions.compacted);

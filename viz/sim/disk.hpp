@@ -170,6 +170,7 @@ class Disk {
   Incarnation incarnation_;
   std::vector<Incarnation> incarnations_;
   raft::PeerIncarnations peer_incarnations_;
+  std::string integrity_record_;
   Incarnation lost_incarnation_;
   raft::HardState hard_state_;
   Position base_;
@@ -183,8 +184,30 @@ class Disk {
   std::vector<ConfigurationEntry> configurations_{{}};
 };
 
-// Moves the large values of a completed write out of memory, as the real store does. Only those of
-// an odd size are cached afterward.
+// The place of a large value on a Disk. After its eviction, only a value of an odd size is cached.
+class SimulatedCell final : public kv::ValueCell {
+ public:
+  explicit SimulatedCell(SharedBytes bytes)
+      : ValueCell(bytes.size(), bytes.content_hash()), bytes_(std::move(bytes)) {}
+
+  static std::unique_ptr<ValueCell> make(SharedBytes bytes) {
+    return std::make_unique<SimulatedCell>(std::move(bytes));
+  }
+
+  SharedBytes read(Reach reach) override;
+  std::unique_ptr<ValueCell> clone() const override;
+
+  Damage damage() const override { return has_failed_ ? Damage::disk : Damage::none; }
+
+  bool is_evicted = false;
+  bool is_damaged = false;  // Makes reads fail.
+
+ private:
+  SharedBytes bytes_;
+  bool has_failed_ = false;
+};
+
+// Moves the large values of a completed write out of memory, as the real store does.
 void evict_values(const kv::SnapshotWrite& write);
 
 // The outcome of one attempt to write to a Storage.

@@ -71,6 +71,11 @@ class Ledger {
   // Returns the highest index that was committed in a term before `term`, or 0 if there is none.
   Index last_committed_before(Term term) const;
 
+  // Returns true if `hash` has been recorded for the state after the entry at `index`.
+  bool has_state_hash(Index index, Digest hash) const {
+    return index.value < state_hashes_.size() && state_hashes_[index.value] == hash;
+  }
+
  private:
   std::unordered_map<std::uint64_t, std::uint64_t> log_hashes_;  // By entry_key().
   std::vector<CommittedEntry> committed_;

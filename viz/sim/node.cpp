@@ -143,7 +143,8 @@ void Node::step(replica::Input&& input) {
     return;
   }
   if (paused_) {
-    if (backlog_.size() < backlog_max || std::holds_alternative<replica::ValuesLoaded>(input)) {
+    if (backlog_.size() < backlog_max || std::holds_alternative<replica::ValuesLoaded>(input) ||
+        std::holds_alternative<replica::SnapshotWritten>(input)) {
       backlog_.push_back(std::move(input));
     }
     return;
@@ -171,7 +172,19 @@ replica::Callbacks Node::make_callbacks() {
           },
       .schedule_flush = [this] { schedule_flush(); },
       .schedule_tick = [this](Instant instant) { set_timer(instant); },
-      .load_values = [this](const kv::SharedValueLoad& load) { begin_load(load); }};
+      .load_values = [this](const kv::SharedValueLoad& load) { begin_load(load); },
+      .write_backup = [this](const auto&) { soon([this] { step(replica::SnapshotWritten{}); }); },
+      .reload = [this] { soon([this] { crash("reload"); }); }};
+}
+
+void Node::soon(std::function<void()> action) {
+  scheduler_.after(
+      latencies.write_max,
+      [this, generation = generation_, action = std::move(action), is_alive = running()] {
+        if (is_alive && generation == generation_) {
+          action();
+        }
+      });
 }
 
 Timestamps Node::begin_step() {

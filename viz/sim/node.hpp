@@ -205,7 +205,9 @@ class Node {
   Timestamps now() const { return clock_.read(scheduler_.now()); }
 
   Latencies latencies;
-  std::uint64_t read_failure_ppm = 0;  // The node exits soon after a load has failed.
+  std::uint64_t read_failure_ppm = 0;  // These failures are transient.
+  bool is_diverged = false;            // Its state is wrong on purpose, so the checker ignores it.
+  bool is_state_unreadable = false;    // At each start, until a complete snapshot is written.
   Duration disk_blocked_until{};       // Simulated time until which the disk is stalled.
 
  private:
@@ -252,6 +254,7 @@ class Node {
   void report_space(DiskSpace space);
   void send(const raft::Message& message);
   void schedule_flush();
+  void soon(std::function<void()> action);
   Timestamps begin_step();
   void set_timer(Instant instant);
   void wake_at(Duration due);

@@ -78,12 +78,19 @@ void Node::recover(const ClusterId& cluster) {
   if (storage_ == nullptr) {
     disk_.next_incarnation();
     recovered_ = disk_.recover();
-    return;
+  } else {
+    Storage::OpenResult opened = storage_->open(cluster);
+    resolve_in_doubt_writes(opened.recovered);
+    disk_.record_incarnation(opened.incarnation);
+    recovered_ = std::move(opened.recovered);
   }
-  Storage::OpenResult opened = storage_->open(cluster);
-  resolve_in_doubt_writes(opened.recovered);
-  disk_.record_incarnation(opened.incarnation);
-  recovered_ = std::move(opened.recovered);
+  if (is_state_unreadable) {
+    kv::Snapshot empty{disk_.snapshot(), {}, {}};
+    empty.metadata.state_hash = {};
+    empty.state_machine.make_cell = recovered_.snapshot.state_machine.make_cell;
+    recovered_.snapshot = std::move(empty);
+    recovered_.damage = {integrity::Fault::unreadable, "the state is unreadable"};
+  }
 }
 
 void Node::recover_corrupted_disk(const ClusterId& cluster) {
@@ -91,8 +98,8 @@ void Node::recover_corrupted_disk(const ClusterId& cluster) {
     return;  // The Disk model has no files to corrupt.
   }
   std::optional<replica::RecoveredState> recovered = storage_->open_corrupted(cluster);
-  if (!recovered) {
-    return;
+  if (!recovered || recovered->damage || recovered->lost_incarnation != Incarnation{}) {
+    return;  // The damage was noticed.
   }
   const kv::Snapshot& snapshot = recovered->snapshot;
   const Index index = snapshot.metadata.position.index;
@@ -262,16 +269,10 @@ void Node::begin_load(const kv::SharedValueLoad& load) {
 
 void Node::complete_load(const kv::SharedValueLoad& load) {
   --process_->loads;
-  const replica::ValuesLoaded loaded{.load = load, .has_failed = rng_.chance(read_failure_ppm)};
-  if (loaded.has_failed) {
-    scheduler_.after(latencies.read_max, [this, generation = generation_] {
-      if (generation == generation_) {
-        crash("damaged value");
-      }
-    });
-  } else {
-    kv::Value::load_all(load->values);
-  }
+  const replica::ValuesLoaded loaded{
+      .load = load,
+      .has_failed =
+          rng_.chance(read_failure_ppm) || !std::ranges::all_of(load->values, &kv::Value::load)};
   observer_.on_loaded(*this, loaded);
   step(loaded);
 }
@@ -318,6 +319,9 @@ void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
   disk_.apply(write);
   if (storage_ == nullptr) {
     evict_values(write);
+  }
+  if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write)) {
+    is_state_unreadable = is_state_unreadable && !chunk->metadata;
   }
   observer_.on_snapshot_written(*this, write);
   if (armed_crash_ == CrashPoint::snapshot_unreported) {

@@ -94,6 +94,7 @@ struct Plan {
   std::uint64_t quota_bytes = 0;
   std::uint64_t disk_quota_bytes = 0;  // That of every member.
   std::uint64_t read_failure_ppm = 0;  // Failures per million loads from the disk.
+  bool damages_state = false;          // Damage the memory and the files of one member at a time.
   Latencies latencies;
   NetworkPlan network;
   // The probability, per million, that a given peer is notified of the connection change when a

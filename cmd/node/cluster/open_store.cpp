@@ -294,7 +294,30 @@ class Opener {
     }
   }
 
+  void report_lost_writes() const {
+    const Incarnation lost = stored_->recovered.lost_incarnation;
+    const Member* self = view_.configuration.find(options_.id);
+    if (lost == Incarnation{} || self == nullptr || self->min_incarnation > lost) {
+      return;
+    }
+    const std::string& loss = stored_->stores.log.loss();
+    const std::string error = loss.empty() ? "the log has lost fsynced writes" : loss;
+    const std::string remedy =
+        fmt::format("to continue without those writes, start it once with {}",
+                    options_.name_of(Setting::force_new_cluster));
+    if (view_.configuration.voters() == std::vector{options_.id}) {
+      throw StartupError(1, error + ", and this member is the only voter; " + remedy);
+    }
+    logging::log_error("log has lost writes; not voting until readmitted as a learner",
+                       {{"error", error},
+                        {"hint",
+                         "start all voters. If no leader appears, stop them, choose the one with "
+                         "the longest log and, " +
+                             remedy}});
+  }
+
   OpenedStore finish(const formation::Decision& decision) {
+    report_lost_writes();
     require_reachable_listener();
     if (decision.rule == Rule::joined) {
       const formation::Report& cluster = decision.evidence;
@@ -343,6 +366,12 @@ class Opener {
 
   // The cluster gets a new ID, so that the members of the old one can never mix with it.
   void force_new_cluster(const std::string& survey_errors) {
+    if (const auto& damage = stored_->recovered.damage;
+        damage && damage->fault == integrity::Fault::unreadable) {
+      throw store::DamagedStateError(damage->description);
+    }
+    stored_->recovered.lost_incarnation = {};
+    stored_->recovered.integrity_record.clear();
     const ClusterId old_cluster = view_.cluster;
     Member self = make_own_member(options_, view_.storage_id);
     if (const Member* old = view_.configuration.find(options_.id)) {

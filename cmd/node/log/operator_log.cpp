@@ -147,7 +147,7 @@ void OperatorLog::handle(const event::ConfigurationChange& change, const event::
 
 void OperatorLog::handle(const event::LogLine& line, const event::Event& event) {
   if (line.module != "quota" && line.module != "snap" && line.module != "apply" &&
-      (line.module != "raft" || line.level != "error")) {
+      line.module != "integrity" && (line.module != "raft" || line.level != "error")) {
     return;
   }
   logging::Message message{line.message};
@@ -157,6 +157,9 @@ void OperatorLog::handle(const event::LogLine& line, const event::Event& event) 
   const logging::Level level = line.level == "error"  ? logging::Level::error
                                : line.level == "warn" ? logging::Level::warn
                                                       : logging::Level::info;
+  if (line.module == "integrity") {
+    return logging::log_at(level, message);  // A repair is never left out.
+  }
   if (line.module == "snap") {
     // One topic keeps the lines in order, and the lines of a new transfer are no duplicates.
     const auto key = fmt::format("{} {}", line.message, event.time.mono.time_since_epoch().count());

@@ -3,6 +3,7 @@
 #include "core/event/json_line.hpp"
 #include "core/json_writer.hpp"
 #include "net/diagnosis/rules.hpp"
+#include "net/diagnosis/text.hpp"
 
 #include <fmt/core.h>
 
@@ -179,6 +180,28 @@ void append_unsequenced_stat(const event::Event& event,
   out += '\n';
 }
 
+void add_integrity(const IntegrityStatus& status,
+                   WallInstant now,
+                   diagnosis::MemberReport& report) {
+  const auto age_of = [&](WallInstant time) {
+    return time == WallInstant{} ? std::nullopt
+                                 : std::optional(std::max(now - time, Duration{}).count());
+  };
+  report.condition = status.condition == Condition::intact ? "" : graftd::name_of(status.condition);
+  report.agreed_age_us = age_of(status.agreed_at);
+  report.scrubbed_age_us = age_of(status.scrubbed_at);
+  report.incident_age_us = age_of(status.incident.found_at);
+  report.repaired_age_us = age_of(status.incident.repaired_at);
+  report.names.incident = status.incident.description;
+  report.exposure = status.incident.exposure;
+  report.repairs = to_metric(status.repairs);
+  diagnosis::NameSet opponents;
+  for (const NodeId& voter : status.disputed_with) {
+    opponents.insert(voter.text);
+  }
+  report.disputed_with = opponents.empty() ? "" : diagnosis::list_text(opponents);
+}
+
 }  // namespace
 
 // A write to a full disk includes the wait for free space.
@@ -247,12 +270,14 @@ void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport&
   }
   const bool has_applied =
       std::exchange(applied_index_, status.applied_index) != status.applied_index;
-  if (!status.leader || (status.last_index <= status.applied_index && status.delayed_writes == 0)) {
+  if (!status.leader || status.integrity.condition > Condition::degraded ||
+      (status.last_index <= status.applied_index && status.delayed_writes == 0)) {
     stalled_since_.reset();
   } else if (has_applied || !stalled_since_) {
     stalled_since_ = now;
   }
   report.stalled_us = (now - std::max(stalled_since_.value_or(now), running_since_)).count();
+  add_integrity(status.integrity, inputs.now.wall, report);
   add_quota(inputs, report);
   add_unstarted(inputs, report);
   add_peers(inputs, report);

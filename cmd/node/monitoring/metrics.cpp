@@ -258,6 +258,30 @@ void add_disk(metrics::TextWriter& out, const MetricsInput& input) {
             input.options.replica.disk_reserve);
 }
 
+void add_integrity(metrics::TextWriter& out, const IntegrityStatus& status) {
+  const auto seconds = [](WallInstant time) {
+    return static_cast<std::uint64_t>(time.time_since_epoch() / std::chrono::seconds(1));
+  };
+  out.gauge("graftd_state_condition",
+            "1 for the condition of this member's state, which should be intact.");
+  out.sample({{"condition", graftd::name_of(status.condition)}}, std::uint64_t{1});
+  out.gauge("graftd_state_disputes",
+            "Voters whose state differs from this member's while no majority decides.",
+            status.disputed_with.size());
+  out.counter(
+      "graftd_repairs_total", "Repairs in the life of this data directory.", status.repairs);
+  out.gauge("graftd_last_incident_timestamp_seconds",
+            "When this member last found damage or was outvoted, and what that meant for clients.");
+  out.sample({{"fault", status.incident.fault}, {"exposure", status.incident.exposure}},
+             seconds(status.incident.found_at));
+  out.gauge("graftd_last_agreement_timestamp_seconds",
+            "When a majority last had this member's state, or 0.",
+            seconds(status.agreed_at));
+  out.gauge("graftd_last_scrub_timestamp_seconds",
+            "When this member last finished rereading its memory and files, or 0.",
+            seconds(status.scrubbed_at));
+}
+
 void add_heap(metrics::TextWriter& out) {
   out.gauge("graftd_heap_bytes", "Size of the heap according to the allocator, by kind.");
   if (const std::optional<store::HeapStats> heap = store::read_heap_stats()) {
@@ -280,6 +304,7 @@ void add_metrics(metrics::TextWriter& out, const MetricsInput& input) {
   add_queues(out, input);
   add_quota(out, input.status);
   add_disk(out, input);
+  add_integrity(out, input.status.integrity);
   add_heap(out);
 }
 

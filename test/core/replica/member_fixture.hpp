@@ -107,6 +107,7 @@ struct MemberFixture {
   event::Recorder recorder{identity.node, identity.incarnation, event::TraceLevel::core};
   AppliedState state;
   raft::Raft raft;
+  integrity::Monitor monitor{identity.node, {}, "", raft, recorder};
   PendingRequests pending;
   RequestTracer tracer{recorder};
   Responder responder{identity.cluster, raft, state, pending, tracer};

@@ -99,6 +99,9 @@ raft::MessageBody reencode(const MessagePayload& payload) {
           [](const GuardedRequest& guarded) { return make_body(guarded.request, guarded.guard); },
           [](const ForwardedResponse& reply) { return make_body(reply.response); },
           [](const ChunkPayload& chunk) { return make_body(chunk); },
+          [](const integrity::Check& check) {
+            return raft::MessageBody(raft::StateCheck{encode_check(check)});
+          },
       },
       payload);
 }

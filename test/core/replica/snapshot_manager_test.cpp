@@ -45,7 +45,7 @@ struct SnapshotManagerFixture : MemberFixture {
     snapshots.on_snapshot_written(ctx, {}, [&] { restored = true; });
   }
 
-  SnapshotManager snapshots{identity.node, options, raft, state, recorder, start_time};
+  SnapshotManager snapshots{identity.node, options, raft, state, monitor, recorder, start_time};
   bool restored = false;
 };
 

@@ -52,7 +52,7 @@ struct SnapshotSenderFixture : MemberFixture {
     });
   }
 
-  SnapshotSender sender{options, raft, state, recorder};
+  SnapshotSender sender{options, raft, state, monitor, recorder};
 };
 
 }  // namespace

@@ -86,7 +86,7 @@ def choose_another_address(cluster, advice):
 def replace_alarmed_member(cluster, advice):
     alarmed = re.search(r"memberID:(\d+)", cluster.shell(advice.says("(etcdctl alarm list)")))[1]
     member = next(one for one in cluster.members if int(cluster.listed_id(one), 16) == int(alarmed))
-    advice.says("replace the member")
+    advice.says("[Rr]eplace the member")
     cluster.remove(member)
     cluster.add(member.wipe())
     disarm(cluster, advice)
@@ -258,9 +258,24 @@ def take_force_back(cluster, advice):
     cluster.shell(f"graftd client members remove {forced.name}")
 
 
-def start_and_then_replace(cluster, advice):
-    advice.says("start the node again")
-    replace_member(cluster, Advice(advice.member.boot()).read("is damaged"))
+def overwrite_and_compact(cluster, advice):
+    member = advice.member
+    member.put(advice.says('value of key "(.*?)"').encode())
+    member.call("kv/compaction", revision=member.header()["revision"])
+    member.wait_log("repaired this member")
+
+
+def keep_this_state(cluster, advice):
+    for member in cluster.others(advice.member):
+        member.save()
+        os.remove(os.path.join(member.halt().directory, advice.says("delete its file (.*?),")))
+        member.boot().wait_log("repaired this member")
+    disarm(cluster, advice)
+
+
+def force_and_lose_writes(cluster, advice):
+    accept_loss(cluster, advice, "without those writes")
+    force(cluster, advice.member, advice.says("start it once with " + FORCE_FLAG))
 
 
 def replace_members_left_behind(cluster, advice):

@@ -9,6 +9,7 @@ import signal
 import subprocess
 
 from dropin.etcd_cluster import real_etcd, require_program
+from dropin.sabotage import falsify_history, flip_in_files, is_tail_recorded
 from harness import SmallDisk, request, wait_until
 from migration.swap_cluster import ETCD
 from remedies.deployment import NODE, Advice, Deployment
@@ -195,18 +196,49 @@ def damaged_log_without_a_quorum(cluster):
     return damaged_log(cluster, 2)
 
 
-def damaged_value(cluster):
-    member = cluster.form()[2].boot("GRAFTD_SNAPSHOT_THRESHOLD=1", "GRAFTD_SNAPSHOT_INTERVAL=10ms")
-    member.write()
+def save_and_compact_log(member):
+    member.boot("GRAFTD_SNAPSHOT_THRESHOLD=1", "GRAFTD_SNAPSHOT_INTERVAL=10ms", "GRAFTD_TRAILING_LOGS=1").write()
 
     def is_saved():
         status = request(member.client_port, "GET", "/v1/status").json()
         return status["snapshot_index"] == status["last_index"]
     wait_until("a snapshot", is_saved)
-    for path in member.file("").glob("values-*"):
-        overwrite(path)
-    member.etcdctl("get", "--prefix", "key/", "--command-timeout=1s")
-    member.wait_exit()
+    return member
+
+
+def damaged_value(cluster, is_compared=False):
+    member, = cluster.form(1)
+    member.put(b"doomed", b"doomed" * 100)
+    save_and_compact_log(member).boot("GRAFTD_SNAPSHOT_THRESHOLD=1000")
+    if is_compared:
+        member.call("kv/txn", compare=[{"key": b"doomed", "target": "VALUE", "value": b"doomed" * 100}],
+                    success=[{"request_put": {"key": b"equal"}}])
+    flip_in_files(member.halt().file("").glob("values-*"), b"doomed")
+    return Advice(member.boot())
+
+
+def damaged_value_that_an_entry_compares(cluster):
+    return damaged_value(cluster, is_compared=True)
+
+
+def two_members_differ(cluster):
+    first, second = cluster.form(2)
+    for value in (b"an old value", b"a new value"):
+        first.put(b"k", value)
+    falsify_history(save_and_compact_log(second).halt().file("state.db"), b"an old value", b"an odd value")
+    second.boot()
+    wait_until("the alarm", lambda: first.call("maintenance/alarm").get("alarms"))
+    return Advice(first)
+
+
+def only_member_lost_a_write(cluster):
+    member, = cluster.form(1)
+    member.put(b"k", b"acknowledged")
+    wal = member.file("raft.db-wal")
+    wait_until("the record", lambda: is_tail_recorded(member))
+    member.kill()
+    flip_in_files([wal], b"acknowledged")
+    member.boot().wait_exit()
     return Advice(member)
 
 

@@ -31,7 +31,9 @@ void Nemesis::inject_next() {
   if (stopped_) {
     return;
   }
-  inject(random_fault());
+  if (const FaultKind fault = random_fault(); !admits || admits(fault)) {
+    inject(fault);
+  }
   schedule_next();
 }
 

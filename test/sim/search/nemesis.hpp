@@ -32,6 +32,9 @@ class Nemesis {
   // reliable, and restarts the nodes that have gone down.
   void stop();
 
+  // If set, a fault is injected only if this returns true.
+  std::function<bool(FaultKind)> admits;
+
  private:
   void schedule_next();
   void inject_next();

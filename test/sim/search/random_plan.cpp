@@ -235,6 +235,7 @@ Plan random_plan(std::uint64_t seed, Duration duration) {
   plan.fault_interval_max = plan.options.election_timeout * rng.between(1, 12);
   plan.fault_duration_max = plan.options.election_timeout * rng.between(2, 10);
   plan.duration = duration;
+  plan.options.state_check_interval = plan.options.election_timeout;
   randomize_sessions(plan);
   randomize_large_values(plan);
   randomize_history(plan);

@@ -3,6 +3,7 @@
 #include "test/sim/search/auth_clients.hpp"
 #include "test/sim/search/clients.hpp"
 #include "test/sim/search/nemesis.hpp"
+#include "test/sim/search/saboteur.hpp"
 #include "test/sim/search/stream_checker.hpp"
 #include "viz/sim/cluster.hpp"
 #include "viz/sim/violation.hpp"
@@ -79,6 +80,8 @@ RunResult run(const Plan& plan, const RunOptions& options) {
   cluster.set_trace_printer(options.on_trace_line);
   Administrator administrator(cluster);
   Nemesis nemesis(cluster, administrator);
+  Saboteur saboteur(cluster);
+  nemesis.admits = std::bind_front(&Saboteur::admits, &saboteur);
   Clients clients(cluster.nodes,
                   plan.clients,
                   cluster.requests,
@@ -108,13 +111,16 @@ RunResult run(const Plan& plan, const RunOptions& options) {
     cluster.boot();
     administrator.grow_cluster();
     nemesis.start();
+    saboteur.start(plan.damages_state);
     clients.start();
     auth_clients.start();
     cluster.scheduler.run_until(plan.duration);
     nemesis.stop();
+    saboteur.stop();
     clients.stop();
     administrator.join_through_members();
     cluster.trace("# fault injection stopped");
+    saboteur.await_repair();
     LivenessCheck liveness(cluster, administrator, clients);
     liveness.run();
     if (plan.clients.lease_holders > 0) {

@@ -38,7 +38,7 @@ constexpr int sim_wal_pages = 20;
 constexpr std::uint64_t sim_garbage_bytes_min = 1;
 
 // The approximate number of disk calls in a start. Crashes are scheduled within this range.
-constexpr std::uint64_t calls_per_start = 60;
+constexpr std::uint64_t calls_per_start = 80;
 // The approximate number of disk calls in two small writes.
 constexpr std::uint64_t calls_per_write = 12;
 
@@ -128,6 +128,9 @@ Storage::OpenResult RealStorage::open(const ClusterId& cluster) {
     opened.incarnation = stores_->log.identity().incarnation;
     disk_.crash_at(0);
     if (!disk_.has_crashed()) {
+      require(!opened.recovered.damage && opened.recovered.lost_incarnation == Incarnation{},
+              "a crash is not taken for damage",
+              [&] { return site_.node.text; });
       disk_.fail_at(random_call(rates_.failure_calls));
       disk_.crash_at(random_call(rates_.power_cut_calls));
       disk_.set_full(full_);
@@ -169,6 +172,11 @@ WriteResult RealStorage::attempt(const Action& action) {
   } catch (const ServerAborted&) {
     site_.coverage->add(Counter::disk_error_exits);
     return WriteResult::failed;
+  } catch (const std::runtime_error& error) {
+    require(disk_.has_failed() || disk_.has_crashed(),
+            "intact files are not reported as damaged",
+            [&] { return error.what(); });
+    return WriteResult::failed;
   }
   require(
       !disk_.has_failed(), "a node exits after a disk error (D2)", [&] { return site_.node.text; });
@@ -184,6 +192,12 @@ WriteResult RealStorage::write(const raft::LogWrite& write) {
     const bool done = stores_->log.try_write(write);
     if (done) {
       stores_->log.run_maintenance(sim_wal_pages);
+      if (rng_.chance(200'000)) {
+        stores_->log.record_synced();
+      }
+      if (rng_.chance(20'000)) {
+        stores_->log.scrub(rng_.skewed(100, 100'000));
+      }
     }
     return done;
   });
@@ -194,6 +208,9 @@ WriteResult RealStorage::write(const raft::LogWrite& write) {
 bool RealStorage::write_snapshot(const kv::SnapshotWrite& write) {
   const bool is_written = stores_->state.try_write(write).has_value();
   while (stores_->state.run_maintenance(full_ ? 0 : sim_garbage_bytes_min)) {
+  }
+  if (rng_.chance(200'000)) {
+    stores_->state.scrub(rng_.skewed(100, 100'000));
   }
   return is_written;
 }

@@ -1,3 +1,4 @@
+#include "store/values/file_cell.hpp"
 #include "test/sim/store/memory_vfs.hpp"
 #include "test/store/state/source_state.hpp"
 
@@ -169,7 +170,7 @@ TEST_CASE_FIXTURE(ValueStore, "the active file is deleted too, and a reader keep
   CHECK(store->value_usage().deleted_bytes == 0);
 }
 
-TEST_CASE_FIXTURE(ValueStore, "a damaged value is not read, not copied and not started from") {
+TEST_CASE_FIXTURE(ValueStore, "a damaged value is not read, not copied and reported at the start") {
   put(0, 9);
   save();
   std::string& bytes = disk.find("values-000001")->bytes;
@@ -180,8 +181,10 @@ TEST_CASE_FIXTURE(ValueStore, "a damaged value is not read, not copied and not s
   CHECK_THROWS_WITH(value.load(), doctest::Contains("values-000001 at offset 9001"));
   delete_and_compact("k2");
   store->write(source.drain_delta());
-  CHECK_THROWS_AS(collect(), kv::DamagedValueError);
-  CHECK_THROWS_WITH(restart(), doctest::Contains("key \"k1\" is damaged"));
+  collect();
+  CHECK(disk.find("values-000001") != nullptr);
+  CHECK_THROWS_WITH(store->scrub(1 << 20), doctest::Contains("values-000001 at offset 9001"));
+  CHECK_THROWS_WITH(restart(), doctest::Contains("values-000001 at offset 9001"));
 }
 
 }  // namespace graftd::test

@@ -178,7 +178,7 @@ TEST_CASE("a collection that runs out of space starts over") {
     source.put("key", std::string(500, 'v'));
   }
   ValueFiles files(directory);
-  BlockWriter writer(statements, files, {1, 0});
+  BlockWriter writer(statements, files, {1, 0}, false);
   for (const kv::KeyVersion& version : source.state.drain_unsaved()) {
     writer.add(version);
   }

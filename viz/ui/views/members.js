@@ -9,6 +9,7 @@ import { clamp, formatCount, formatSize } from "../core/time.js";
 /**
  * @typedef {{id: string, role: string, current: boolean, quota_bytes: number, at: number[],
  *   problem: string, address: string, version: string, uptime_us: number|null,
+ *   agreed_age_us: number|null, scrubbed_age_us: number|null,
  *   certificate_left_us: number|null} & Record<Series, (number|null)[]>} Member
  */
 /**
@@ -82,11 +83,15 @@ const displayedRole = (member) => sanitize(member.problem || member.role);
  * Returns the line below a member's name. Only the address is known without a current report.
  * @param {Member} member
  */
-function describeProcess({ address, version, uptime_us: uptime, certificate_left_us: left }) {
+function describeProcess(member) {
+  const { address, version, uptime_us: uptime, certificate_left_us: left } = member;
+  const { agreed_age_us: agreed, scrubbed_age_us: scrubbed } = member;
   const expiry = left === null ? "" : left <= 0 ? "certificate expired"
     : `certificate expires in ${formatPeriod(left)}`;
   const parts = [address, version && `version ${version}`,
-    uptime === null ? "" : `up ${formatPeriod(uptime)}`, expiry];
+    uptime === null ? "" : `up ${formatPeriod(uptime)}`, expiry,
+    agreed === null ? "" : `agreed ${formatPeriod(agreed)} ago`,
+    scrubbed === null ? "" : `scrubbed ${formatPeriod(scrubbed)} ago`];
   return sanitize(parts.filter(Boolean).join(" · "));
 }
 

@@ -1,0 +1,134 @@
+// The StateMachine methods that find damage.
+
+#include "core/json_writer.hpp"
+#include "core/kv/state_machine.hpp"
+
+namespace graftd::kv {
+namespace {
+
+// What visiting one key, change or lease costs besides its bytes.
+constexpr std::uint64_t scrubbed_item_bytes = 192;
+constexpr std::size_t named_keys_max = 5;
+constexpr std::size_t named_key_bytes_max = 200;
+
+std::string name_key(std::string_view key) {
+  return quote_key(key.substr(0, named_key_bytes_max)) +
+         (key.size() > named_key_bytes_max ? "..." : "");
+}
+
+ValueCell::Damage damage_of(const Value& value) {
+  return value.cell() != nullptr ? value.cell()->damage() : ValueCell::Damage::none;
+}
+
+}  // namespace
+
+std::string quote_key(std::string_view key) {
+  std::string quoted;
+  append_ascii_json_string(quoted, key);
+  return quoted;
+}
+
+void StateMachine::expect_intact(bool is_intact, const char* part) const {
+  if (!is_intact && memory_damage_.empty()) {
+    memory_damage_ = part;
+  }
+}
+
+void StateMachine::verify(const SharedBytes& key, const VersionedValue* versioned) const {
+  if (!key.is_intact() || (versioned != nullptr && !versioned->value.is_intact())) {
+    memory_damage_ = "key " + name_key(key);
+  }
+}
+
+void StateMachine::scrub_version(const SharedBytes& key,
+                                 const VersionedValue* versioned,
+                                 std::uint64_t& bytes) {
+  verify(key, versioned);
+  Value value = versioned != nullptr ? versioned->value : Value();
+  bytes -= std::min(
+      bytes, scrubbed_item_bytes + key.size() + (value.load_if_resident() ? value.size() : 0));
+  if (damage_of(value) == ValueCell::Damage::memory) {
+    memory_damage_ = "key " + name_key(key);
+  }
+}
+
+// The sum reveals damaged metadata, and the lookup a damaged index.
+bool StateMachine::scrub_keys(std::uint64_t& bytes) {
+  auto cursor = scrub_.last_key.empty() ? keys_.first() : keys_.upper_bound(scrub_.last_key);
+  for (; cursor.item() != nullptr; cursor.advance()) {
+    if (bytes == 0 && !scrub_.last_key.empty()) {
+      return false;
+    }
+    const auto& [key, versioned] = *cursor.item();
+    scrub_version(key, &versioned, bytes);
+    expect_intact(keys_.find(key) == &versioned, "the index of the keys");
+    scrub_.digest += digest_of_version(key.content_hash(), versioned).value;
+    scrub_.last_key = key;
+  }
+  expect_intact(scrub_.digest == digest_, "the revision, version or lease of a key");
+  scrub_ = {.last_revision = revision_};
+  return true;
+}
+
+bool StateMachine::scrub_history(std::uint64_t& bytes) {
+  if (scrub_.revision <= history_.compacted()) {
+    scrub_ = {.last_revision = scrub_.last_revision, .revision = history_.compacted().next()};
+  }
+  while (scrub_.revision <= scrub_.last_revision) {
+    const std::size_t end = history_.index_of(scrub_.revision.next());
+    for (std::size_t i = history_.index_of(scrub_.revision) + scrub_.changes; i < end; ++i) {
+      if (bytes == 0) {
+        return false;
+      }
+      const KeyChange& change = history_.changes()[i];
+      scrub_version(change.key, change.old_value ? &*change.old_value : nullptr, bytes);
+      scrub_.changes_digest += History::digest_of(change);
+      ++scrub_.changes;
+    }
+    expect_intact(scrub_.changes_digest == history_.digest_of(scrub_.revision), "the history");
+    scrub_ = {.last_revision = scrub_.last_revision, .revision = scrub_.revision.next()};
+  }
+  return true;
+}
+
+bool StateMachine::scrub(std::uint64_t bytes) {
+  if ((scrub_.last_revision == Revision{} && !scrub_keys(bytes)) || !scrub_history(bytes)) {
+    return false;
+  }
+  const std::optional<bool> has_intact_leases = leases_.scrub(bytes / scrubbed_item_bytes + 1);
+  if (has_intact_leases) {
+    expect_intact(*has_intact_leases, "a lease");
+    expect_intact(auth_.bytes.is_intact() && auth_.digest() == auth_digest_, "the users and roles");
+    scrub_ = {};
+  }
+  return has_intact_leases.has_value();
+}
+
+std::string StateMachine::find_damaged_keys() const {
+  std::set<std::string_view> keys;
+  const auto visit = [&](std::string_view key, const Value& value) {
+    if (damage_of(value) == ValueCell::Damage::memory) {
+      memory_damage_ = "key " + name_key(key);
+    } else if (damage_of(value) == ValueCell::Damage::disk) {
+      keys.insert(key);
+    }
+  };
+  for (auto cursor = keys_.first(); cursor.item() != nullptr; cursor.advance()) {
+    visit(cursor.item()->key, cursor.item()->versioned.value);
+  }
+  for (const KeyChange& change : history_.changes()) {
+    if (change.old_value && change.revision > history_.compacted()) {
+      visit(change.key, change.old_value->value);
+    }
+  }
+  std::string names;
+  for (std::size_t named = 0; const std::string_view key : keys) {
+    if (named++ == named_keys_max) {
+      return names + " and " + std::to_string(keys.size() - named_keys_max) + " more";
+    }
+    names += (named > 1 ? ", " : keys.size() > 1 ? "keys " : "key ") + name_key(key);
+  }
+  return names;
+}
+
+}  // namespace graftd::kv
