@@ -83,7 +83,8 @@ struct IntegrityStatus {
 
 // The remedies that logs, errors and findings share.
 constexpr std::string_view damaged_values_advice =
-    "start an intact member, or else overwrite or delete these keys and then compact the history";
+    "start an intact member, or else overwrite or delete these keys, which another member or a "
+    "backup may still have, and then compact the history";
 constexpr std::string_view exclusion_advice =
     "check this machine's disk and memory, and then restart the member, which allows one more "
     "repair";

@@ -11,9 +11,12 @@ void create_database(DataDirectory& directory,
                      Journal journal,
                      const std::function<void(Database&)>& initialize) {
   const std::string temp_name = name + ".new";
-  for (const char* suffix : {"", "-wal", "-journal"}) {
-    directory.remove(temp_name + suffix);
-  }
+  const auto remove_temp_files = [&] {
+    for (const char* suffix : {"", "-wal", "-journal"}) {
+      directory.remove(temp_name + suffix);
+    }
+  };
+  remove_temp_files();
   directory.create_empty(temp_name);
   try {
     Database database(directory.real_path_of(temp_name), journal);
@@ -25,6 +28,7 @@ void create_database(DataDirectory& directory,
                     directory.path_of(temp_name),
                     error.what());
     if (error.is_no_space()) {
+      remove_temp_files();
       throw NoSpaceError(message);
     }
     throw StoreError(message);
@@ -59,7 +63,7 @@ void with_read_errors_translated(
           directory.path_of(name) +
           " is open in another program; close that program (sqlite3, for example) and start again");
     }
-    if (error.is_corruption()) {
+    if (error.is_corruption() || error.is_unreadable()) {
       on_corruption("is damaged: " + std::string(error.what()));
     }
     throw StoreError(fmt::format("cannot read {}: {}; fix the problem and start again",

@@ -82,10 +82,13 @@ bool SqliteError::is_corruption() const {
   return primary == SQLITE_CORRUPT || primary == SQLITE_NOTADB || primary == SQLITE_ERROR;
 }
 
+// SQLite reports EIO from a read with this code.
+bool SqliteError::is_unreadable() const { return code_ == SQLITE_IOERR_CORRUPTFS; }
+
 bool SqliteError::suggests_damage() const {
   const int primary = code_ & 0xff;
-  return is_corruption() || code_ == SQLITE_IOERR_READ || code_ == SQLITE_IOERR_CORRUPTFS ||
-         primary == SQLITE_CONSTRAINT || primary == SQLITE_READONLY || primary == SQLITE_TOOBIG;
+  return is_corruption() || is_unreadable() || primary == SQLITE_CONSTRAINT ||
+         primary == SQLITE_READONLY || primary == SQLITE_TOOBIG;
 }
 
 bool SqliteError::is_no_space() const {

@@ -31,6 +31,8 @@ class SqliteError : public std::runtime_error {
   // Returns true if the contents of the file caused the error, and not the disk or the operating
   // system. This includes the generic SQLITE_ERROR, which a missing table produces.
   bool is_corruption() const;
+  // Returns true if the disk could not deliver a part of the file.
+  bool is_unreadable() const;
   // Like is_corruption(), and also true for what damage causes in a database that was opened
   // successfully: a failed read, a violated constraint, or a file that seems to be read-only.
   bool suggests_damage() const;

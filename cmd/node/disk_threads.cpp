@@ -104,8 +104,13 @@ void LogWriterThread::run() {
   check_space(false);
   while (std::optional<Job> job = next_job()) {
     const auto start = std::chrono::steady_clock::now();
-    if (!write_with_retry(job->write)) {
-      return;
+    try {
+      if (!write_with_retry(job->write)) {
+        return;
+      }
+    } catch (const store::CorruptionError& error) {
+      callbacks_.on_damage(error.what());
+      continue;
     }
     check_space(false);
     job->done(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - start));

@@ -45,6 +45,8 @@ class LogWriterThread {
     std::function<void()> run_maintenance = {};
     // Runs after a write has been reported, but at most every 100 ms, and every 500 ms while idle.
     std::function<void()> record_synced = [] {};
+    // Runs instead of the DoneCallback if `try_write` throws store::CorruptionError.
+    std::function<void(const std::string& description)> on_damage = {};
   };
 
   // Starts the thread.

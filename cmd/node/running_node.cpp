@@ -281,7 +281,12 @@ LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
   return {.try_write = [this](const raft::LogWrite& write) { return log_store_.try_write(write); },
           .check_space = check_space,
           .run_maintenance = [this] { log_store_.run_maintenance(); },
-          .record_synced = [this] { log_store_.record_synced(); }};
+          .record_synced = [this] { log_store_.record_synced(); },
+          .on_damage =
+              [this](const std::string& description) {
+                asio::post(loop_,
+                           [this, description] { replica_loop_.on_log_damaged(description); });
+              }};
 }
 
 replica::Callbacks RunningNode::replica_callbacks() {
@@ -586,15 +591,25 @@ std::vector<Scrubber::Step> RunningNode::scrub_steps() {
   };
   const auto log = [this](std::uint64_t bytes, const Scrubber::Done& done) {
     log_writer_.post([this, bytes, done] {
-      try {
-        done(log_store_.scrub(bytes));
-      } catch (const store::CorruptionError& error) {
-        damage_callback()({integrity::Fault::log_file, error.what()});
-        done(false);
+      const store::log::LogStore::ScrubResult result = log_store_.scrub(bytes);
+      if (!result.damage.empty()) {
+        asio::post(loop_, [this, result] { on_log_damage(result); });
       }
+      done(result.is_complete);
     });
   };
   return {memory, log, std::bind_front(&SnapshotWriterThread::scrub, &snapshot_writer_)};
+}
+
+// A new segment is in its WAL and its database at once. Without room, it would block all writes.
+void RunningNode::on_log_damage(const store::log::LogStore::ScrubResult& result) {
+  if (result.is_repaired || disk_space_.free_bytes() > 3 * status().log_bytes + (1 << 20)) {
+    return replica_loop_.step(
+        replica::DamageFound{integrity::Fault::log_file, result.damage, result.is_repaired});
+  }
+  logging::log_persistent_warning(
+      "log is damaged, and the disk has no room to write it again",
+      {{"error", result.damage}, {"hint", "free some space before this member restarts"}});
 }
 
 // Flips a bit where the value is served from, behind the back of the store.
@@ -637,7 +652,7 @@ void RunningNode::refresh_members() {
   // voter. One that awaits a repair must refuse requests instead of holding them.
   if (std::atomic<etcd::StartStage>& stage = liveness_.member->stage;
       stage != etcd::StartStage::ready) {
-    const bool is_ready = replica_.condition() > Condition::degraded ||
+    const bool is_ready = replica_.condition() != Condition::intact ||
                           (liveness_.leader_contact == replica::LeaderContact::present &&
                            (replica_.has_recovered() || status().caught_up));
     stage = is_ready ? etcd::StartStage::ready : etcd::StartStage::loaded;

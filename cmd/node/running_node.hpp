@@ -128,6 +128,7 @@ class RunningNode {
   void bypass_slow_disk(event::NodeStat stat, Instant sampled_at);
   DamageCallback damage_callback();
   std::vector<Scrubber::Step> scrub_steps();
+  void on_log_damage(const store::log::LogStore::ScrubResult& result);
   http::Response damage_value(const std::string& key);
   void on_signal(int signal);
   void refresh_members();

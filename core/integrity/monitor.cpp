@@ -168,7 +168,10 @@ void Monitor::on_condition_changed(raft::StepContext& ctx) {
         "serving all but the damaged values, because no intact member can take over",
         std::string(damaged_values_advice));
   } else if (condition() == Condition::repairing) {
-    log(ctx, "warn", "not serving clients until an intact member has sent its state", "");
+    log(ctx,
+        "warn",
+        "not serving clients until an intact member has sent its state",
+        compares() ? "" : "that needs this version on all members, so finish the upgrade");
   } else if (condition() == Condition::reloading) {
     ++record_.repairs_in_a_row;
     log(ctx, "warn", "reloading the state from disk", "");
@@ -191,6 +194,8 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
     save(ctx);
     log(ctx, "warn", "repaired this member", "");
   }
+  using enum raft::Raft::Takeover;
+  raft_.set_takeover(!may_serve() ? never : is_leader_wrong_ ? with_low_space : with_enough_space);
   if (!std::exchange(is_leading_, raft_.is_leader() && compares()) && is_leading_) {
     leading_since_ = next_check_ = ctx.now.mono;
     conditions_.clear();
@@ -252,6 +257,7 @@ void Monitor::on_check(raft::StepContext& ctx, const raft::Message& message, con
     return find_intact_voters(ctx.now.mono);
   }
   track_dispute(ctx);
+  is_leader_wrong_ = check.condition > Condition::degraded;
   intact_voters_ = check.intact_voters;
   comparison_.open(check.next);
   owes_report_ = true;

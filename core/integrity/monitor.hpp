@@ -149,6 +149,7 @@ class Monitor {
   Comparison comparison_{self_};
   std::vector<NodeId> intact_voters_ = raft_.configuration().voters();
   bool owes_report_ = false;
+  bool is_leader_wrong_ = false;
   int disputed_rounds_ = 0;
   int clean_scrubs_ = 0;
   Timestamps agreed_at_{};

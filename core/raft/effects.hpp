@@ -132,6 +132,7 @@ struct LogWrite {
   std::optional<PeerIncarnations> peer_incarnations{};
   // If set, replaces the record of core/integrity, which is stored with the peer incarnations.
   std::optional<std::string> integrity_record{};
+  bool replaces_files = false;  // The write has the whole log, and the old files are damaged.
 
   // Returns true if the write changes the log, the term or the vote, as opposed to only the peer
   // incarnations.

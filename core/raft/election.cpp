@@ -308,7 +308,8 @@ void Raft::on_vote_reply(StepContext& ctx, const Message& message, const VoteRep
 // Thesis §3.10. The leader itself requests the election, so the pre-vote is skipped.
 void Raft::on_timeout_now(StepContext& ctx, const Message& message) {
   if (leader_ != message.from || is_leader() || !is_self_voter(configuration()) ||
-      disk_space_ != DiskSpace::enough || is_rolled_back()) {
+      is_rolled_back() || takeover_ == Takeover::never ||
+      disk_space_ > (takeover_ == Takeover::with_low_space ? DiskSpace::low : DiskSpace::enough)) {
     return;
   }
   start_election(ctx, true, "transfer");

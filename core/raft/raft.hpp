@@ -241,6 +241,11 @@ class Raft {
   // depend on a disk write.
   void set_disk_space(StepContext& ctx, DiskSpace space);
 
+  // Decides when this server accepts a leadership transfer.
+  enum class Takeover : std::uint8_t { never, with_enough_space, with_low_space };
+
+  void set_takeover(Takeover takeover) { takeover_ = takeover; }
+
   // Returns the value last passed to set_disk_space(); initially `enough`.
   DiskSpace disk_space() const { return disk_space_; }
 
@@ -649,6 +654,7 @@ class Raft {
   Index compact_to_;   // The index that compact() works toward, one batch at a time.
   std::uint64_t uncommitted_bytes_ = 0;
   DiskSpace disk_space_ = DiskSpace::enough;
+  Takeover takeover_ = Takeover::with_enough_space;
   std::uint64_t write_rate_ = unlimited_rate;
 
   std::variant<Follower, PreCandidate, Candidate, Leader> role_;

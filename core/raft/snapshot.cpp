@@ -60,6 +60,8 @@ void Raft::compact(StepContext& ctx, std::optional<Index> needed_after) {
 void Raft::rewrite_log(StepContext& ctx) {
   ctx.out.write.reset_to(log_.base());
   ctx.out.write.entries = log_.slice(log_.base().index.next(), UINT64_MAX, UINT64_MAX);
+  ctx.out.write.hard_state = hard_state_;
+  ctx.out.write.replaces_files = true;
 }
 
 // ---- On the leader ----

@@ -58,6 +58,7 @@ struct ValuesLoaded {
 struct DamageFound {
   integrity::Fault fault{};
   std::string description;
+  bool is_repaired = false;  // The finder has already written the file again.
 };
 
 // The input that reports that all of the memory and the files has been verified since `started_at`.

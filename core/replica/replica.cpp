@@ -50,6 +50,10 @@ constexpr Duration damage_search_pause = std::chrono::microseconds(2);
 // The bound on finding the inputs of a write; see kv::find_unloaded_inputs().
 constexpr std::int64_t input_visits_max = 100'000;
 
+constexpr const char* blocked_entry_advice =
+    "start an intact member; if there is none, stop this one, and restore the file that `graftd "
+    "export -salvage` writes";
+
 using integrity::Fault;
 
 DamageFound memory_damage(const std::string& part) {
@@ -208,6 +212,7 @@ class Replica::Impl {
   std::string damaged_keys_;
   std::string read_error_;  // The latest cause of a failed load.
   bool has_apply_load_failed_ = false;
+  Index blocked_index_;  // The latest entry that has needed a damaged value.
   bool is_serving_ = true;
   std::map<kv::SharedValueLoad, PendingId> input_loads_;
   std::optional<Index> scrubbed_down_to_;  // Set while the scrub is in the log.
@@ -599,6 +604,9 @@ void Replica::Impl::on_damage(StepContext& ctx, const DamageFound& damage) {
     return;
   }
   integrity_.on_fault(ctx, damage.fault, damage.description);
+  if (damage.is_repaired) {
+    return integrity_.on_fault_gone(damage.fault);
+  }
   if (damage.fault != Fault::log_file) {
     return;
   }
@@ -615,13 +623,21 @@ void Replica::Impl::on_damage(StepContext& ctx, const DamageFound& damage) {
 // It repeats while there is damage, because an operator may delete the keys.
 void Replica::Impl::search_damage(StepContext& ctx) {
   const kv::StateMachine& store = state_.store();
-  damaged_keys_ = store.find_damaged_keys();
+  const bool had_damage = !std::exchange(damaged_keys_, store.find_damaged_keys()).empty();
   search_allowed_at_ =
       ctx.now.mono +
       damage_search_pause * static_cast<std::int64_t>(store.size() + store.history().size());
   if (damaged_keys_.empty()) {
     next_search_ = Instant::max();
     integrity_.on_fault_gone(Fault::values);
+    if (!read_error_.empty() && !had_damage && store.memory_damage().empty()) {
+      recorder_.record(ctx,
+                       event::LogLine{"warn",
+                                      "apply",
+                                      "could not read a value that no key needs",
+                                      {{"error", read_error_}}});
+    }
+    read_error_.clear();
   } else {
     next_search_ = search_allowed_at_ + options_.election_timeout;
     integrity_.on_fault(ctx,
@@ -632,15 +648,13 @@ void Replica::Impl::search_damage(StepContext& ctx) {
   if (std::exchange(has_apply_load_failed_, false) && apply_load_ != nullptr) {
     ctx.out.loads.push_back(apply_load_);  // The disk may have failed only for a moment.
     if (integrity_.may_serve() && !damaged_keys_.empty()) {
-      recorder_.record(
-          ctx,
-          event::LogLine{"error",
-                         "apply",
-                         "cannot apply a log entry that compares a damaged value",
-                         {{"index", std::to_string(state_.index().next().value)},
-                          {"hint",
-                           "start an intact member; if there is none, stop this one, and restore "
-                           "the file that `graftd export -salvage` writes"}}});
+      blocked_index_ = state_.index().next();
+      recorder_.record(ctx,
+                       event::LogLine{"error",
+                                      "apply",
+                                      "cannot apply a log entry that compares a damaged value",
+                                      {{"index", std::to_string(state_.index().next().value)},
+                                       {"hint", blocked_entry_advice}}});
       if (raft_.is_leader() && !raft_.is_transferring()) {
         raft_.transfer_leadership(ctx, std::nullopt);
       }
@@ -653,9 +667,11 @@ kv::Error Replica::Impl::damaged_value_error() const {
     return out_of_service_error(integrity_.condition());
   }
   return {kv::ErrorCode::unavailable,
-          damaged_keys_.empty() ? "this member could not read a value from its disk; try again"
-                                : "this member's copy of a value of " + damaged_keys_ +
-                                      " is damaged; " + std::string(damaged_values_advice)};
+          damaged_keys_.empty()
+              ? "this member could not read a value from its disk; try again"
+              : "this member's copy of a value of " + damaged_keys_ + " is damaged; " +
+                    std::string(blocked_index_ > state_.index() ? blocked_entry_advice
+                                                                : damaged_values_advice)};
 }
 
 void Replica::Impl::take_digest(StepContext& ctx) {
@@ -830,6 +846,10 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   const kv::Request& request = pending_.at(pending_id).request;
   if (must_refuse(request)) {
     return responder_.refuse(ctx, pending_id, integrity_.condition());
+  }
+  if (blocked_index_ > state_.index() && traits_of(request).subject != Subject::cluster &&
+      (!has_recovered_ || traits_of(request).route != Route::local)) {
+    return responder_.respond(ctx, pending_id, damaged_value_error());
   }
   if (must_hold(request)) {
     has_held_requests_ = true;
@@ -1057,6 +1077,9 @@ void Replica::Impl::apply_committed(StepContext& ctx) {
   if (budget.awaited_load() != nullptr) {
     apply_load_ = ctx.out.loads.emplace_back(budget.awaited_load());
     apply_load_->is_urgent = true;
+    if (!integrity_.can_be_replaced()) {
+      snapshots_.save_soon(state_.index().next());
+    }
   }
   state_.sync_session_clock(ctx.now.mono);
 }

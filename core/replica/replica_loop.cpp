@@ -238,6 +238,15 @@ void Loop::on_log_written(Duration elapsed) {
   flush();
 }
 
+void Loop::on_log_damaged(const std::string& description) {
+  step(DamageFound{integrity::Fault::log_file, description});
+  if (!next_.write.replaces_files) {
+    return callbacks_.reload();  // The memory is damaged too.
+  }
+  persisted_ = raft::to_persisted(next_.write);
+  callbacks_.write_log(std::exchange(next_.write, {}));
+}
+
 void Loop::finish_batch(Duration elapsed) {
   drain_to(batch_.messages_after_persist, spare_messages_, callbacks_.send);
   std::vector<event::Event> events = std::exchange(batch_.events, {});

@@ -72,6 +72,10 @@ class Loop {
   // is_writing().
   void on_log_written(Duration elapsed);
 
+  // Reports that the write has failed because the files are damaged. The whole log is then written
+  // in its place. Requires: is_writing().
+  void on_log_damaged(const std::string& description);
+
   // Returns true while a log write is in flight.
   bool is_writing() const { return writing_; }
 

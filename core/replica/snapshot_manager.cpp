@@ -14,7 +14,7 @@ namespace {
 
 // The number of keys of a replaced store that one step frees.
 constexpr std::uint64_t keys_freed_per_step = 500;
-// The pause after a rewrite that has failed.
+// The pause after a rewrite that has failed. It grows with each further failure.
 constexpr Duration rewrite_retry_delay = std::chrono::seconds(5);
 
 template <class Item>
@@ -139,8 +139,9 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
 // saves other entries within a second, because each of them keeps a whole segment of the log on
 // disk. So does a member with damaged values, which a replay of the entries might need.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
-  const bool is_urgent =
-      raft_.disk_space() == DiskSpace::low || integrity_.has(integrity::Fault::values);
+  const bool is_urgent = raft_.disk_space() == DiskSpace::low ||
+                         integrity_.has(integrity::Fault::values) ||
+                         urgent_index_ > raft_.snapshot_position().index;
   if (is_urgent) {
     next_check_ = std::min(next_check_, now.mono + std::chrono::seconds(1));
   }
@@ -194,10 +195,10 @@ void SnapshotManager::rewrite_next_chunk(StepContext& ctx) {
   kv::StateMachine& store = state_.store();
   if (is_first) {
     state_.drain_unsaved({});  // The next delta must be relative to the rewritten state.
-    unsaved_bytes_ = 0;
     rewrite_ = {{store, self_},
                 make_snapshot_metadata(raft_, state_),
-                kv::collect_records(store, state_.sessions())};
+                kv::collect_records(store, state_.sessions()),
+                unsaved_bytes_};
   } else if (rewrite_->reader.is_lost(store)) {
     return end_rewrite();
   }
@@ -217,12 +218,14 @@ void SnapshotManager::rewrite_next_chunk(StepContext& ctx) {
 void SnapshotManager::on_rewritten(StepContext& ctx, const SnapshotWritten& written) {
   if (written.lacks_space || written.has_failed) {
     has_partial_snapshot_ = true;
-    next_rewrite_ = ctx.now.mono + rewrite_retry_delay;
+    next_rewrite_ = ctx.now.mono + rewrite_retry_delay * std::min(++failed_rewrites_, 12);
     end_rewrite();
   } else if (rewrite_ && rewrite_->reader.finished()) {
     const kv::SnapshotMetadata& metadata = rewrite_->metadata;
     raft_.on_snapshot_written(metadata.position);
     recorder_.record(ctx, event::SnapshotEnd{metadata.position, metadata.state_hash});
+    unsaved_bytes_ -= rewrite_->unsaved_bytes;
+    failed_rewrites_ = 0;
     integrity_.on_fault_gone(integrity::Fault::state_file);
     end_rewrite();
   }

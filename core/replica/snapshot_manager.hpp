@@ -66,6 +66,9 @@ class SnapshotManager {
   // has replaced the store, also frees a batch of the old store's keys. Call it after every input.
   void advance(StepContext& ctx, std::optional<Index> keep_log_after);
 
+  // Makes a save due within a second, so that no restart has to apply the entry at `index` again.
+  void save_soon(Index index) { urgent_index_ = index; }
+
   // Returns when advance() must run next, for the periodic check whether a snapshot is due.
   Instant next_deadline() const { return next_check_; }
 
@@ -147,6 +150,7 @@ class SnapshotManager {
     kv::SnapshotReader reader;
     kv::SnapshotMetadata metadata;
     std::vector<kv::StateRecord> records;
+    std::uint64_t unsaved_bytes = 0;
   };
 
   bool needs_repair() const { return integrity_.condition() == Condition::repairing; }
@@ -195,6 +199,8 @@ class SnapshotManager {
   std::optional<IncomingSnapshot> incoming_;
   std::optional<Rewrite> rewrite_;
   Instant next_rewrite_;
+  int failed_rewrites_ = 0;
+  Index urgent_index_;
   bool has_backed_up_ = false;
   // A received snapshot that is on disk, and waits until its entries are applied from the log.
   std::optional<IncomingSnapshot> superseded_;

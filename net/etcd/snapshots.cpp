@@ -47,7 +47,7 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
   void on_chunk(std::optional<http::Chunk> chunk) {
     if (!chunk) {
       return finish({grpc::StatusCode::unavailable,
-                     "graftd: the snapshot could not be read completely; try again"});
+                     "graftd: the snapshot could not be read completely: " + backup_->failure()});
     }
     pb::SnapshotResponse response;
     response.set_remaining_bytes(backup_->remaining_bytes());

@@ -225,8 +225,10 @@ void BackupStream::read(StartCallback done) {
       self->writer_->add_values(loaded->values);
     } else if (watch == nullptr || !self->add_changes(watch->batch)) {
       self->end_turn();
-      const replica::ClientResponse failure = unavailable(
-          "the history of the backup was compacted, or this member is overloaded; try again");
+      if (error != nullptr && error->code == kv::ErrorCode::unavailable) {
+        self->failure_ = error->message;
+      }
+      const replica::ClientResponse failure = unavailable(self->failure_);
       return done(&failure);
     }
     done(nullptr);

@@ -55,6 +55,9 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
 
   std::uint64_t remaining_bytes() const { return writer_->file_bytes() - delivered_bytes_; }
 
+  // Returns why a chunk could not be delivered.
+  const std::string& failure() const { return failure_; }
+
  private:
   using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
 
@@ -100,6 +103,8 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   Revisions last_seen_;                 // The store's revisions at the previous read.
   bool has_concurrent_writes_ = false;  // The revision changed between the last two reads.
   Duration pause_budget_;
+  std::string failure_ =
+      "the history of the backup was compacted, or this member is overloaded; try again";
 };
 
 }  // namespace graftd::service

@@ -265,13 +265,16 @@ std::string encode_synced_file(StorageId owner, const HardStateRow& row) {
   return bytes;
 }
 
-void verify_small_files(const DataDirectory& directory, const VerifiedLog& log) {
+const char* repair_small_file(DataDirectory& directory, VerifiedLog& log) {
   if (!decode_identity_file(directory.read("identity", identity_file_bytes_max).value_or(""))) {
-    throw CorruptionError("the file identity does not match its checksum");
+    write_identity_file(directory, log, false);
+    return "identity";
   }
   if (!has_incarnations_file(directory, log.identity, log.incarnations)) {
-    throw CorruptionError("the file incarnations does not match its checksum");
+    write_incarnations_file(directory, log.identity, log.incarnations);
+    return "incarnations";
   }
+  return nullptr;
 }
 
 std::unique_ptr<Segment> open_segment(const DataDirectory& directory, std::uint64_t number) {

@@ -115,7 +115,8 @@ void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log);
 // the current segment must have been checkpointed. Durable on return. Throws StoreError.
 void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown);
 
-// Rereads the `identity` and `incarnations` files. Throws CorruptionError.
-void verify_small_files(const DataDirectory& directory, const VerifiedLog& log);
+// Rereads the `identity` and `incarnations` files. Writes a damaged one again, and returns its
+// name. Returns null if both are intact. Throws StoreError.
+const char* repair_small_file(DataDirectory& directory, VerifiedLog& log);
 
 }  // namespace graftd::store::log

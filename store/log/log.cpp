@@ -34,6 +34,8 @@ constexpr int wal_pages_max = 32768;
 constexpr int retry_pages = 1024;
 // On a nearly full disk, a segment ends once its files have this size, so that they can be freed.
 constexpr std::uint64_t scarce_segment_bytes = 256 << 10;
+// The log is quiet if it has fewer writes than this while a segment is scrubbed.
+constexpr std::uint64_t quiet_writes_max = 100;
 
 // Runs `write`, and returns false if it fails because the disk is full.
 bool try_with_space(const std::function<void()>& write) {
@@ -131,12 +133,12 @@ struct LogStore::Impl {
   bool is_identity_file_stale = false;  // It names the previous segment.
   std::shared_ptr<File> synced;         // Null if the disk was full at the start.
   std::uint64_t synced_writes = 0;
-  bool is_damaged = false;
 
   // A pass covers what the two segments had when it reached each of them.
   struct ScrubProgress {
     std::uint64_t last_segment = 0;
     std::uint64_t segment = 0;
+    std::uint64_t writes_at_start = 0;
     std::size_t frames_left = SIZE_MAX;
     Index last_entry_left{json_safe_limit};
   };
@@ -171,9 +173,6 @@ void LogStore::Impl::release_space() {
 }
 
 void LogStore::Impl::shrink(Index saved) {
-  if (is_damaged) {
-    return;
-  }
   if (saved > base.index && saved <= row().end.index) {
     commit({.compact_to = position_at(saved)});
   }
@@ -189,8 +188,7 @@ void LogStore::Impl::shrink(Index saved) {
 void LogStore::Impl::run_maintenance(int pages) {
   const auto wal_bytes = static_cast<std::uint64_t>(database().wal_pages()) * wal_page_bytes;
   const auto bytes_min = static_cast<std::uint64_t>(pages) * wal_page_bytes;
-  if (database().wal_pages() < maintenance_postponed_until || is_identity_file_stale ||
-      is_damaged) {
+  if (database().wal_pages() < maintenance_postponed_until || is_identity_file_stale) {
     return;
   }
   if (segment_bytes >= bytes_min && !needs_previous()) {
@@ -282,7 +280,7 @@ void LogStore::Impl::replace_files(const raft::LogWrite& write) {
   switch_to(open_segment(directory, next_row.segment), base.index.next());
   log->previous.reset();
   release_space();
-  is_damaged = false;
+
   scrubbed.reset();
 }
 
@@ -318,24 +316,26 @@ bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
     }
   }
   check_format(segment.database);
-  read_identity(segment.statements.read_identity);
-  read_base(segment.statements.read_base);
-  read_hard_state(segment.statements.read_hard_state);
-  check_page_integrity(segment.database);
-  verify_small_files(directory, *log);
+  PreparedStatements fresh{segment.database};  // An exception leaves a statement unfinished.
+  read_identity(fresh.read_identity);
+  read_base(fresh.read_base);
+  read_hard_state(fresh.read_hard_state);
+  // This cannot be split, and would delay a busy log, whose segments are short-lived anyway.
+  if (row().writes - scrubbed->writes_at_start < quiet_writes_max) {
+    check_page_integrity(segment.database);
+  }
   segment.database.release_cache();
   return true;
 }
 
 void LogStore::Impl::execute(const raft::LogWrite& write) {
-  const bool replaces_files = is_damaged && write.reset;
-  if (write.peer_incarnations || write.integrity_record || replaces_files) {
+  if (write.peer_incarnations || write.integrity_record) {
     IncarnationsFile& file = log->incarnations;
     file.peers = write.peer_incarnations.value_or(file.peers);
     file.integrity_record = write.integrity_record.value_or(file.integrity_record);
     write_incarnations_file(directory, log->identity, file);
   }
-  if (replaces_files) {
+  if (write.replaces_files) {
     return replace_files(write);
   }
   if (!write.changes_log()) {
@@ -523,6 +523,10 @@ bool LogStore::try_write(const raft::LogWrite& write) {
   try {
     return write.empty() || impl_->commit(write);
   } catch (const std::runtime_error& error) {
+    if (const auto* sqlite = dynamic_cast<const SqliteError*>(&error);
+        sqlite != nullptr && sqlite->suggests_damage() && !write.replaces_files) {
+      throw CorruptionError(impl_->path() + " is damaged: " + error.what());
+    }
     abort_on_failed_write(impl_->path(), error);
   }
 }
@@ -557,30 +561,33 @@ void LogStore::record_synced() {
   }
 }
 
-bool LogStore::scrub(std::uint64_t bytes) {
+LogStore::ScrubResult LogStore::scrub(std::uint64_t bytes) {
   const VerifiedLog& log = *impl_->log;
   const std::uint64_t newest = log.current->row.segment;
   const std::uint64_t oldest = impl_->needs_previous() ? newest - 1 : newest;
   std::optional<Impl::ScrubProgress>& progress = impl_->scrubbed;
   if (!progress || progress->segment < oldest) {
-    progress = Impl::ScrubProgress{progress ? progress->last_segment : newest, oldest};
+    progress = Impl::ScrubProgress{
+        progress ? progress->last_segment : newest, oldest, log.current->row.writes};
   }
   try {
-    if (!impl_->is_damaged && progress->segment <= progress->last_segment &&
+    if (progress->segment <= progress->last_segment &&
         impl_->scrub_segment(progress->segment == newest ? *log.current : *log.previous, bytes)) {
-      progress = Impl::ScrubProgress{progress->last_segment, progress->segment + 1};
+      progress = Impl::ScrubProgress{
+          progress->last_segment, progress->segment + 1, log.current->row.writes};
     }
-  } catch (const StoreError&) {
-    return false;  // A lack of descriptors, for example, is no damage.
-  } catch (const std::runtime_error& error) {
-    impl_->is_damaged = true;
-    throw CorruptionError(impl_->directory.path_of(segment_file(progress->segment)) +
-                          " is damaged: " + error.what());
-  }
-  if (progress->segment > progress->last_segment) {
+    if (progress->segment <= progress->last_segment || impl_->is_identity_file_stale) {
+      return {};
+    }
     progress.reset();
+    const char* name = repair_small_file(impl_->directory, *impl_->log);
+    return {true, name != nullptr ? impl_->directory.path_of(name) + " is damaged" : "", true};
+  } catch (const StoreError&) {
+    return {};  // A lack of descriptors, for example, is no damage.
+  } catch (const std::runtime_error& error) {
+    const std::string name = segment_file(std::exchange(progress, std::nullopt)->segment);
+    return {true, impl_->directory.path_of(name) + " is damaged: " + error.what()};
   }
-  return !progress;
 }
 
 }  // namespace graftd::store::log

@@ -119,7 +119,8 @@ class LogStore {
   void write(const raft::LogWrite& write);
   // Applies `write` to the log and the hard state in one transaction; durable on return. Returns
   // false if the disk is full: the log and the hard state are then unchanged, and the caller may
-  // retry. Aborts the process on any other failure. Requires: the new entries continue the log.
+  // retry. Throws CorruptionError if the files are damaged; the next write must then replace them.
+  // Aborts the process on any other failure. Requires: the new entries continue the log.
   bool try_write(const raft::LogWrite& write);
 
   // Begins a new segment if the current one has `pages` pages of entries and the previous one is
@@ -136,10 +137,14 @@ class LogStore {
   // not wait for the disk, and ignores a full one. Call it soon after a write.
   void record_synced();
 
-  // Verifies about the next `bytes` of the files, and returns true at the end of a pass. Throws
-  // CorruptionError with the file and the defect. The next write that resets the log then goes to
-  // new files, and no pass continues before.
-  bool scrub(std::uint64_t bytes);
+  struct ScrubResult {
+    bool is_complete = false;  // The pass is over. Damage ends it too.
+    std::string damage{};      // The file and the defect, if any.
+    bool is_repaired = false;  // Otherwise, damage needs a raft::LogWrite::replaces_files.
+  };
+
+  // Verifies about the next `bytes` of the files.
+  ScrubResult scrub(std::uint64_t bytes);
 
  private:
   struct Impl;

@@ -151,18 +151,21 @@ std::vector<StoredVersion> decode_versions(const Block& block, bool keeps_damage
     versions.push_back(entry.to_version(value));
     checksum = entry.location ? checksum : digest_of(versions.back().versioned.value, checksum);
   }
-  if (checksum != block.values_checksum && keeps_damage) {
+  bool is_intact = true;
+  if (!values.empty() && !(keeps_damage && checksum == block.values_checksum)) {
     ByteReader hashes(values);
     checksum = {};
     for (StoredVersion& version : versions) {
       if (kv::Value& value = version.versioned.value; !version.location) {
-        const Digest hash{hashes.fixed64()};
-        value = hash == value.content_hash() ? value : values::unplaced_value(value.size(), hash);
+        if (const Digest hash{hashes.fixed64()}; hash != value.content_hash()) {
+          is_intact = false;
+          value = values::unplaced_value(value.size(), hash);
+        }
         checksum = digest_of(value, checksum);
       }
     }
   }
-  if (checksum != block.values_checksum) {
+  if (checksum != block.values_checksum || !(is_intact || keeps_damage)) {
     throw_block_error(block, "has values that do not match their checksum");
   }
   return versions;

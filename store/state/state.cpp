@@ -197,7 +197,7 @@ auto StateStore::Impl::guarded(const Action& action) {
     damage.emplace(integrity::Fault::state_file, path + " is damaged: " + error.what());
   }
   files.roll_back();
-  if (damage->damage.fault == integrity::Fault::state_file) {
+  if (damage->damage.fault == integrity::Fault::state_file && !damage->damage.is_repaired) {
     current.reset();
   }
   throw *damage;
@@ -461,8 +461,10 @@ bool StateStore::Impl::scrub(std::uint64_t bytes) {
     return false;
   }
   is_scrubbing_values = false;
-  if (members && !(members = read_members_file(directory, row.storage_id))) {
-    throw DamageError(integrity::Fault::state_file, directory.path_of("members") + " is damaged");
+  if (members && !read_members_file(directory, row.storage_id)) {
+    write_members_file(directory, row.storage_id, *members);
+    throw DamageError(
+        integrity::Fault::state_file, directory.path_of("members") + " is damaged", true);
   }
   return true;
 }
@@ -572,7 +574,7 @@ Stores open_stores(DataDirectory& directory, log::LogStore log, std::uint64_t me
     }
   }
   if (damage && is_replayable) {
-    damage->fault = integrity::Fault::state_file;
+    damage = {integrity::Fault::state_file, damage->description, true};
     state.reset();
     directory.remove("state.db");
     state = StateStore::open(directory, identity, {}, memory_max);

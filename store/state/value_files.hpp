@@ -26,8 +26,8 @@ namespace graftd::store::state {
 
 // Thrown when a running store finds damage, which the replica must be informed of.
 struct DamageError : std::runtime_error {
-  DamageError(integrity::Fault fault, const std::string& description)
-      : std::runtime_error(description), damage{fault, description} {}
+  DamageError(integrity::Fault fault, const std::string& description, bool is_repaired = false)
+      : std::runtime_error(description), damage{fault, description, is_repaired} {}
 
   replica::DamageFound damage;
 };

@@ -45,6 +45,7 @@ struct ColdCluster {
         n0,
         kv::TxnRequest{{{comparison}, {kv::PutOp{"b", "equal"}}, {kv::PutOp{"b", "different"}}}},
         std::chrono::minutes(1));
+    finish_load(n0);  // A leader that knows of no intact voter verifies the value first.
   }
 
   const NodeId n0{"n0"};

@@ -79,6 +79,14 @@ TEST_CASE_FIXTURE(CheckedCluster, "an outvoted leader hands over") {
   CHECK(cluster.status_of(n1).role == RaftRole::leader);
 }
 
+TEST_CASE_FIXTURE(CheckedCluster, "a voter that is short of space takes over from a wrong leader") {
+  cluster.set_disk_space(n1, DiskSpace::low);
+  cluster.set_disk_space(n2, DiskSpace::low);
+  lose_state(n0);
+  run("stabilize");
+  CHECK(cluster.status_of(n1).role == RaftRole::leader);
+}
+
 TEST_CASE_FIXTURE(CheckedCluster, "a wrong leader that cannot hand over expires no lease") {
   cluster.submit(n0,
                  kv::TxnRequest{{{}, {kv::GrantLeaseOp{.ttl = std::chrono::seconds(2)}}, {}}},

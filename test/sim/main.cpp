@@ -186,6 +186,7 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
                                                          : random_plan;
   Plan plan = generate_plan(seed, std::chrono::seconds(arguments.seconds));
   plan.damages_state = arguments.damage;
+  plan.expects_progress &= !arguments.damage;  // A diverged leader answers no client.
   plan.clients.auth_clients = arguments.auth_changes ? 3 : 0;
   if (arguments.stream || arguments.stream_only) {
     // Each server reports the leader that it recognizes. Forged messages can make servers report

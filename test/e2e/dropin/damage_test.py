@@ -111,6 +111,15 @@ class OwnCopy(DamageTest):
             self.assert_repaired(member, repairs)
         self.assertIn("kvs", member.call("kv/range", key=b"equal"))
 
+    def test_a_write_that_meets_a_damaged_log_succeeds(self):
+        member, = self.form(1, "30s")
+        wal, = files(member, "raft.db-wal")
+        time.sleep(1.5)  # An idle member empties SQLite's cache within a second.
+        wal.write_bytes(bytes(wal.stat().st_size))
+        self.assertEqual(post(member, "kv/put", key=b"k").status, 200)
+        self.assert_repaired_on_disk(member)
+        self.assertIn("kvs", member.call("kv/range", key=b"k"))
+
     def test_a_complete_log_replaces_a_damaged_state(self):
         member, = self.form(1, GRAFTD_TRAILING_LOGS="1000")
         member.kill()

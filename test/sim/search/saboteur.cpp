@@ -129,6 +129,9 @@ void Saboteur::damage(Node& node) {
     const Digest before = store_of(node).digest();
     store_of(node).apply(status.applied_index, kv::encode_command(kv::Put{{{"!bug", "x"}}}));
     node.is_diverged = store_of(node).digest() != before;
+    if (!node.is_diverged) {
+      store_of(node).quota().alarms() = status.quota.alarms;  // The quota has rejected it.
+    }
     diverged_after_ = status.applied_index;
   } else if (kind == 2) {
     node.step(replica::DamageFound{integrity::Fault::state_file, "simulated"});

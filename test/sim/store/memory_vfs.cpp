@@ -294,7 +294,7 @@ void MemoryDirectory::throw_on_error(const std::string& name, MemoryDisk::IoResu
     case MemoryDisk::IoResult::ok:
       return;
     case MemoryDisk::IoResult::no_space:
-      throw store::StoreError("cannot use " + path_of(name) + ": the disk is full");
+      throw store::NoSpaceError("cannot use " + path_of(name) + ": the disk is full");
     case MemoryDisk::IoResult::failed:
       throw store::StoreError("cannot use " + path_of(name) + ": input/output error");
   }

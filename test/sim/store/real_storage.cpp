@@ -196,7 +196,10 @@ WriteResult RealStorage::write(const raft::LogWrite& write) {
         stores_->log.record_synced();
       }
       if (rng_.chance(20'000)) {
-        stores_->log.scrub(rng_.skewed(100, 100'000));
+        const std::string damage = stores_->log.scrub(rng_.skewed(100, 100'000)).damage;
+        if (!damage.empty()) {
+          throw store::CorruptionError(damage);
+        }
       }
     }
     return done;

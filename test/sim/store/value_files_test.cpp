@@ -15,6 +15,7 @@ using store::state::StateStore;
 struct ValueStore {
   explicit ValueStore(std::uint64_t seed = 1) : disk(seed) {
     sim::install_memory_vfs(seed);
+    source.state.make_cell = store::values::make_cell;
     store = StateStore::open(directory, {.node = node0}, {});
   }
 
@@ -68,7 +69,7 @@ struct ValueStore {
     }
   }
 
-  // Appends, moves values, deletes files, and receives a snapshot.
+  // Appends, moves values, deletes files, receives a snapshot, and rewrites it.
   void run_workload() {
     put(0, 9);
     save();
@@ -77,6 +78,12 @@ struct ValueStore {
     save();
     put(0, 1);
     for (const kv::SnapshotChunk& chunk : source.snapshot_chunks(20'000)) {
+      write(chunk);
+    }
+    source.drain_delta();
+    put(1, 1);
+    for (kv::SnapshotChunk& chunk : source.snapshot_chunks(20'000)) {
+      chunk.is_rewrite = true;
       write(chunk);
     }
     source.drain_delta();
@@ -90,6 +97,7 @@ struct ValueStore {
     store.reset();
     disk.restart();
     store = StateStore::open(directory, {.node = node0}, {});
+    CHECK(store->value_damage().empty() != is_damaged);
     return store->release_recovered().metadata;
   }
 
@@ -106,6 +114,7 @@ struct ValueStore {
   sim::MemoryDirectory directory{disk, mounted};
   std::optional<StateStore> store;
   SourceState source;
+  bool is_damaged = false;
   kv::SnapshotMetadata attempted;
   kv::SnapshotMetadata durable;
 };
@@ -173,6 +182,7 @@ TEST_CASE_FIXTURE(ValueStore, "the active file is deleted too, and a reader keep
 TEST_CASE_FIXTURE(ValueStore, "a damaged value is not read, not copied and reported at the start") {
   put(0, 9);
   save();
+  is_damaged = true;
   std::string& bytes = disk.find("values-000001")->bytes;
   SUBCASE("a flipped bit") { bytes[9100] ^= 1; }
   SUBCASE("a truncated file") { bytes.resize(9100); }
@@ -184,7 +194,8 @@ TEST_CASE_FIXTURE(ValueStore, "a damaged value is not read, not copied and repor
   collect();
   CHECK(disk.find("values-000001") != nullptr);
   CHECK_THROWS_WITH(store->scrub(1 << 20), doctest::Contains("values-000001 at offset 9001"));
-  CHECK_THROWS_WITH(restart(), doctest::Contains("values-000001 at offset 9001"));
+  restart();
+  CHECK(store->value_damage().starts_with("values-000001 at offset 9001"));
 }
 
 }  // namespace graftd::test

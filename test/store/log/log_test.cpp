@@ -452,7 +452,7 @@ TEST_CASE("the files are accessible only to their owner") {
     REQUIRE(stat((scratch / "data/" + name).c_str(), &file_stat) == 0);
     CHECK((file_stat.st_mode & 07777) == 0600);
   }
-  CHECK(read_files(scratch / "data").size() == 4);
+  CHECK(read_files(scratch / "data").size() == 5);
 }
 
 namespace {

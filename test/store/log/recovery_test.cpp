@@ -294,7 +294,7 @@ TEST_CASE("an interrupted creation is started over") {
     LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
   }
   CHECK(open_error_at(scratch / "data").empty());
-  CHECK(read_files(scratch / "data").size() == 4);
+  CHECK(read_files(scratch / "data").size() == 5);
 }
 
 }  // namespace graftd::test

@@ -114,7 +114,7 @@ TEST_CASE_FIXTURE(SavedState, "S5: a tombstone is kept while the put that it del
   source.apply(kv::CompactHistory{});
   save();
   collect();
-  CHECK(stored_value_bytes() == 501);
+  CHECK(stored_value_bytes() == 501 + 4 * sizeof(Digest));
 }
 
 TEST_CASE_FIXTURE(SavedState,
@@ -165,7 +165,7 @@ TEST_CASE_FIXTURE(SavedState, "D10: the blocks of an interrupted save are ignore
   CHECK(store->value_usage().file_bytes == 0);
   source.put("b", "2");
   save();
-  CHECK(stored_value_bytes() == 2);
+  CHECK(stored_value_bytes() == 2 + 2 * sizeof(Digest));
 }
 
 TEST_CASE("a collection that runs out of space starts over") {
@@ -191,7 +191,7 @@ TEST_CASE("a collection that runs out of space starts over") {
   database.execute("DROP TRIGGER no_space");
   CHECK(collector.step(compacted, 1));
   CHECK_FALSE(collector.step(compacted, 1));
-  CHECK(database.query_integer("SELECT sum(length(vals)) FROM block") == 500);
+  CHECK(database.query_integer("SELECT sum(length(vals)) FROM block") == 500 + sizeof(Digest));
 }
 
 TEST_CASE_FIXTURE(SavedState, "a save omits the copies of a value that are already compacted") {
@@ -202,7 +202,7 @@ TEST_CASE_FIXTURE(SavedState, "a save omits the copies of a value that are alrea
   source.put("last", "");
   source.apply(kv::CompactHistory{});
   save();
-  CHECK(stored_value_bytes() == 20'000);
+  CHECK(stored_value_bytes() == 20'000 + sizeof(Digest));
 }
 
 }  // namespace graftd::test

@@ -168,13 +168,13 @@ TEST_CASE("the final state of a stopped node has its whole log and its history")
   CHECK(node.report() == "");
 }
 
-TEST_CASE("a damaged value loses the keys of its block, by name, and revives no earlier value") {
+TEST_CASE("a damaged value loses only its key, by name, and revives no earlier value") {
   StoppedNode node;
   Values expected = values_of(node.source.state);
   std::set<std::string> lost;
   SUBCASE("in the first block") {
     node.damage("state.db", "first value of kept");
-    lost = {"kept", "leased"};
+    lost = {"kept"};
   }
   SUBCASE("in the second block") {
     node.damage("state.db", "second value");

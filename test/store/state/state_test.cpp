@@ -291,9 +291,7 @@ TEST_CASE("D14: a corrupt, unrelated, old or missing state.db is rejected and le
   execute_sql(path, "CREATE TABLE more(a)");
   check_rejected("schema is not that of");
   execute_sql(path, "PRAGMA user_version=99");
-  check_rejected(
-      "has format 99, but this version of graftd supports formats up to 2; use the graftd version "
-      "that wrote it");
+  check_rejected("schema is not that of");  // Only `identity` tells a later format from a bit flip.
   write_file_bytes(path + "/state.db", "");
   check_rejected("header");
   check_rejected("is an old copy", {{506}, {2}, {1}});
