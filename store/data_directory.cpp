@@ -202,7 +202,12 @@ void DataDirectory::check_format() const {
     std::from_chars(text.data() + format_prefix.size(), text.data() + text.size(), format);
     check("identity", format);
   }
-  for (const char* name : {"raft.db", "raft2.db"}) {
+  // With the file `members`, another number in state.db is damage that can be repaired.
+  std::vector<const char*> databases = {"raft.db", "raft2.db"};
+  if (!contains("members")) {
+    databases.push_back("state.db");
+  }
+  for (const char* name : databases) {
     // https://www.sqlite.org/fileformat2.html#user_version_number
     const std::string header = read(name, 64).value_or("");
     if (header.size() == 64 && header.starts_with("SQLite format 3")) {

@@ -78,4 +78,18 @@ void check_page_integrity(Database& database) {
   }
 }
 
+// SQLite reads the payload fractions, the schema format and the text encoding only when it opens a
+// file. The main file of a reused segment can have zeros in place of the last two and of the
+// format.
+void verify_header(Database& database, Journal journal) {
+  const std::string header = database.read_header();
+  const auto is_at_most = [&](std::size_t offset, char limit) {
+    return header.substr(offset, 4) <= std::string{0, 0, 0, limit};
+  };
+  if (!has_valid_header(header, journal) || header.substr(20, 4) != std::string{0, 64, 32, 32} ||
+      !is_at_most(44, 4) || !is_at_most(56, 1) || !is_at_most(60, format_version)) {
+    throw CorruptionError("invalid database header");
+  }
+}
+
 }  // namespace graftd::store

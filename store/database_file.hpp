@@ -38,4 +38,7 @@ void with_read_errors_translated(
 // only a later write would hit.
 void check_page_integrity(Database& database);
 
+// Rereads the header of an open database. Throws CorruptionError if the next start would reject it.
+void verify_header(Database& database, Journal journal);
+
 }  // namespace graftd::store

@@ -179,6 +179,15 @@ std::optional<std::string> Database::quick_check() {
   return result == "ok" ? std::nullopt : std::optional(result);
 }
 
+// Closing a second descriptor of the file would release SQLite's lock.
+std::string Database::read_header() {
+  std::string header(100, '\0');
+  sqlite3_file* file = nullptr;
+  sqlite3_file_control(handle(), "main", SQLITE_FCNTL_FILE_POINTER, &file);
+  file->pMethods->xRead(file, header.data(), 100, 0);
+  return header;
+}
+
 void Database::release_cache() { sqlite3_db_release_memory(handle()); }
 
 std::int64_t Database::changes() const { return sqlite3_changes64(handle()); }

@@ -104,6 +104,8 @@ class Database {
   // problem, or nullopt if there is none. It does not detect altered row contents.
   std::optional<std::string> quick_check();
 
+  // Returns the first 100 bytes of the database file, or zeros where they cannot be read.
+  std::string read_header();
   // Empties SQLite's cache, whose pages have no checksums, so that reads go to the file.
   void release_cache();
   // Returns the number of rows that the most recent INSERT, UPDATE or DELETE changed.

@@ -65,6 +65,9 @@ class LocalMember {
   // Returns the members that the node keeps peer connections to.
   const Configuration& known_members() const { return known_members_; }
 
+  // Starts to write the formation record again.
+  void repair_record() { save_in_background(formation_.machine().record()); }
+
  private:
   formation::View view() const;
   void survey();

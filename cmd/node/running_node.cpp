@@ -122,6 +122,15 @@ bool is_filling_fast(const diagnosis::MemberReport& report) {
   return std::ranges::count(report.limits, "quota", &diagnosis::LimitUse::name) > 0;
 }
 
+bool is_record_damaged(const store::DataDirectory& directory) {
+  try {
+    const auto bytes = directory.read(record_file, SIZE_MAX);
+    return bytes && !formation::decode_record(*bytes);
+  } catch (const store::StoreError&) {
+    return false;  // A lack of descriptors, for example, is no damage.
+  }
+}
+
 bool changes_health(const event::Event& event) {
   const auto* line = std::get_if<event::LogLine>(&event.body);
   return std::holds_alternative<event::RoleChange>(event.body) ||
@@ -143,6 +152,7 @@ RunningNode::RunningNode(const Options& options,
       client_server_(client_server),
       requests_(requests),
       liveness_(liveness),
+      directory_(formation.directory()),
       options_(for_running_replica(options)),
       log_store_(std::move(opened.stores.log)),
       identity_(with_advertised_addresses(log_store_.identity(), options_, formation.machine())),
@@ -594,6 +604,11 @@ std::vector<Scrubber::Step> RunningNode::scrub_steps() {
       const store::log::LogStore::ScrubResult result = log_store_.scrub(bytes);
       if (!result.damage.empty()) {
         asio::post(loop_, [this, result] { on_log_damage(result); });
+      } else if (result.is_complete && is_record_damaged(directory_)) {
+        asio::post(loop_, [this] {
+          member_.repair_record();
+          on_log_damage({true, directory_.path_of(record_file) + " is damaged", true});
+        });
       }
       done(result.is_complete);
     });

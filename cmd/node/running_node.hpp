@@ -138,6 +138,7 @@ class RunningNode {
   ClientServer& client_server_;
   InFlightRequests& requests_;
   Liveness& liveness_;
+  const store::DataDirectory& directory_;
   // Whether the messages of Policy::etcd_log_lines have been logged.
   bool has_logged_ready_ = false;
   bool has_logged_link_ = false;

@@ -45,6 +45,7 @@ std::string encode_check(const Check& check) {
     out.text(voter.text);
   }
   out.boolean(check.lacks_state);
+  out.varint(check.decided_at.value);
   return bytes;
 }
 
@@ -67,6 +68,7 @@ Check read_check(ByteReader& in) {
     voter.text = in.text();
   }
   check.lacks_state = in.boolean();
+  check.decided_at = {in.varint()};
   return check;
 }
 
@@ -140,7 +142,8 @@ Comparison::Verdict Comparison::judge(Index index,
   }
   const std::size_t missing = voters.size() - votes.size();
   return {most > 0 && most + missing < quorum ? Verdict::Kind::split : Verdict::Kind::unknown,
-          index};
+          index,
+          round.taken_at};
 }
 
 Comparison::Verdict Comparison::judge(const std::vector<NodeId>& voters) {

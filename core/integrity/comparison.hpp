@@ -27,10 +27,11 @@ using DigestTable = std::map<Index, std::map<NodeId, StateDigest>>;
 struct Check {
   Condition condition = Condition::intact;  // Of the sender.
   DigestTable digests{};
-  // Only the leader sets these two.
+  // Only the leader sets the next two, and only a follower the last two.
   Index next{};                         // The entry after which all members take their next digest.
   std::vector<NodeId> intact_voters{};  // Those that it can reach, and that could lead.
-  bool lacks_state = false;  // The sender's earlier digests stand for nothing that still exists.
+  bool lacks_state = false;  // The sender's state is gone or outvoted, so its digests are void.
+  Index decided_at{};        // The latest index at which the sender has seen a majority, or 0.
 };
 
 std::string encode_check(const Check& check);

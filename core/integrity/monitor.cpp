@@ -90,17 +90,19 @@ Condition Monitor::condition() const {
   if (previous_condition_ == Condition::reloading) {
     return Condition::reloading;
   }
+  // With damaged values, the digests are still right, so they first serve to confirm the leader.
+  const bool is_replaced = has(Fault::values) && can_be_replaced();
   if (has(Fault::memory) || has(Fault::unreadable) || has(Fault::outvoted) ||
-      (has(Fault::values) && can_be_replaced())) {
+      (is_replaced && (decided_at_ != Index{} || is_apply_blocked_))) {
     const bool is_spare =
         other_intact_voters() >= raft::quorum_size(raft_.configuration().voters().size());
     return record_.repairs_in_a_row >= repairs_in_a_row_max && is_spare ? Condition::excluded
            : has(Fault::memory)                                         ? Condition::reloading
                                                                         : Condition::repairing;
   }
-  return record_.needs_confirmation ? Condition::verifying
-         : has(Fault::values)       ? Condition::degraded
-                                    : Condition::intact;
+  return record_.needs_confirmation || is_replaced ? Condition::verifying
+         : has(Fault::values)                      ? Condition::degraded
+                                                   : Condition::intact;
 }
 
 // A member that would decline the leadership must not count as a replacement.
@@ -188,7 +190,8 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
   if (condition() != previous_condition_) {
     on_condition_changed(ctx);
   }
-  if (record_.incident.is_open() && faults_.empty() && !record_.needs_confirmation) {
+  if (record_.incident.is_open() && faults_.empty() && !record_.needs_confirmation &&
+      !raft_.is_rolled_back()) {
     record_.incident.repaired_at = ctx.now.wall;
     ++record_.repairs;
     save(ctx);
@@ -198,7 +201,7 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
   raft_.set_takeover(!may_serve() ? never : is_leader_wrong_ ? with_low_space : with_enough_space);
   if (!std::exchange(is_leading_, raft_.is_leader() && compares()) && is_leading_) {
     leading_since_ = next_check_ = ctx.now.mono;
-    conditions_.clear();
+    reports_.clear();
   }
   if (is_leading_ && ctx.now.mono >= next_check_) {
     lead(ctx, has_alarm);
@@ -214,7 +217,8 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
          *raft_.leader(),
          {.condition = reported_condition(),
           .digests = comparison_.recent(true),
-          .lacks_state = has(Fault::unreadable)});
+          .lacks_state = has(Fault::unreadable) || has(Fault::outvoted),
+          .decided_at = decided_at_});
   }
 }
 
@@ -240,9 +244,6 @@ void Monitor::on_check(raft::StepContext& ctx, const raft::Message& message, con
   if (message.term != raft_.term() || (!is_report && raft_.leader() != message.from)) {
     return;
   }
-  if (check.lacks_state) {
-    comparison_.forget(message.from);
-  }
   for (const auto& [index, digests] : check.digests) {
     for (const auto& [member, digest] : digests) {
       if (is_report ? member == message.from
@@ -251,9 +252,12 @@ void Monitor::on_check(raft::StepContext& ctx, const raft::Message& message, con
       }
     }
   }
+  if (check.lacks_state) {
+    comparison_.forget(message.from);
+  }
   judge(ctx);
   if (is_report) {
-    conditions_[message.from] = check.condition;
+    reports_[message.from] = check;
     return find_intact_voters(ctx.now.mono);
   }
   track_dispute(ctx);
@@ -272,7 +276,10 @@ void Monitor::on_digest(raft::StepContext& ctx, Index index, const StateDigest& 
 void Monitor::judge(raft::StepContext& ctx) {
   using enum Comparison::Verdict::Kind;
   const Comparison::Verdict verdict = comparison_.judge(raft_.configuration().voters());
-  split_at_ = verdict.kind == split ? verdict.index : Index{};
+  // An older split may include a digest that its member has since withdrawn.
+  split_at_ =
+      verdict.kind == split && verdict.taken_at.mono > leading_since_ ? verdict.index : Index{};
+  decided_at_ = verdict.kind == outvoted || verdict.kind == confirmed ? verdict.index : decided_at_;
   if (verdict.kind == outvoted) {
     on_fault(ctx,
              Fault::outvoted,
@@ -306,8 +313,8 @@ void Monitor::track_dispute(raft::StepContext& ctx) {
 // ---- Leading ----
 
 Condition Monitor::condition_of(const NodeId& peer) const {
-  const auto found = conditions_.find(peer);
-  return found != conditions_.end() ? found->second : Condition::intact;
+  const auto found = reports_.find(peer);
+  return found != reports_.end() ? found->second.condition : Condition::intact;
 }
 
 void Monitor::find_intact_voters(Instant now) {
@@ -351,11 +358,11 @@ void Monitor::hand_over(raft::StepContext& ctx) {
     return;
   }
   std::set<std::tuple<Condition, bool, NodeId>> candidates;
-  for (const auto& [peer, reported] : conditions_) {
-    if (reported <= Condition::degraded && raft_.configuration().is_voter(peer) &&
+  for (const auto& [peer, report] : reports_) {
+    if (report.condition <= Condition::degraded && raft_.configuration().is_voter(peer) &&
         raft_.is_recently_active(peer, ctx.now.mono) &&
         raft_.progress_of(peer)->state() != raft::Progress::State::snapshot) {
-      candidates.emplace(reported, peer <= last_successor_, peer);
+      candidates.emplace(report.condition, peer <= last_successor_, peer);
     }
   }
   if (!candidates.empty()) {
@@ -369,25 +376,39 @@ std::vector<NodeId> Monitor::snapshot_receivers() const {
     return {};
   }
   std::vector<NodeId> peers = raft_.peers_awaiting_snapshot();
-  for (const auto& [peer, reported] : conditions_) {
-    if (reported == Condition::excluded) {
+  for (const auto& [peer, report] : reports_) {
+    if (report.condition == Condition::excluded) {
       std::erase(peers, peer);
-    } else if (reported == Condition::repairing && raft_.progress_of(peer) != nullptr) {
+    } else if (report.condition == Condition::repairing && raft_.progress_of(peer) != nullptr) {
       peers.push_back(peer);
     }
   }
   return peers;
 }
 
-bool Monitor::vouch_for(Index index, Instant since, Instant now) {
+bool Monitor::vouch_for(const NodeId& peer, Index index, Instant since, Instant now) {
   if (!compares() || (comparison_.confirmed() >= index && agreed_at_.mono >= since)) {
     return true;
   }
   find_intact_voters(now);
-  const bool has_witnesses =
-      other_intact_voters() + 1 >=
-      std::max<std::size_t>(2, raft::quorum_size(raft_.configuration().voters().size()));
-  return (!has_witnesses || now - since > confirmation_rounds_max * interval_) && !is_disputed();
+  const std::vector<NodeId> voters = raft_.configuration().voters();
+  const std::size_t needed = std::max<std::size_t>(2, raft::quorum_size(voters.size()));
+  if (is_disputed() ||
+      (other_intact_voters() + 1 >= needed && now - since <= confirmation_rounds_max * interval_)) {
+    return false;
+  }
+  const auto could_compare = [&](const NodeId& voter) {
+    return voter == self_ ||
+           (condition_of(voter) != Condition::repairing &&
+            raft_.progress_of(voter)->state() != raft::Progress::State::snapshot) ||
+           !raft_.is_recently_active(voter, now);
+  };
+  const raft::Progress& progress = *raft_.progress_of(peer);
+  const bool stores_entries =
+      progress.state() != raft::Progress::State::snapshot && progress.write_rate > 0;
+  const Index decided_at = reports_.contains(peer) ? reports_.at(peer).decided_at : Index{};
+  return !stores_entries || (decided_at != Index{} && comparison_.confirmed() >= decided_at) ||
+         static_cast<std::size_t>(std::ranges::count_if(voters, could_compare)) < needed;
 }
 
 }  // namespace graftd::integrity

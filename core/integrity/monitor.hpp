@@ -28,8 +28,8 @@
 //   * An outvoted member serves again only after a majority has confirmed it, even if it restarts.
 //   * Without a majority, nothing is repaired. CORRUPT is raised only if none is possible.
 //   * A snapshot is completed only once a majority has confirmed its sender. If the voters that
-//     could do so are missing, the receiver may be needed for the quorum, so it suffices that no
-//     voter is known to differ.
+//     could do so are missing, an earlier majority that the receiver has seen suffices. So does the
+//     absence of a known difference, but only if the quorum needs the receiver or no voter is left.
 //   * After repairs_in_a_row_max repairs, a member stays out while the others have a quorum.
 
 namespace graftd::integrity {
@@ -71,11 +71,14 @@ class Monitor {
 
   void on_fault_gone(Fault fault) { faults_.erase(fault); }
 
+  // Reports that the next entry needs a damaged value.
+  void on_apply_blocked() { is_apply_blocked_ = true; }
+
   // Reports that a snapshot from the leader is durable and has replaced the state.
   void on_state_replaced(raft::StepContext& ctx);
 
   // Reports that `peer` has the snapshot that it wanted, which it may not have said yet.
-  void on_snapshot_sent(const NodeId& peer) { conditions_.erase(peer); }
+  void on_snapshot_sent(const NodeId& peer) { reports_.erase(peer); }
 
   // Makes the leader start the next comparison at once.
   void compare_now(Instant now) { next_check_ = now; }
@@ -109,9 +112,9 @@ class Monitor {
 
   // Returns the peers to which the leader should send a snapshot, for their log or as a repair.
   std::vector<NodeId> snapshot_receivers() const;
-  // Returns true if the leader may complete a snapshot at `index`, for which it has waited since
-  // `since`.
-  bool vouch_for(Index index, Instant since, Instant now);
+  // Returns true if the leader may complete a snapshot at `index` for `peer`, for which it has
+  // waited since `since`.
+  bool vouch_for(const NodeId& peer, Index index, Instant since, Instant now);
 
   IntegrityStatus status() const;
 
@@ -149,6 +152,8 @@ class Monitor {
   Comparison comparison_{self_};
   std::vector<NodeId> intact_voters_ = raft_.configuration().voters();
   bool owes_report_ = false;
+  bool is_apply_blocked_ = false;
+  Index decided_at_;
   bool is_leader_wrong_ = false;
   int disputed_rounds_ = 0;
   int clean_scrubs_ = 0;
@@ -160,7 +165,7 @@ class Monitor {
   bool is_leading_ = false;
   Instant leading_since_;
   Instant next_check_;
-  std::map<NodeId, Condition> conditions_;
+  std::map<NodeId, Check> reports_;  // The latest of each peer.
   NodeId last_successor_;
   Index split_at_;  // The index of the latest verdict if that is a split, and otherwise 0.
   Index alarm_index_;

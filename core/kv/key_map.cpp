@@ -72,11 +72,17 @@ void append(std::vector<T>& to, std::vector<T>& from) {
 
 // ---- Leaves ----
 
-std::size_t KeyMap::Leaf::find(std::string_view key, std::uint16_t fingerprint) const {
+std::size_t KeyMap::Leaf::find(std::string_view key,
+                               std::uint16_t fingerprint,
+                               bool& is_damaged) const {
   for (auto pos = fingerprints.begin();; ++pos) {
     pos = std::find(pos, fingerprints.end(), fingerprint);
     const auto index = static_cast<std::size_t>(pos - fingerprints.begin());
     if (pos == fingerprints.end() || items[index].key == key) {
+      return index;
+    }
+    if (!items[index].key.is_intact()) {
+      is_damaged = true;
       return index;
     }
   }
@@ -132,7 +138,7 @@ const VersionedValue* KeyMap::find(std::string_view key) const {
     return nullptr;
   }
   const auto& items = leaf_at(leaf).items;
-  const std::size_t pos = leaf_at(leaf).find(key, fingerprint_of(key));
+  const std::size_t pos = leaf_at(leaf).find(key, fingerprint_of(key), is_damaged_);
   return pos == items.size() ? nullptr : &items[pos].versioned;
 }
 
@@ -143,7 +149,8 @@ std::pair<VersionedValue&, bool> KeyMap::find_or_insert(std::string_view key) {
     add_leaf(0, "", {});
   }
   auto& items = leaf_at(leaf).items;
-  if (const std::size_t index = leaf_at(leaf).find(key, fingerprint); index < items.size()) {
+  if (const std::size_t index = leaf_at(leaf).find(key, fingerprint, is_damaged_);
+      index < items.size()) {
     return {items[index].versioned, false};
   }
   ++size_;
@@ -205,7 +212,7 @@ std::optional<VersionedValue> KeyMap::extract(std::string_view key) {
   if (leaf == directory_.size()) {
     return std::nullopt;
   }
-  const std::size_t index = leaf_at(leaf).find(key, fingerprint_of(key));
+  const std::size_t index = leaf_at(leaf).find(key, fingerprint_of(key), is_damaged_);
   if (index == leaf_at(leaf).items.size()) {
     return std::nullopt;
   }
@@ -286,6 +293,9 @@ KeyMap::Cursor KeyMap::lower_bound(std::string_view key) const {
 
 KeyMap::Cursor KeyMap::cursor_at(std::size_t leaf, std::vector<Item>::const_iterator pos) const {
   const auto& items = leaf_at(leaf).items;
+  // A binary search that a damaged key has misled ends beside that key.
+  is_damaged_ |= (pos != items.begin() && !std::prev(pos)->key.is_intact()) ||
+                 (pos != items.end() && !pos->key.is_intact());
   if (pos == items.end()) {
     return {*this, leaf + 1, 0};
   }

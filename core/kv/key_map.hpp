@@ -111,6 +111,9 @@ class KeyMap {
   // Returns the length of the longest key that the map has ever held.
   std::size_t longest_key_bytes() const { return longest_key_bytes_; }
 
+  // Returns true once a search has depended on a key that does not match its hash.
+  bool is_damaged() const { return is_damaged_; }
+
   // Returns the number of leaves in the tree.
   std::size_t leaf_count() const { return directory_.size(); }
 
@@ -142,7 +145,8 @@ class KeyMap {
     std::string separator;  // The lowest key that the leaf may hold; empty in the first leaf.
 
     // Returns the index of `key`, or items.size() if it is absent.
-    std::size_t find(std::string_view key, std::uint16_t fingerprint) const;
+    // Sets `is_damaged` if the stored key has been altered.
+    std::size_t find(std::string_view key, std::uint16_t fingerprint, bool& is_damaged) const;
     VersionedValue& insert(std::string_view key, std::uint16_t fingerprint);
     void erase(std::size_t index);
     Leaf split_off(std::size_t index);
@@ -174,6 +178,7 @@ class KeyMap {
   std::vector<std::uint32_t> free_slots_;
   std::uint64_t size_ = 0;
   std::size_t longest_key_bytes_ = 0;
+  mutable bool is_damaged_ = false;
 };
 
 }  // namespace graftd::kv

@@ -231,6 +231,12 @@ void find_unloaded_inputs(const StateMachine& store,
         find_unloaded_inputs(store, nested->nested.front(), visits_left, values);
       } else if (const auto* update = std::get_if<UpdateOp>(&operation)) {
         add(update->value ? nullptr : store.keys().find(update->key));
+      } else if (const auto* read = std::get_if<RangeOp>(&operation)) {
+        const VersionedValue* found = store.keys().find(read->range.from);
+        add(found != nullptr && found->value.damage() != ValueCell::Damage::none &&
+                    read->mode != RangeMode::count
+                ? found
+                : nullptr);
       }
     }
   }

@@ -167,8 +167,9 @@ class ComparisonRead {
   std::size_t batch_bytes_ = 0;
 };
 
-// Appends the unloaded values whose bytes any branch of `txn` would compare or copy now. It stops
-// after `visits_left` keys, and deducts more than one for a large value.
+// Appends the unloaded values whose bytes any branch of `txn` would compare or copy now, and the
+// damaged ones that it would read as single keys. It stops after `visits_left` keys, and deducts
+// more than one for a large value.
 void find_unloaded_inputs(const StateMachine& store,
                           const Txn& txn,
                           std::int64_t& visits_left,
@@ -231,6 +232,7 @@ bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callbac
     }
     const SharedBytes& key = is_deleted ? tombstone->first : item->key;
     if (range_->to && key >= *range_->to) {
+      store.verify(key, nullptr);
       return true;
     }
     const Revision last_change = is_deleted ? tombstone->second : item->versioned.mod_revision;

@@ -16,10 +16,6 @@ std::string name_key(std::string_view key) {
          (key.size() > named_key_bytes_max ? "..." : "");
 }
 
-ValueCell::Damage damage_of(const Value& value) {
-  return value.cell() != nullptr ? value.cell()->damage() : ValueCell::Damage::none;
-}
-
 }  // namespace
 
 std::string quote_key(std::string_view key) {
@@ -47,7 +43,7 @@ void StateMachine::scrub_version(const SharedBytes& key,
   Value value = versioned != nullptr ? versioned->value : Value();
   bytes -= std::min(
       bytes, scrubbed_item_bytes + key.size() + (value.load_if_resident() ? value.size() : 0));
-  if (damage_of(value) == ValueCell::Damage::memory) {
+  if (value.damage() == ValueCell::Damage::memory) {
     memory_damage_ = "key " + name_key(key);
   }
 }
@@ -98,7 +94,8 @@ bool StateMachine::scrub(std::uint64_t bytes) {
   const std::optional<bool> has_intact_leases = leases_.scrub(bytes / scrubbed_item_bytes + 1);
   if (has_intact_leases) {
     expect_intact(*has_intact_leases, "a lease");
-    expect_intact(auth_.bytes.is_intact() && auth_.digest() == auth_digest_, "the users and roles");
+    expect_intact(auth_.bytes.is_intact() && auth_.digest() == auth_digest_,
+                  "the record of users and roles");
     scrub_ = {};
   }
   return has_intact_leases.has_value();
@@ -107,9 +104,9 @@ bool StateMachine::scrub(std::uint64_t bytes) {
 std::string StateMachine::find_damaged_keys() const {
   std::set<std::string_view> keys;
   const auto visit = [&](std::string_view key, const Value& value) {
-    if (damage_of(value) == ValueCell::Damage::memory) {
+    if (value.damage() == ValueCell::Damage::memory) {
       memory_damage_ = "key " + name_key(key);
-    } else if (damage_of(value) == ValueCell::Damage::disk) {
+    } else if (value.damage() == ValueCell::Damage::disk) {
       keys.insert(key);
     }
   };

@@ -276,7 +276,12 @@ class StateMachine {
 
   // Returns what was found damaged in memory, or an empty string. Once there is damage, no result
   // of this store may be delivered or saved, including that of the operation which has found it.
-  const std::string& memory_damage() const { return memory_damage_; }
+  const std::string& memory_damage() const {
+    if (keys_.is_damaged()) {
+      expect_intact(false, "the name of a key");
+    }
+    return memory_damage_;
+  }
 
   // Verifies about the next `bytes` of the memory. Writes may run in between. Returns true at the
   // end of a pass, after which the next call starts over.

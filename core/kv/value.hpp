@@ -131,6 +131,10 @@ class Value {
   // Returns false if this copy is loaded, and its bytes no longer match their hash.
   bool is_intact() const { return bytes_.is_intact(); }
 
+  ValueCell::Damage damage() const {
+    return cell_ != nullptr ? cell_->damage() : ValueCell::Damage::none;
+  }
+
   // ---- Storing ----
 
   // Gives a large value a cell of its own, and unloads it. Call it for each new version of a key.

@@ -71,10 +71,10 @@ kv::Error command_error(kv::TxnError error, const kv::StateMachine& store) {
                   quota_advice(store.quota().status()) +
                   (store.quota().status().is_strict ? "; then run etcdctl alarm disarm" : "")};
     case kv::TxnError::corrupt:
-      return {kv::ErrorCode::corrupt,
-              "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl "
-              "alarm list names or, if it names none, all but the one whose data you keep; then "
-              "run etcdctl alarm disarm"};
+      return {
+          kv::ErrorCode::corrupt,
+          "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl alarm "
+          "list names, then run etcdctl alarm disarm; if it names none, see graftd client status"};
     case kv::TxnError::too_many_visits:
       return {
           kv::ErrorCode::bad_request,

@@ -60,7 +60,8 @@ void QuotaMonitor::log_alarm_changes(StepContext& ctx,
     log(ctx,
         "error",
         "CORRUPT alarm raised; writes are rejected until it is disarmed",
-        "replace the member that etcdctl alarm list names, then run etcdctl alarm disarm");
+        "replace the member that etcdctl alarm list names, then run etcdctl alarm disarm; if it "
+        "names none, see graftd client status");
   } else if (before.has(kv::AlarmType::corrupt) && !after.has(kv::AlarmType::corrupt)) {
     log(ctx, "info", "CORRUPT alarm cleared");
   }

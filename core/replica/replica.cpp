@@ -642,11 +642,12 @@ void Replica::Impl::search_damage(StepContext& ctx) {
     next_search_ = search_allowed_at_ + options_.election_timeout;
     integrity_.on_fault(ctx,
                         Fault::values,
-                        "a stored value of " + damaged_keys_ + " is damaged" +
+                        "the disk has a damaged value for " + damaged_keys_ +
                             (read_error_.empty() ? "" : " (" + read_error_ + ")"));
   }
   if (std::exchange(has_apply_load_failed_, false) && apply_load_ != nullptr) {
     ctx.out.loads.push_back(apply_load_);  // The disk may have failed only for a moment.
+    integrity_.on_apply_blocked();
     if (integrity_.may_serve() && !damaged_keys_.empty()) {
       blocked_index_ = state_.index().next();
       recorder_.record(ctx,
@@ -669,7 +670,7 @@ kv::Error Replica::Impl::damaged_value_error() const {
   return {kv::ErrorCode::unavailable,
           damaged_keys_.empty()
               ? "this member could not read a value from its disk; try again"
-              : "this member's copy of a value of " + damaged_keys_ + " is damaged; " +
+              : "this member has a damaged value for " + damaged_keys_ + "; " +
                     std::string(blocked_index_ > state_.index() ? blocked_entry_advice
                                                                 : damaged_values_advice)};
 }

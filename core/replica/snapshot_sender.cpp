@@ -111,6 +111,7 @@ bool SnapshotSender::has_work() const {
 void SnapshotSender::start(StepContext& ctx, const NodeId& peer) {
   recorder_.record(ctx, snapshot_log_line("info", "sending snapshot", peer));
   Transfer started{.id = ++last_transfer_id_,
+                   .peer = peer,
                    .reader = {state_.store(), peer},
                    .extensions_left = extensions_max,
                    .waiting_since = ctx.now.mono};
@@ -138,7 +139,8 @@ void SnapshotSender::finish(StepContext& ctx, NodeId peer, const std::string& er
 }
 
 bool SnapshotSender::is_vouched_for(const Transfer& transfer, Instant now) {
-  return integrity_.vouch_for(transfer.metadata.position.index, transfer.targeted_at, now);
+  return integrity_.vouch_for(
+      transfer.peer, transfer.metadata.position.index, transfer.targeted_at, now);
 }
 
 void SnapshotSender::set_target(Transfer& transfer, Instant now) {

@@ -86,6 +86,7 @@ class SnapshotSender {
   // A snapshot that is being sent to one follower.
   struct Transfer {
     std::uint64_t id = 0;
+    NodeId peer;
     kv::SnapshotReader reader;
     kv::SnapshotMetadata metadata{};
     Digest history_digest{};

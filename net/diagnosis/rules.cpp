@@ -1117,8 +1117,10 @@ class RuleEvaluation {
            .severity = Severity::critical,
            .explanation = "The CORRUPT alarm is active.",
            .consequence = "All members reject writes.",
-           .advice = "Replace the member that `etcdctl alarm list` names or, if it names none, all "
-                     "but the one whose data you keep. Then run `etcdctl alarm disarm`."});
+           .advice =
+               report.disputed_with.empty()
+                   ? "`etcdctl alarm list` names the member, and the members' logs say what to do."
+                   : "End the difference between the members first."});
     }
   }
 

@@ -315,6 +315,7 @@ bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
       return false;
     }
   }
+  verify_header(segment.database, Journal::wal);
   check_format(segment.database);
   PreparedStatements fresh{segment.database};  // An exception leaves a statement unfinished.
   read_identity(fresh.read_identity);

@@ -33,16 +33,6 @@ void check_header(const DataDirectory& directory) {
   }
 }
 
-void check_format(Database& database) {
-  if (database.query_integer("PRAGMA application_id") != application_id) {
-    throw CorruptionError("it is not a graftd state database");
-  }
-  const std::int64_t format = database.query_integer("PRAGMA user_version");
-  if (!is_readable_format(format) || log::read_schema(database) != expected_schema()) {
-    throw CorruptionError("its schema is not that of a graftd state database");
-  }
-}
-
 void read_records(VerifiedState& state) {
   const std::uint64_t generation = state.row.generation;
   Statement& query = state.statements.read_records;
@@ -252,6 +242,16 @@ void upgrade_blocks(VerifiedState& state) {
 }
 
 }  // namespace
+
+void check_format(Database& database) {
+  if (database.query_integer("PRAGMA application_id") != application_id) {
+    throw CorruptionError("it is not a graftd state database");
+  }
+  const std::int64_t format = database.query_integer("PRAGMA user_version");
+  if (!is_readable_format(format) || log::read_schema(database) != expected_schema()) {
+    throw CorruptionError("its schema is not that of a graftd state database");
+  }
+}
 
 SnapshotRow read_snapshot_row(Statement& query) {
   if (!query.step()) {

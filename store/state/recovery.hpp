@@ -48,6 +48,9 @@ void create_state_database(DataDirectory& directory,
                            const raft::Identity& identity,
                            const std::string& name = "state.db");
 
+// Throws CorruptionError unless `database` has the format and the schema of state.db.
+void check_format(Database& database);
+
 // Runs the query PreparedStatements::read_snapshot and verifies its row. Throws CorruptionError.
 SnapshotRow read_snapshot_row(Statement& query);
 

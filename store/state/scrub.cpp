@@ -1,6 +1,6 @@
 #include "store/state/scrub.hpp"
 
-#include "store/log/tables.hpp"
+#include "store/database_file.hpp"
 #include "store/state/recovery.hpp"
 
 namespace graftd::store::state {
@@ -14,26 +14,13 @@ constexpr std::int64_t scrubbed_row_bytes = 128;
 DatabaseScrub::DatabaseScrub(const DataDirectory& directory, Tables& tables)
     : directory_(directory), tables_(tables), file_(directory.open_for_reading("state.db")) {}
 
-// Returns the fields of the header that only a change of the schema alters.
-// https://www.sqlite.org/fileformat2.html#the_database_header
-std::string DatabaseScrub::read_layout() const {
-  std::string header(92, '\0');
-  try {
-    file_->read(0, header);
-  } catch (const std::runtime_error& error) {
-    throw CorruptionError(error.what());
-  }
-  return header.erase(24, 16);
-}
-
 // This runs last, because it cannot be split, and the pass has just cached the pages.
 void DatabaseScrub::verify_structure() {
   if (!directory_.contains("state.db")) {
     throw CorruptionError("it was deleted");
   }
-  if (read_layout() != layout_ || log::read_schema(tables_.database) != expected_schema()) {
-    throw CorruptionError("its header or its schema has changed");
-  }
+  verify_header(tables_.database, Journal::rollback);
+  check_format(tables_.database);
   read_snapshot_row(tables_.statements.read_snapshot);
   if (const std::string result = tables_.database.query_text("PRAGMA integrity_check(1)");
       result != "ok") {
@@ -44,7 +31,6 @@ void DatabaseScrub::verify_structure() {
 bool DatabaseScrub::step(std::uint64_t generation, std::uint64_t next_block, std::int64_t bytes) {
   if (!pass_) {
     pass_ = Pass{next_block};
-    layout_ = layout_.empty() ? read_layout() : layout_;
     tables_.database.release_cache();
     file_->release_cache();
   }

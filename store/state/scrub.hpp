@@ -24,13 +24,12 @@ class DatabaseScrub {
     std::string last_record{};
   };
 
-  std::string read_layout() const;
   void verify_structure();
 
   const DataDirectory& directory_;
   Tables& tables_;
   const std::shared_ptr<File> file_;
-  std::string layout_;
+
   std::optional<Pass> pass_;
 };
 

@@ -82,6 +82,15 @@ TEST_CASE_FIXTURE(ColdCluster, "a comparison of a damaged value is neither true 
   CHECK(run("local_get n1 c") == Contains("not found"));
 }
 
+TEST_CASE_FIXTURE(ColdCluster, "a member that none can replace serves all but its damaged value") {
+  kv::ValueCell* cell = cluster.replica_of(n0).store().find("a")->value.cell();
+  dynamic_cast<sim::SimulatedCell&>(*cell).is_damaged = true;
+  cell->read(kv::ValueCell::Reach::disk);
+  run("local_get n0 a");
+  CHECK(finish_load(n0, true) == Contains("damaged value for key \"a\""));
+  CHECK(run("put n0 b=2; stabilize n0 n1; local_get n0 b") == Contains("found 2"));
+}
+
 TEST_CASE_FIXTURE(ColdCluster, "a snapshot waits for its values, and omits none") {
   CHECK(run("up n0 n2; tick_and_stabilize n0 5") != Contains("installs"));
   SUBCASE("intact") {

@@ -121,6 +121,25 @@ TEST_CASE_FIXTURE(CheckedCluster, "a leader that differs from its only witness r
   CHECK(condition(n2) == Condition::repairing);
 }
 
+TEST_CASE_FIXTURE(CheckedCluster, "a repair waits for the voter that could confirm the leader") {
+  run("crash n2; crash n1; start n1");
+  lose_state(n1);
+  run("tick_and_stabilize n0 300");
+  CHECK(condition(n1) == Condition::repairing);
+  run("start n2; tick_and_stabilize n0 30");
+  CHECK(condition(n1) == Condition::intact);
+}
+
+TEST_CASE_FIXTURE(CheckedCluster, "a key that is damaged in memory is not reported as absent") {
+  char& name = *const_cast<char*>(store(n0).keys().first().item()->key.data());
+  SUBCASE("a lower name") { name = 'A'; }
+  SUBCASE("a higher name") { name = 'c'; }
+  const kv::StateMachine copy = store(n0);
+  copy.range({.range = kv::single_key_range("a")});
+  CHECK(copy.memory_damage() != "");
+  CHECK(run("local_get n0 a") == Contains("serves no data"));
+}
+
 TEST_CASE_FIXTURE(CheckedCluster,
                   "a member stays out after five repairs, unless the quorum needs it") {
   for (int repairs = 0; repairs <= 5; ++repairs) {

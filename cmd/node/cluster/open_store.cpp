@@ -294,7 +294,7 @@ class Opener {
     }
   }
 
-  void report_lost_writes() const {
+  void report_lost_writes() {
     const Incarnation lost = stored_->recovered.lost_incarnation;
     const Member* self = view_.configuration.find(options_.id);
     if (lost == Incarnation{} || self == nullptr || self->min_incarnation > lost) {
@@ -307,6 +307,9 @@ class Opener {
                     options_.name_of(Setting::force_new_cluster));
     if (view_.configuration.voters() == std::vector{options_.id}) {
       throw StartupError(1, error + ", and this member is the only voter; " + remedy);
+    }
+    if (!stored_->recovered.damage && !loss.empty()) {
+      stored_->recovered.damage = {integrity::Fault::log_file, loss, true};
     }
     logging::log_error("log has lost writes; not voting until readmitted as a learner",
                        {{"error", error},

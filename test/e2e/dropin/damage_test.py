@@ -94,7 +94,8 @@ class OwnCopy(DamageTest):
                 lambda: flip_bit(state, 0), lambda: os.truncate(state, 20_000), state.unlink,
                 lambda: files(member, "values-*")[0].unlink(),
                 *(lambda name=name: flip_bit(member.data_file(name), 30)
-                  for name in ("members", "identity", "incarnations"))], 1):
+                  for name in ("members", "identity", "incarnations")),
+                lambda: flip_bit(max(files(member, "raft*.db"), key=os.path.getsize), 59, 1)], 1):
             damage()
             self.assert_repaired_on_disk(member, repairs)
 
@@ -107,7 +108,8 @@ class OwnCopy(DamageTest):
                                                 ("maintenance/snapshot", {}), ("kv/txn", compare)], 1):
             wait_until("a scrub", lambda: "scrubbed_age_us" in report(member))
             flip_in_memory(member.process.pid, SMALL)
-            self.assertIn(b"serves no data", post(member, path, **body).body, path)
+            # etcd reports every unknown outcome as a timeout.
+            self.assertIn(b"timed out" if body is compare else b"serves no data", post(member, path, **body).body)
             self.assert_repaired(member, repairs)
         self.assertIn("kvs", member.call("kv/range", key=b"equal"))
 
@@ -137,7 +139,7 @@ class OnlyCopy(DamageTest):
             for path, body in (("kv/txn", {"compare": compare, "failure": [{"request_put": {"key": b"differs"}}]}),
                                ("kv/txn", {"compare": compare}), ("kv/range", {"key": key}),
                                ("kv/put", {"key": key, "ignore_value": True}), ("maintenance/hashkv", {}),
-                               ("maintenance/snapshot", {})):
+                               ("kv/put", {"key": key, "prev_kv": True}), ("maintenance/snapshot", {})):
                 self.assertRegex(post(member, path, **body).body, key + b".*overwrite or delete these keys")
             self.assertEqual(resume_watch(member, 3), [])
             member.put(b"last")
@@ -151,6 +153,7 @@ class OnlyCopy(DamageTest):
         for key, value in PAIRS.items():
             member.put(key, value)
         member.call("kv/compaction", revision=member.header()["revision"])
+        wait_until("a snapshot", lambda: status(member)["snapshot_index"] == status(member)["last_index"])
         self.assert_repaired_on_disk(member)
         member.save()
 

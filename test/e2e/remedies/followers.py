@@ -260,7 +260,7 @@ def take_force_back(cluster, advice):
 
 def overwrite_and_compact(cluster, advice):
     member = advice.member
-    member.put(advice.says('value of key "(.*?)"').encode())
+    member.put(advice.says('value for key "(.*?)"').encode())
     member.call("kv/compaction", revision=member.header()["revision"])
     member.wait_log("repaired this member")
 

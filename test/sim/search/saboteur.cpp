@@ -55,8 +55,9 @@ void Saboteur::start(bool causes_damage) {
 }
 
 bool Saboteur::admits(FaultKind fault) {
-  if (fault != FaultKind::remove_member && fault != FaultKind::wipe_member &&
-      fault != FaultKind::disk_corruption && fault != FaultKind::disk_rollback) {
+  if (fault != FaultKind::duplicate_id && fault != FaultKind::remove_member &&
+      fault != FaultKind::wipe_member && fault != FaultKind::disk_corruption &&
+      fault != FaultKind::disk_rollback) {
     return true;
   }
   if (victim_ != nullptr) {

@@ -64,7 +64,7 @@ TEST_CASE_FIXTURE(SavedState, "a value is stored once, and removed after it is c
   source.apply(kv::CompactHistory{});
   save();
   collect();
-  CHECK(stored_value_bytes() == 1'000'000);
+  CHECK(stored_value_bytes() == 1'000'000 + sizeof(Digest));
 }
 
 TEST_CASE_FIXTURE(SavedState, "the values that the compacted revision replaced are removed") {
@@ -77,7 +77,7 @@ TEST_CASE_FIXTURE(SavedState, "the values that the compacted revision replaced a
   source.apply(kv::CompactHistory{});
   save();
   collect();
-  SUBCASE("at once") { CHECK(stored_value_bytes() == 3); }
+  SUBCASE("at once") { CHECK(stored_value_bytes() == 3 + 202 * sizeof(Digest)); }
   SUBCASE("and their keys after the next compaction") {
     source.put("last", "");
     source.apply(kv::CompactHistory{});
@@ -95,10 +95,10 @@ TEST_CASE_FIXTURE(SavedState, "on a short disk, a small share of garbage is free
   source.apply(kv::CompactHistory{});
   save();
   collect();
-  CHECK(stored_value_bytes() == 5'000'000);
+  CHECK(stored_value_bytes() == 5'000'000 + 200 * sizeof(Digest));
   while (store->run_maintenance(0)) {
   }
-  CHECK(stored_value_bytes() == 4'000'000);
+  CHECK(stored_value_bytes() == 4'000'000 + 400 * sizeof(Digest));
   CHECK(restart("PRAGMA freelist_count") == 0);
 }
 
