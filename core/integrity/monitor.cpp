@@ -117,7 +117,6 @@ void Monitor::on_fault(raft::StepContext& ctx, Fault fault, const std::string& d
     return;
   }
   faults_[fault] = description;
-  clean_scrubs_ = 0;
   // The exposure of an outvoted state must not be forgotten over a later fault.
   if (!record_.needs_confirmation) {
     record_.incident.exposure = fault == Fault::outvoted ? exposed_since(agreed_at_.wall)
@@ -143,6 +142,7 @@ void Monitor::on_state_replaced(raft::StepContext& ctx) {
     faults_.try_emplace(Fault::memory);
   }
   if (faults_.erase(Fault::values) + faults_.erase(Fault::unreadable) > 0 && !has(Fault::memory)) {
+    probation_left_ = 1;
     ++record_.repairs_in_a_row;
     save(ctx);
   }
@@ -153,7 +153,7 @@ void Monitor::on_scrubbed(raft::StepContext& ctx, WallInstant started_at) {
   scrub_started_at_ = started_at;
   scrubbed_at_ = ctx.now.wall;
   if (record_.repairs_in_a_row > 0 && !record_.incident.is_open() &&
-      ++clean_scrubs_ >= probation_scrubs) {
+      started_at >= record_.incident.repaired_at && --probation_left_ <= 0) {
     record_.repairs_in_a_row = 0;
     save(ctx);
   }

@@ -43,7 +43,8 @@ enum class Fault : std::uint8_t {
   outvoted,
 };
 
-// Repairs are "in a row" unless this many scrubs between them have found nothing.
+// Repairs are "in a row" unless a whole scrub between them has found nothing. After a reload, which
+// is followed by a scrub at once, it takes this many.
 constexpr int probation_scrubs = 3;
 constexpr std::uint64_t repairs_in_a_row_max = 5;
 
@@ -156,7 +157,7 @@ class Monitor {
   Index decided_at_;
   bool is_leader_wrong_ = false;
   int disputed_rounds_ = 0;
-  int clean_scrubs_ = 0;
+  int probation_left_ = probation_scrubs;
   Timestamps agreed_at_{};
   WallInstant scrub_started_at_;  // Of the latest complete scrub.
   WallInstant scrubbed_at_;

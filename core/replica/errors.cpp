@@ -74,7 +74,7 @@ kv::Error command_error(kv::TxnError error, const kv::StateMachine& store) {
       return {
           kv::ErrorCode::corrupt,
           "a CORRUPT alarm is active; nothing was written: replace the member that etcdctl alarm "
-          "list names, then run etcdctl alarm disarm; if it names none, see graftd client status"};
+          "list names (if none, see graftd client status), then run etcdctl alarm disarm"};
     case kv::TxnError::too_many_visits:
       return {
           kv::ErrorCode::bad_request,

@@ -64,8 +64,14 @@ class DamageTest(unittest.TestCase):
             for each in self.cluster.members))
         return sorted(self.cluster.members, key=lambda member: status(member)["role"] != "leader")
 
+    def wait_for(self, member, description, condition):
+        try:
+            wait_until(description, condition, 30)
+        except AssertionError as error:
+            self.fail(f"{error}; the log of {member.name} ends with:\n{member.last_log()[-4000:]}")
+
     def assert_repaired(self, member, repairs=1):
-        wait_until("the repair", lambda: report(member).get("repairs") == repairs and member.is_ready(), 30)
+        self.wait_for(member, "the repair", lambda: report(member).get("repairs") == repairs and member.is_ready())
         self.assertTrue(dict(decoded(member.call("kv/range", key=b"v/", range_end=b"v0")["kvs"])) == PAIRS)
 
     def assert_repaired_on_disk(self, member, repairs=1):
@@ -149,6 +155,7 @@ class OnlyCopy(DamageTest):
             if value == LARGE:
                 flip_in_files(files(member, "state.db"), SMALL)
             self.cluster.run(GRAFTD)
+        wait_until("the rewrite of state.db", lambda: "scrubbed_age_us" in report(member))
         self.assertNotIn("kvs", member.call("kv/range", key=b"differs"))
         for key, value in PAIRS.items():
             member.put(key, value)
@@ -200,7 +207,7 @@ class OnlyCopy(DamageTest):
         for repairs in range(6):
             if repairs > 0:
                 self.assert_repaired(member, repairs)
-            self.assertIn("flipped a bit", run("chaos", "damage", "v/small" if repairs % 2 else "v/large",
+            self.assertIn("flipped a bit", run("chaos", "damage", "v/small" if repairs < 4 else "v/large",
                                                "-on", f"node:127.0.0.1:{member.client_port}").stdout)
         self.assertIn("restart the member", member.wait_log("staying out of service"))
         self.assert_out_of_service(member)
@@ -290,7 +297,7 @@ class RandomFlips(DamageTest):
             if (scrubbed_at := now["time_us"] - now["scrubbed_age_us"]) > 1e6 * flipped_at:
                 scrubs.add(scrubbed_at)
             return now.get("repairs", 0) > before or (len(scrubs) >= 3 and not now.get("condition"))
-        wait_until("a repair or a clean scrub", lambda: is_over() and member.is_ready(), 60)
+        self.wait_for(member, "a repair or a clean scrub", lambda: is_over() and member.is_ready())
         now = report(member)
         return [(now["time_us"] - now[age]) / 1e6 - flipped_at
                 for age in ("incident_age_us", "repaired_age_us")] if now.get("repairs", 0) > before else None

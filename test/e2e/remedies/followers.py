@@ -86,7 +86,7 @@ def choose_another_address(cluster, advice):
 def replace_alarmed_member(cluster, advice):
     alarmed = re.search(r"memberID:(\d+)", cluster.shell(advice.says("(etcdctl alarm list)")))[1]
     member = next(one for one in cluster.members if int(cluster.listed_id(one), 16) == int(alarmed))
-    advice.says("[Rr]eplace the member")
+    advice.says("replace the member")
     cluster.remove(member)
     cluster.add(member.wipe())
     disarm(cluster, advice)
@@ -273,7 +273,7 @@ def keep_this_state(cluster, advice):
     disarm(cluster, advice)
 
 
-def force_and_lose_writes(cluster, advice):
+def force_without_the_tail(cluster, advice):
     accept_loss(cluster, advice, "without those writes")
     force(cluster, advice.member, advice.says("start it once with " + FORCE_FLAG))
 

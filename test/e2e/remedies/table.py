@@ -44,7 +44,7 @@ REMEDIES = [
     Row("or else overwrite or delete these keys", when.damaged_value, do.overwrite_and_compact),
     Row("start an intact member; if there is none", when.damaged_value_that_an_entry_compares, do.export_this_member),
     Row("start the missing voters; if that", when.two_members_differ, do.keep_this_state),
-    Row("to continue without those writes", when.only_member_lost_a_write, do.force_and_lose_writes),
+    Row("to continue without those writes", when.only_member_lost_a_write, do.force_without_the_tail),
     Row("If a quorum is healthy", when.explained(when.damaged_log), do.replace_member,
         do.restore_all_and_lose_later_writes, only=DROP_IN),
     Row("or delete this file", when.damaged_incarnations, do.put_directory_back, do.delete_damaged_file, only=NODE),
