@@ -8,7 +8,7 @@ option(GRAFTD_MUTANTS "Build the libraries that the mutation tests need" OFF)
 set(graftd_not_unity store)
 if(GRAFTD_MUTANTS)
   list(APPEND graftd_not_unity core core/kv core/raft core/replica core/formation store/log
-       store/state)
+       core/integrity store/state)
 endif()
 
 # No user notices the speed of these modules, so they are compiled with -Og, in about half the time of

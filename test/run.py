@@ -208,7 +208,7 @@ SUITES = [
           command("no-threads", "test/e2e/run.py", environment=NO_THREADS), ("e2e",), targets=E2E_PROGRAMS),
     Suite("sim-full", "simulation", "up to 10,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
     Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
-          ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios")),
+          ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios", "scenarios_test")),
     Suite("upgrade", "compatibility", "a rolling upgrade from the commit in test/previous-release.txt",
           command("upgrade", "scripts/with-previous-release.sh", "test/e2e/run.py", "upgrade"), ("e2e",)),
     Suite("model-check", "compatibility", "longer model checks of the etcd API under faults, on graftd and etcd",

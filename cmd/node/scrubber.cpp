@@ -9,10 +9,15 @@
 namespace graftd::node {
 namespace {
 
-constexpr std::chrono::milliseconds scrub_step_interval{100};
-constexpr std::uint64_t scrub_step_bytes_min = 256 << 10;
-// The files can be three times as large as the store, and a pass must end within a day.
-constexpr std::uint64_t scrub_steps_max = std::chrono::hours(6) / scrub_step_interval;
+constexpr std::uint64_t scrub_step_bytes = 256 << 10;
+
+// A small store is verified quickly. A larger one is always being verified, so that must be cheap.
+// Its files can be three times as large, and a pass must still end within a day.
+Duration scrub_step_interval(std::uint64_t store_bytes) {
+  using namespace std::chrono_literals;
+  const auto steps = static_cast<std::int64_t>(store_bytes / scrub_step_bytes + 1);
+  return std::min(std::clamp<Duration>(steps * 250us, 100ms, 1s), Duration(6h) / steps);
+}
 
 }  // namespace
 
@@ -34,7 +39,7 @@ void Scrubber::hurry() {
 }
 
 void Scrubber::schedule() {
-  timer_.expires_after(scrub_step_interval);
+  timer_.expires_after(scrub_step_interval(store_bytes_));
   timer_.async_wait([this](boost::system::error_code error) {
     if (!error) {
       std::ranges::for_each(parts_, std::bind_front(&Scrubber::run_step, this));
@@ -60,7 +65,7 @@ void Scrubber::run_step(Part& part) {
       }
     });
   };
-  part.step(std::max(scrub_step_bytes_min, store_bytes_ / scrub_steps_max), done);
+  part.step(scrub_step_bytes, done);
 }
 
 void Scrubber::on_pass_complete(Part& part) {

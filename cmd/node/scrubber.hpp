@@ -26,7 +26,7 @@ class Scrubber {
            std::vector<Step> steps,
            std::function<void(WallInstant started_at)> on_finished);
 
-  // Raises the rate if a pass over a store of this size would take too long.
+  // Adapts the rate to the size of the store.
   void set_store_bytes(std::uint64_t bytes) { store_bytes_ = bytes; }
 
   // Starts the next passes without waiting for the period.

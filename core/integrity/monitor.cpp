@@ -83,10 +83,7 @@ std::size_t Monitor::other_intact_voters() const {
   }));
 }
 
-Condition Monitor::condition() const {
-  if (faults_.empty() && !record_.needs_confirmation) {
-    return Condition::intact;
-  }
+Condition Monitor::impaired_condition() const {
   if (previous_condition_ == Condition::reloading) {
     return Condition::reloading;
   }
@@ -192,7 +189,7 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
   }
   if (record_.incident.is_open() && faults_.empty() && !record_.needs_confirmation &&
       !raft_.is_rolled_back()) {
-    record_.incident.repaired_at = ctx.now.wall;
+    record_.incident.repaired_at = std::max(ctx.now.wall, WallInstant(Duration(1)));  // Never 0.
     ++record_.repairs;
     save(ctx);
     log(ctx, "warn", "repaired this member", "");

@@ -94,7 +94,10 @@ class Monitor {
 
   Instant deadline() const { return is_leading_ ? next_check_ : Instant::max(); }
 
-  Condition condition() const;
+  Condition condition() const {
+    return faults_.empty() && !record_.needs_confirmation ? Condition::intact
+                                                          : impaired_condition();
+  }
 
   bool has(Fault fault) const { return faults_.contains(fault); }
 
@@ -131,6 +134,7 @@ class Monitor {
 
   bool compares() const;
   std::size_t other_intact_voters() const;
+  Condition impaired_condition() const;
   Condition reported_condition() const;
   Condition condition_of(const NodeId& peer) const;
   void lead(raft::StepContext& ctx, bool has_alarm);

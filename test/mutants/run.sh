@@ -24,6 +24,7 @@
 #   MUTANT_STREAM_SEEDS   seeds on which to run vizor's checker, for every mutant (default 0)
 #   MUTANT_RATE_SEEDS     if N > 0, skip the scenarios and only print a Markdown table of how many of
 #                         the seeds 1..N fail with each mutant
+#   MUTANT_TEST_OBJECTS   the objects of the scenarios that are written in C++
 #   MUTANT_JOBS           mutants to test in parallel (default 2)
 set -u
 # A mutant may allocate without bound. This limit, in KiB, makes it fail before the machine does.
@@ -216,6 +217,13 @@ test_mutant() {
     ! "$dir/scenarios" --isolate "$source_dir/test/scenarios" >"$dir/scenarios.log" 2>&1; then
     by_scenario=$(sed -n 's/^FAILED .*\/\([^_/]*\)_[^/]*$/\1/p' "$dir/scenarios.log" |
       sort -u | head -4 | paste -sd' ')
+  fi
+  if [ -n "$run_scenarios" ] && [ "${by_scenario:--}" = - ] && [ -n "${MUTANT_TEST_OBJECTS:-}" ]; then
+    local test_objects
+    IFS=: read -ra test_objects <<<"$MUTANT_TEST_OBJECTS"
+    if link_program "$dir" tests "${test_objects[@]}" && ! timeout 60 "$dir/tests" >"$dir/tests.log" 2>&1; then
+      by_scenario=scenarios_test
+    fi
   fi
   by_scenario=${by_scenario:--}
   if [ "$by_scenario" != - ]; then

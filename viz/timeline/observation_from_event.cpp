@@ -176,7 +176,8 @@ std::optional<Body> interpret(const Truncate& truncate, Observation&) {
 
 std::optional<Body> interpret(const Snapshot& snapshot, Observation&) {
   // The snapshot at index 1 has the data with which a migrated or restored cluster begins.
-  return snapshot.installed && snapshot.last_entry.index != 1
+  // A snapshot that keeps the log is a repair, which has a finding instead.
+  return snapshot.installed && !snapshot.kept_suffix && snapshot.last_entry.index != 1
              ? Body(SnapshotInstalled{.from = snapshot.from})
              : Alive{};
 }
