@@ -32,6 +32,7 @@ LOGS = REPOSITORY / "build" / "test-logs"
 TIERS = ("short", "extended", "sanitizers", "compatibility", "packaging", "simulation")
 EXIT_SKIPPED = 77  # Automake's convention: the job cannot run on this machine
 POOL_SIZE = len(os.sched_getaffinity(0)) + 1  # the end-to-end tests wait for most of their time
+NO_ALARMS = {"GRAFTD_NO_ALARMS": "1"}
 NO_THREADS = {"GRAFTD_HTTP_THREADS": "0"}  # the default below four cores
 GRACE_S = 10  # how long interrupted processes may clean up before they are killed
 # Every process of this run inherits this variable, which names its job. A process group would not do, because Ninja,
@@ -210,14 +211,16 @@ SUITES = [
     Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios", "scenarios_test")),
     Suite("upgrade", "compatibility", "a rolling upgrade from the commit in test/previous-release.txt",
-          command("upgrade", "scripts/with-previous-release.sh", "test/e2e/run.py", "upgrade"), ("e2e",)),
+          command("upgrade", "scripts/with-previous-release.sh", "test/e2e/run.py", "upgrade", environment=NO_ALARMS),
+          ("e2e",)),
     Suite("model-check", "compatibility", "longer model checks of the etcd API under faults, on graftd and etcd",
           command("model-check", "test/e2e/run.py", "model_check",
-                  environment={"GRAFTD_MODEL_CHECK_SECONDS": "60"}), ("e2e",), targets=E2E_PROGRAMS),
+                  environment={"GRAFTD_MODEL_CHECK_SECONDS": "60", **NO_ALARMS}), ("e2e",), targets=E2E_PROGRAMS),
     Suite("call-lifecycle", "compatibility", "how calls begin and end at starts, stops and denials, on graftd and etcd",
           command("call-lifecycle", "test/compat/call_lifecycle.py", timeout_s=900), ("e2e",)),
     Suite("restarts", "simulation", "1,000 restarts with random data, and clients that call as soon as a port opens",
-          command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000"}), ("e2e",)),
+          command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000", **NO_ALARMS}),
+          ("e2e",)),
     Suite("remedies", "simulation", "follows every message that advises to force, move, delete, restore or replace",
           command("remedies", "test/e2e/run.py", "remedies"), ("e2e",)),
     Suite("hostile", "simulation", "attacks on three nodes, and the most expensive request for every method",

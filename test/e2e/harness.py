@@ -96,6 +96,14 @@ class Ports:
                 return False
 
 
+def check_no_alarm(logs):
+    """Fails if GRAFTD_NO_ALARMS is set and one of `logs`, the texts that members logged, reports damaged state."""
+    if os.environ.get("GRAFTD_NO_ALARMS"):
+        alarms = ("found damaged data", "state differs from the majority", "no majority decides", "log has lost writes")
+        lines = [line for log in logs for line in log.splitlines() if any(alarm in line for alarm in alarms)]
+        assert not lines, f"a member raised an alarm although the test damaged nothing: {lines}"
+
+
 def wait_until(description, condition, deadline_s=DEADLINE_S, interval_s=0.01):
     """Polls `condition` and returns its first true result. Raises AssertionError after `deadline_s`."""
     end = time.monotonic() + deadline_s
@@ -317,6 +325,7 @@ class Cluster:
                     with contextlib.suppress(subprocess.TimeoutExpired):
                         node.terminate()
                 node.kill()
+        check_no_alarm(node.stderr() for node in self.nodes if os.path.exists(node.log_path("err")))
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def start(self):

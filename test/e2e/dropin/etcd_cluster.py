@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import DEADLINE_S, Ports, graftd, request, slow_disk, wait_until
+from harness import DEADLINE_S, Ports, check_no_alarm, graftd, request, slow_disk, wait_until
 
 
 def require_program(name):
@@ -167,6 +167,7 @@ class EtcdCluster:
                 member.kill()
             if member.process and kind is not None and not issubclass(kind, unittest.SkipTest):
                 print(f"--- {member.name} log ---\n{member.log()[-2000:]}")
+        check_no_alarm(member.log() for member in self.members if member.process)
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def initial_cluster(self):
