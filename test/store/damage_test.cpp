@@ -179,6 +179,7 @@ class FileCorrupter {
 };
 
 struct OutcomeCounts {
+  int data_corrupted = 0;  // Excludes `synced` and `members`, which recovery can do without.
   int rejected = 0;
   int intact = 0;
   int truncated = 0;  // An earlier log or snapshot was recovered, as after a crash.
@@ -235,6 +236,8 @@ TEST_CASE("D3, D14: randomly corrupted files are rejected or yield only data tha
     for (std::uint64_t i = corrupter.random().below(4) == 0 ? 2 : 1; i > 0; --i) {
       corrupted.insert(corrupter.corrupt(files, images, step_index));
     }
+    outcomes.data_corrupted +=
+        corrupted.size() > corrupted.count("synced") + corrupted.count("members") ? 1 : 0;
     replace_files(scratch / "data", files);
     StoreContents found;
     const std::string message = store_error_of([&] { found = read_contents(scratch / "data"); });
@@ -253,7 +256,8 @@ TEST_CASE("D3, D14: randomly corrupted files are rejected or yield only data tha
   MESSAGE(case_count << " corrupted directories: " << outcomes.rejected << " rejected, "
                      << outcomes.intact << " with nothing lost, " << outcomes.truncated
                      << " as after a crash");
-  CHECK(outcomes.rejected > case_count / 3);
+  CHECK(outcomes.data_corrupted > case_count / 2);
+  CHECK(outcomes.rejected > outcomes.data_corrupted / 3);
 }
 
 }  // namespace graftd::test
