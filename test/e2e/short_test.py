@@ -93,6 +93,7 @@ SUBCOMMANDS = {
     "client watch": "a_command_runs_for_each_change",
     "client leader transfer": "leadership_is_transferred_to_the_requested_node",
     "client members promote": "a_learner_follows_until_it_is_promoted",
+    "chaos damage": "a_member_that_keeps_failing_stays_out_until_its_restart",
     "vizor serve": "a_killed_vizor_reloads_its_event_log",
     "vizor replay": "vizor_replays_the_events_of_a_node",
     "vizor lessons": "commands_work_outside_a_lesson",

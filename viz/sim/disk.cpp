@@ -290,7 +290,7 @@ bool Disk::verify_state_hash() {
 
 void Disk::save(const kv::SnapshotChunk& chunk) {
   chunks_in_transfer_ = chunk.first ? 1 : chunks_in_transfer_ + 1;
-  most_chunks_ = std::max(most_chunks_, chunks_in_transfer_);
+  most_chunks_ = chunk.metadata ? 0 : std::max(most_chunks_, chunks_in_transfer_);
   if (chunk.first) {
     incoming_ = Content{};
   }

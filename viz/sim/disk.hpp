@@ -87,8 +87,8 @@ class Disk {
   // was compacted or replaced by a snapshot, or 0 if it never was.
   Index last_index() const { return {base_.index.value + entries_.size()}; }
 
-  // Returns the most chunks that this disk has received in one snapshot transfer. A transfer that
-  // keeps starting over does not raise this number.
+  // Returns the most chunks that this disk has received in one snapshot transfer since the last
+  // complete one. A transfer that keeps starting over does not raise this number.
   std::uint64_t most_chunks() const { return most_chunks_; }
 
   // Returns the position just before the first log entry; zero if the log was never compacted or
