@@ -116,9 +116,9 @@ DigestTable Comparison::recent(bool only_own) const {
   return table;
 }
 
-Comparison::Verdict Comparison::judge(Index index,
-                                      const Round& round,
-                                      const std::vector<NodeId>& voters) {
+Comparison::Verdict Comparison::evaluate(Index index,
+                                         const Round& round,
+                                         const std::vector<NodeId>& voters) {
   const StateDigest& own = round.digests.at(self_);
   std::vector<StateDigest> votes;
   for (const NodeId& voter : voters) {
@@ -146,11 +146,11 @@ Comparison::Verdict Comparison::judge(Index index,
           round.taken_at};
 }
 
-Comparison::Verdict Comparison::judge(const std::vector<NodeId>& voters) {
+Comparison::Verdict Comparison::evaluate(const std::vector<NodeId>& voters) {
   Verdict newest;
   for (auto round = rounds_.lower_bound(confirmed_); round != rounds_.end(); ++round) {
     if (round->second.digests.contains(self_)) {
-      const Verdict verdict = judge(round->first, round->second, voters);
+      const Verdict verdict = evaluate(round->first, round->second, voters);
       newest = verdict.kind != Verdict::Kind::unknown ? verdict : newest;
     }
   }

@@ -77,7 +77,7 @@ class Comparison {
   };
 
   // Evaluates the digests, and updates the two results below.
-  Verdict judge(const std::vector<NodeId>& voters);
+  Verdict evaluate(const std::vector<NodeId>& voters);
 
   // Returns the latest index at which a majority has confirmed this member's state, or 0.
   Index confirmed() const { return confirmed_; }
@@ -91,7 +91,7 @@ class Comparison {
     Timestamps taken_at;
   };
 
-  Verdict judge(Index index, const Round& round, const std::vector<NodeId>& voters);
+  Verdict evaluate(Index index, const Round& round, const std::vector<NodeId>& voters);
 
   NodeId self_;
   std::map<Index, Round> rounds_;

@@ -8,7 +8,7 @@
 namespace graftd::integrity {
 namespace {
 
-// Digests arrive one by one, so a shorter dispute is no news.
+// Digests arrive one by one, so a shorter dispute is not logged.
 constexpr int disputed_rounds_min = 3;
 // The longest wait for a confirmation, in intervals. Voters can respond and yet apply nothing.
 constexpr int confirmation_rounds_max = 20;
@@ -114,7 +114,7 @@ void Monitor::on_fault(raft::StepContext& ctx, Fault fault, const std::string& d
     return;
   }
   faults_[fault] = description;
-  // The exposure of an outvoted state must not be forgotten over a later fault.
+  // The exposure of an outvoted state must not be overwritten by a later fault.
   if (!record_.needs_confirmation) {
     record_.incident.exposure = fault == Fault::outvoted ? exposed_since(agreed_at_.wall)
                                 : fault == Fault::memory ? exposed_since(scrub_started_at_)
@@ -252,7 +252,7 @@ void Monitor::on_check(raft::StepContext& ctx, const raft::Message& message, con
   if (check.lacks_state) {
     comparison_.forget(message.from);
   }
-  judge(ctx);
+  evaluate(ctx);
   if (is_report) {
     reports_[message.from] = check;
     return find_intact_voters(ctx.now.mono);
@@ -267,12 +267,12 @@ void Monitor::on_check(raft::StepContext& ctx, const raft::Message& message, con
 void Monitor::on_digest(raft::StepContext& ctx, Index index, const StateDigest& digest) {
   comparison_.add(index, self_, digest, ctx.now);
   owes_report_ = true;
-  judge(ctx);
+  evaluate(ctx);
 }
 
-void Monitor::judge(raft::StepContext& ctx) {
+void Monitor::evaluate(raft::StepContext& ctx) {
   using enum Comparison::Verdict::Kind;
-  const Comparison::Verdict verdict = comparison_.judge(raft_.configuration().voters());
+  const Comparison::Verdict verdict = comparison_.evaluate(raft_.configuration().voters());
   // An older split may include a digest that its member has since withdrawn.
   split_at_ =
       verdict.kind == split && verdict.taken_at.mono > leading_since_ ? verdict.index : Index{};
@@ -328,7 +328,7 @@ void Monitor::find_intact_voters(Instant now) {
 
 void Monitor::lead(raft::StepContext& ctx, bool has_alarm) {
   next_check_ = ctx.now.mono + interval_;
-  judge(ctx);
+  evaluate(ctx);
   track_dispute(ctx);
   // As in etcd, an alarm without a majority names no member.
   if (split_at_ > alarm_index_ && !has_alarm && !raft_.is_transferring() &&

@@ -11,7 +11,7 @@
 //
 // Comparison. Once per interval, the leader announces the index of its last entry. Each member
 // takes a digest when it has applied that entry, and reports it. The leader relays the digests with
-// its next announcement, and each member judges only itself (comparison.hpp). None of this uses the
+// its next announcement, and each member checks only itself (comparison.hpp). None of this uses the
 // log. Checksums are the second source of evidence, which reads and the scrub supply.
 //
 //   Fault        Serves clients            Repair
@@ -140,7 +140,7 @@ class Monitor {
   void lead(raft::StepContext& ctx, bool has_alarm);
   void find_intact_voters(Instant now);
   void hand_over(raft::StepContext& ctx);
-  void judge(raft::StepContext& ctx);
+  void evaluate(raft::StepContext& ctx);
   void on_condition_changed(raft::StepContext& ctx);
   void track_dispute(raft::StepContext& ctx);
   void send(raft::StepContext& ctx, const NodeId& to, const Check& check);

@@ -175,7 +175,7 @@ TEST_CASE("digests of different versions prove nothing") {
   for (const NodeId& voter : voters) {
     comparison.add({1}, voter, {voter == voters[0] ? std::uint8_t{1} : std::uint8_t{2}}, {});
   }
-  CHECK(comparison.judge(voters).kind == integrity::Comparison::Verdict::Kind::unknown);
+  CHECK(comparison.evaluate(voters).kind == integrity::Comparison::Verdict::Kind::unknown);
   CHECK(comparison.opponents().empty());
 }
 
