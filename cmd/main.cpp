@@ -24,8 +24,9 @@
 //   graftd client       cmd/client    reads and writes keys, and administers a cluster
 //   graftd vizor        cmd/vizor     serves the web UI
 //   graftd chaos        cmd/chaos     injects faults
+//   graftd archive      cmd/archive   keeps the history of a graftd or an etcd in files
 //   graftd restore      cmd/restore   creates a new cluster from a backup
-//   graftd export       cmd/restore   writes a backup from a stopped node
+//   graftd export       cmd/restore   writes a backup from a stopped node or an archive
 //   graftd etcdutl      cmd/restore   inspects and restores backups with etcd's flags
 //   graftd cert         cmd/cert      creates and renews TLS certificates
 //   graftd help, ...    cmd/help      help, the man page, shell completion and the version
@@ -101,6 +102,7 @@ int run(const std::string& executable, const Arguments& arguments) {
   client::add_client_command(graftd);
   lessons::add_lessons_command(vizor::add_vizor_command(graftd));
   chaos::add_chaos_command(graftd);
+  archive::add_archive_command(graftd);
   restore::add_restore_command(graftd);
   restore::add_export_command(graftd);
   restore::add_etcdutl_command(graftd);

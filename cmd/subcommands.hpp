@@ -28,10 +28,16 @@ namespace graftd::client {
 void add_client_command(cli::Command& graftd);
 }  // namespace graftd::client
 
+namespace graftd::archive {
+// Adds `graftd archive`, which keeps days of a cluster's history in files, to the root command.
+void add_archive_command(cli::Command& graftd);
+}  // namespace graftd::archive
+
 namespace graftd::restore {
 // Adds `graftd restore`, which creates a new cluster from a backup, to the root command.
 void add_restore_command(cli::Command& graftd);
-// Adds `graftd export`, which writes a backup from a stopped node, to the root command.
+// Adds `graftd export`, which writes a backup from a stopped node or an archive, to the root
+// command.
 void add_export_command(cli::Command& graftd);
 // Adds `graftd etcdutl`, which has the snapshot commands of etcd's etcdutl, to the root command.
 void add_etcdutl_command(cli::Command& graftd);

@@ -23,6 +23,8 @@
 //
 //   data_directory.hpp     the locked directory, durable file operations and the exception types
 //   file.hpp               an open file that is read and written at offsets
+//   input_file.hpp         a backup or a part of an archive, mapped into memory
+//   private_file.hpp       atomic creation of such a file
 //   sqlite.hpp             RAII wrappers for SQLite, configured to fsync at every commit
 //   database_file.hpp      atomic creation of a database and translation of read errors
 //   vfs_shim.hpp           a hook between SQLite and its files, used by the next two

@@ -41,9 +41,8 @@
 //   credentials.hpp     the process-wide TLS certificates and token
 //   client_events.hpp   reports operations to vizor for the linearizability check
 //
-// The remaining files are helpers for output (streams, output, quoting), the operating system
-// (system_info, log_reopen, loopback) and files (input_file, private_file). Man pages and shell
-// completion are in cmd/help.
+// The remaining files are helpers for output (streams, output, quoting) and the operating system
+// (system_info, log_reopen, loopback). Man pages and shell completion are in cmd/help.
 //
 // logging/ is the structured log of the node and vizor.
 //

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <optional>
 
 namespace graftd::cli {
@@ -58,6 +59,47 @@ std::string_view trim_whitespace(std::string_view text) {
   const std::size_t begin = std::min(text.find_first_not_of(whitespace), text.size());
   text.remove_prefix(begin);
   return text.substr(0, text.find_last_not_of(whitespace) + 1);
+}
+
+constexpr std::uint64_t gibibyte = std::uint64_t{1} << 30;
+
+// Formats a positive multiple of 1 KiB in the largest unit that divides it: "64MiB".
+std::string format_size(std::uint64_t bytes) {
+  if (bytes % gibibyte == 0) {
+    return fmt::format("{}GiB", bytes >> 30);
+  }
+  return bytes % (1U << 20) == 0 ? fmt::format("{}MiB", bytes >> 20)
+                                 : fmt::format("{}KiB", bytes >> 10);
+}
+
+// Returns the supported unit that a suffix such as "GB", "g" or " GiB" probably means, or an empty
+// string.
+std::string_view suggest_size_unit(std::string_view text) {
+  constexpr std::array<std::pair<char, std::string_view>, 3> units = {
+      {{'k', "KiB"}, {'m', "MiB"}, {'g', "GiB"}}};
+  const std::size_t letter_pos = text.find_first_not_of(' ');
+  const std::string_view suffix = text.substr(std::min(letter_pos + 1, text.size()));
+  const bool is_unit =
+      letter_pos != std::string_view::npos &&
+      (suffix.empty() || suffix == "b" || suffix == "B" || suffix == "ib" || suffix == "iB");
+  for (const auto& [initial, unit] : units) {
+    if (is_unit && (text[letter_pos] | 0x20) == initial) {
+      return unit;
+    }
+  }
+  return {};
+}
+
+void reject_unsupported_unit(const std::string& flag, const std::string& text) {
+  const std::size_t digits_end = std::min(text.find_first_not_of("0123456789"), text.size());
+  const std::string_view unit = suggest_size_unit(std::string_view(text).substr(digits_end));
+  if (digits_end > 0 && !unit.empty()) {
+    throw UsageError(fmt::format("{}: \"{}\" has an unsupported unit; write {}{}",
+                                 flag,
+                                 text,
+                                 text.substr(0, digits_end),
+                                 unit));
+  }
 }
 
 }  // namespace
@@ -156,6 +198,46 @@ Duration parse_duration_flag(std::string_view flag, std::string_view text) {
                                flag,
                                text,
                                describe_duration_error(error)));
+}
+
+std::uint64_t parse_size(const std::string& flag,
+                         const std::string& text,
+                         std::uint64_t max,
+                         std::uint64_t min) {
+  constexpr std::array<std::pair<std::string_view, int>, 3> units = {
+      {{"KiB", 10}, {"MiB", 20}, {"GiB", 30}}};
+  for (const auto& [unit, shift] : units) {
+    if (text.ends_with(unit)) {
+      const std::string number = text.substr(0, text.size() - unit.size());
+      try {
+        return parse_count(flag, number, max >> shift, ((min - 1) >> shift) + 1) << shift;
+      } catch (const UsageError&) {
+        throw UsageError(
+            fmt::format("{}: \"{}\" is not a valid size; use a whole number with KiB, MiB or GiB, "
+                        "from {} to {}",
+                        flag,
+                        text,
+                        format_size(std::max<std::uint64_t>(min, 1 << 10)),
+                        format_size(max)));
+      }
+    }
+  }
+  reject_unsupported_unit(flag, text);
+  return parse_count(flag, text, max, min);
+}
+
+std::uint64_t parse_count(const std::string& flag,
+                          const std::string& text,
+                          std::uint64_t max,
+                          std::uint64_t min) {
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (text.empty() || error != std::errc() || end != text.data() + text.size() || value < min ||
+      value > max) {
+    throw UsageError(
+        fmt::format("{}: \"{}\" is not a number between {} and {}", flag, text, min, max));
+  }
+  return value;
 }
 
 std::string format_duration(Duration duration) {

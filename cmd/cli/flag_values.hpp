@@ -66,6 +66,20 @@ std::vector<std::string> split_list(std::string_view text);
 // Throws UsageError if `text` is malformed, negative, or not a whole number of microseconds.
 Duration parse_duration_flag(std::string_view flag, std::string_view text);
 
+// Parses `text` as a size from `min` to `max` bytes, inclusive, written in bytes or with KiB, MiB
+// or GiB. Otherwise throws a UsageError that names `flag`. Requires: `min` is at least 1.
+std::uint64_t parse_size(const std::string& flag,
+                         const std::string& text,
+                         std::uint64_t max,
+                         std::uint64_t min = 1);
+
+// Parses `text` as a decimal number from `min` to `max`, inclusive. Otherwise throws a
+// UsageError that names `flag`.
+std::uint64_t parse_count(const std::string& flag,
+                          const std::string& text,
+                          std::uint64_t max,
+                          std::uint64_t min = 1);
+
 // Formats `duration` exactly, omitting units whose count is zero: "1m30s", "150ms", "0s".
 std::string format_duration(Duration duration);
 

@@ -7,6 +7,7 @@
 #include "cmd/client/options.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
+#include "net/http/served_by_header.hpp"
 #include "net/url_userinfo.hpp"
 
 #include <fmt/core.h>
@@ -77,13 +78,47 @@ void run_and_redraw(const Subcommand& subcommand, const Context& context) {
   }
 }
 
+// Implements -from: the archive answers the subcommand's HTTP requests in place of a member.
+int run_on_archive(const Subcommand& subcommand,
+                   const Options& options,
+                   const cli::Streams& streams) {
+  cli::Progress progress(streams, "Reading " + options.from);
+  archive::Reader reader(options.from, options.at, options.since, progress.callback());
+  if (!options.at.is_latest() && !reader.moment().caveat.empty()) {
+    progress.clear();
+    streams.err << "graftd client: " << reader.moment().caveat << "\n";
+  }
+  cli::ClientEnv env = cli::default_client_env();
+  env.call = [&](const HostPort&, const http::Request& request, Duration) {
+    http::Response response = reader.answer(request);
+    response.headers.emplace_back(http::served_by_header, "archive");
+    progress.clear();
+    return response;
+  };
+  cli::ClusterClient cluster(options.endpoints, options.timeout, std::move(env));
+  cli::OperationReporter no_reporter;
+  Context context{.options = options,
+                  .operands = {options.arguments.begin() + 1, options.arguments.end()},
+                  .cluster = cluster,
+                  .reporter = no_reporter,
+                  .streams = streams,
+                  .archive = &reader,
+                  .progress = &progress};
+  return run_subcommand(subcommand, context);
+}
+
 int run_with_options(const Options& options, const cli::Invocation& invocation) {
   const Subcommand& subcommand =
       *std::ranges::find(subcommands(), options.arguments.front(), [](const Subcommand& candidate) {
         return candidate.spec.name;
       });
   const cli::Streams& streams = invocation.streams;
-  configure_credentials(options, invocation.environment);
+  if (uses_cluster(options)) {
+    configure_credentials(options, invocation.environment);
+  }
+  if (!options.from.empty()) {
+    return run_on_archive(subcommand, options, streams);
+  }
   cli::OperationReporter reporter = options.vizor_url.empty()
                                         ? cli::OperationReporter()
                                         : cli::OperationReporter(options.vizor_url);
@@ -93,7 +128,9 @@ int run_with_options(const Options& options, const cli::Invocation& invocation) 
                   .cluster = cluster,
                   .reporter = reporter,
                   .streams = streams};
-  if (const std::optional<int> failure = log_in_with_flags(context)) {
+  // revert logs in through the etcd API.
+  if (const auto failure =
+          subcommand.run == run_revert ? std::nullopt : log_in_with_flags(context)) {
     return *failure;
   }
   if (options.repeat_interval) {

@@ -14,6 +14,8 @@
 // Context and prints its result with the helpers in responses.hpp.
 //
 //   keys.cpp, ranges.cpp    put, get, del, ls, txn, compact
+//   history.cpp, revert.cpp history, revert; the latter uses the etcd API
+//   inspection.cpp          du, top
 //   watch.cpp, leases.cpp   watch, lease
 //   lock.cpp                lock, elect
 //   members.cpp             members, leader

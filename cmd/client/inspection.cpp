@@ -1,4 +1,4 @@
-#include "core/kv/inspection.hpp"
+#include "net/rest/inspection.hpp"
 
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/output.hpp"
@@ -7,7 +7,6 @@
 #include "core/json_writer.hpp"
 #include "net/activity.hpp"
 #include "net/http/served_by_header.hpp"
-#include "net/rest/inspection.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -17,20 +16,12 @@
 #include <ostream>
 #include <set>
 
-// The subcommands history, du and top.
+// The subcommands du and top.
 
 namespace graftd::client {
 namespace {
 
 namespace json = boost::json;
-
-// Returns the JSON object that a successful `response` holds, or an empty one.
-json::object parse_object(const http::Response* response) {
-  boost::system::error_code ec;
-  json::value body = response != nullptr && is_success(*response) ? json::parse(response->body, ec)
-                                                                  : json::value();
-  return body.is_object() ? std::move(body.get_object()) : json::object();
-}
 
 std::string size_cell(const json::object& object, std::string_view name) {
   return cli::format_bytes(number_field(object, name));
@@ -41,64 +32,6 @@ std::string time_cell(const json::object& object, std::string_view name) {
   return milliseconds < 1000 ? fmt::format("{:.0f}ms", milliseconds)
                              : fmt::format("{:.1f}s", milliseconds / 1000);
 }
-
-net::ClientName client_of(const json::object& object) {
-  return {bytes_field(object, "user"),
-          bytes_field(object, "address"),
-          bytes_field(object, "user_agent")};
-}
-
-// ---- history ----
-
-cli::Row change_row(const json::object& change, bool with_key) {
-  constexpr std::size_t preview_bytes_max = 48;
-  const bool is_put = change.contains("size");
-  const std::string value = bytes_field(change, "value");
-  const std::string_view preview = truncate_utf8(value, preview_bytes_max);
-  cli::Row row = {cli::field_text(change, "revision"),
-                  cli::field_text(change, "time"),
-                  change.contains("lease_expired") ? "lease expired"
-                  : change.contains("address")     ? client_of(change).describe()
-                                                   : "-",
-                  cli::field_text(change, "type"),
-                  is_put ? size_cell(change, "size") : "-"};
-  row.push_back(with_key ? bytes_field(change, "key")
-                : change.contains("value_base64")
-                    ? "(binary)"
-                    : std::string(preview) + (preview.size() < value.size() ? "..." : ""));
-  return row;
-}
-
-// Returns the page that a node with `store` would return for `request`.
-cli::CallResult read_history_page(const kv::StateMachine& store, const kv::RangeRequest& request) {
-  kv::ChangesRead read(request, store.revisions());
-  kv::WorkBudget unlimited;
-  kv::ResultBudget budget;
-  read.advance(store, unlimited, budget);
-  const rest::RouteContext route{
-      .format = {.keys_only = request.keys_only}, .key = "", .sees_everything = true};
-  return http::json_response(200, rest::history_json(route, read.result()));
-}
-
-cli::CallResult fetch_history_page(Context& context, const kv::RangeRequest& request) {
-  const KeyQuery query{
-      .prefix = "",
-      .revision = request.revision == Revision{} ? "" : std::to_string(request.revision.value),
-      .local = context.options.local};
-  return context.cluster.call("GET",
-                              "/v1/history",
-                              fmt::format("{}={}&limit={}&skip={}{}{}",
-                                          context.options.prefix ? "prefix" : "key",
-                                          http::percent_encode(context.operands.front()),
-                                          request.limit,
-                                          request.skipped,
-                                          request.keys_only ? "&keys" : "",
-                                          read_parameters(query)),
-                              "",
-                              cli::RequestKind::read);
-}
-
-// ---- top ----
 
 // Returns the IDs of the members by their advertised client addresses.
 std::multimap<HostPort, std::string> list_members(Context& context) {
@@ -238,52 +171,25 @@ std::vector<json::object> objects_in(const json::object& body, std::string_view 
   return objects;
 }
 
-int run_history(Context& context) {
-  constexpr std::uint64_t page_changes = 1000;
-  const Options& options = context.options;
-  expect_operands(
-      context, 1, "history takes one key, or with -prefix one prefix: history app/config");
-  const std::string& key = context.operands.front();
-  const bool is_json = options.output == OutputFormat::json;
-  const auto backup =
-      options.backup_file.empty() ? std::nullopt : std::optional(load_backup(options.backup_file));
-  kv::RangeRequest request{
-      .range = options.prefix ? kv::prefix_range(key) : kv::single_key_range(key),
-      .keys_only = options.prefix && !is_json};
-  std::vector<cli::Row> rows = {
-      {"REVISION", "TIME", "AUTHOR", "CHANGE", "SIZE", options.prefix ? "KEY" : "VALUE"}};
-  std::uint64_t count = 0;
-  do {
-    request.limit =
-        options.limit == 0 ? page_changes : std::min(page_changes, options.limit - count);
-    const cli::CallResult result =
-        backup ? read_history_page(*backup, request) : fetch_history_page(context, request);
-    json::object page = parse_object(std::get_if<http::Response>(&result));
-    if (page.empty()) {
-      context.streams.out << (rows.size() > 1 ? cli::format_table(rows) : "");
-      return report_failure(context, result);
-    }
-    for (const json::object& change : objects_in(page, "changes")) {
-      ++count;
-      is_json ? void(context.streams.out << json::serialize(change) << "\n")
-              : rows.push_back(change_row(change, options.prefix));
-    }
-    const json::object next = page["next"].is_object() ? page["next"].get_object() : json::object();
-    request.revision = {number_field(next, "revision")};
-    request.skipped = number_field(next, "skip");
-  } while (request.revision != Revision{} && (options.limit == 0 || count < options.limit));
-  if (count == 0) {
-    context.streams.err << "graftd client: the history has no change to \"" << escape_controls(key)
-                        << "\"; older changes may be in a backup (-from FILE)\n";
-    return exit_failure;
-  }
-  context.streams.out << (is_json ? "" : cli::format_table(std::move(rows)));
-  return 0;
+json::object parse_object(const http::Response* response) {
+  boost::system::error_code ec;
+  json::value body = response != nullptr && is_success(*response) ? json::parse(response->body, ec)
+                                                                  : json::value();
+  return body.is_object() ? std::move(body.get_object()) : json::object();
+}
+
+net::ClientName client_of(const json::object& object) {
+  return {bytes_field(object, "user"),
+          bytes_field(object, "address"),
+          bytes_field(object, "user_agent")};
 }
 
 int run_du(Context& context) {
   if (context.operands.size() > 1) {
     throw cli::UsageError("du takes at most one key prefix: du /registry/");
+  }
+  if (!context.options.at.is_latest() && context.archive == nullptr) {
+    throw cli::UsageError("du -at requires -from, because a member adds up only its latest state");
   }
   const std::string query =
       fmt::format("prefix={}&limit={}{}",

@@ -130,15 +130,6 @@ http::Headers condition_headers(const Options& options) {
              : http::Headers{{"If-Match", fmt::format("\"{}\"", options.if_revision)}};
 }
 
-// Returns the query parameters for -revision, -at and -local, or an empty string.
-std::string read_query(const Options& options) {
-  return read_parameters({.prefix = "",
-                          .revision = options.revision,
-                          .local = options.local,
-                          .at_time = options.at_time})
-      .erase(0, 1);
-}
-
 // Returns the query parameter that attaches the key to a lease (-ttl or -lease), or an empty
 // string.
 std::string lease_query(const Options& options) {
@@ -155,7 +146,9 @@ cli::CallResult call_and_report(Context& context,
                                 const std::string& value = "") {
   const bool is_read = kind == "get";
   const std::string path = key_path(key);
-  const std::string query = is_read ? read_query(context.options) : lease_query(context.options);
+  const std::string query =
+      is_read ? read_parameters(context.options.at, context.options.local).erase(0, 1)
+              : lease_query(context.options);
   // A read with parameters may return an old value, so it must not be checked for linearizability.
   const bool is_reported = !is_read || query.empty();
   const std::uint64_t operation_id =
@@ -264,7 +257,7 @@ int get_key(Context& context, const std::string& key) {
     // If several keys were requested, each value is preceded by its key.
     context.streams.out << (is_text && context.operands.size() > 1 ? escape_controls(key) + "\t"
                                                                    : "");
-    cli::print_value(context.streams, response->body);
+    print_value(context, key, response->body);
     context.streams.out << (is_text ? "\n" : "");
   }
   return 0;

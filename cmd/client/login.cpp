@@ -1,9 +1,9 @@
 #include "cmd/client/login.hpp"
 
 #include "cmd/cli/output.hpp"
-#include "cmd/cli/private_file.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "net/password_hash.hpp"
+#include "store/private_file.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -41,7 +41,7 @@ void save_login_token(const std::filesystem::path& file, const std::string& toke
   std::filesystem::create_directories(file.parent_path());
   std::filesystem::permissions(file.parent_path(), perms::owner_all);
   try {
-    cli::PrivateFileWriter writer(file.string());
+    store::PrivateFileWriter writer(file.string());
     writer.write(token + "\n");
     writer.commit();
   } catch (const std::runtime_error& error) {
@@ -132,10 +132,7 @@ std::optional<int> log_in_with_flags(Context& context) {
   if (flags.user.empty()) {
     return std::nullopt;
   }
-  const cli::CallResult result = request_login(
-      context,
-      flags.user,
-      flags.password.empty() ? cli::read_password(context.streams, flags.user) : flags.password);
+  const cli::CallResult result = request_login(context, flags.user, flags.password);
   const auto* response = std::get_if<http::Response>(&result);
   if (response != nullptr && is_success(*response)) {
     cli::set_process_credentials(

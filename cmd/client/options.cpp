@@ -2,10 +2,9 @@
 
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
+#include "cmd/cli/past.hpp"
 #include "cmd/client/login.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "core/duration.hpp"
-#include "core/timestamp.hpp"
 #include "net/url_userinfo.hpp"
 
 #include <fmt/core.h>
@@ -24,7 +23,9 @@ constexpr Duration timeout_max = std::chrono::hours(1);
 struct Flags {
   Options options;
   std::string endpoints;
-  std::string target;  // revert -to: a revision or a time.
+  std::string revision;
+  bool is_exact = false;
+  bool is_glob = false;
 };
 
 Duration parse_interval(const std::string& flag, const std::string& text) {
@@ -76,23 +77,6 @@ std::string parse_revision(const std::string& flag, const std::string& text) {
   return text;
 }
 
-// Parses an RFC 3339 time, or a duration that says how long ago it was.
-WallInstant parse_time(const std::string& flag, const std::string& text) {
-  using std::chrono::duration_cast, std::chrono::nanoseconds;
-  if (const auto ago = parse_duration(text); std::holds_alternative<nanoseconds>(ago)) {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return WallInstant(duration_cast<Duration>(now - std::get<nanoseconds>(ago)));
-  }
-  if (const std::optional<std::int64_t> time_ns = parse_timestamp(text)) {
-    return WallInstant(duration_cast<Duration>(nanoseconds(*time_ns)));
-  }
-  throw cli::UsageError(
-      fmt::format("{}: \"{}\" is not a time; use one with a zone, such as 2026-12-29T14:05:00Z, or "
-                  "10m for ten minutes ago",
-                  flag,
-                  text));
-}
-
 std::string parse_vizor_url(const std::string& flag, const std::string& url) {
   if (!url.empty() && !std::holds_alternative<HostPort>(parse_endpoint(net::strip_userinfo(url)))) {
     throw cli::UsageError(fmt::format("{}: \"{}\" is not a vizor URL such as http://127.0.0.1:8090",
@@ -142,11 +126,7 @@ void declare_key_flags(cli::Command& command, Options& options) {
   }
   if (is_one_of(command, {"get"})) {
     command.flag("keys-only", options.keys_only, "print keys without their values");
-  }
-  if (is_one_of(command, {"get", "ls"})) {
-    command
-        .option("revision", options.revision, "read the store as of this revision", parse_revision)
-        .placeholder("N");
+    command.flag("decode", options.decodes, "print Kubernetes objects, JSON and bytes legibly");
   }
   if (is_one_of(command, {"watch"})) {
     command
@@ -178,16 +158,55 @@ void declare_key_flags(cli::Command& command, Options& options) {
   }
 }
 
+void declare_revert_flags(cli::Command& command, Flags& flags) {
+  revert::Scope& scope = flags.options.scope;
+  command.flag("exact", flags.is_exact, "treat each operand as one key, not as a prefix");
+  command.flag("glob",
+               flags.is_glob,
+               "treat each operand as a pattern for whole keys, in which * also matches slashes");
+  command
+      .option("namespace",
+              scope.name_space,
+              "revert only this Kubernetes namespace and its objects (default PREFIX: /registry/)")
+      .placeholder("NAME");
+  command.flag("deleted", scope.only_deleted, "only bring back deleted keys, and change no other");
+  command.flag("leased",
+               scope.with_leased,
+               "also revert keys that have or had a lease, which can give a lock two holders");
+  command
+      .flag("force",
+            scope.is_forced,
+            "also write Kubernetes objects that were being deleted, or whose encryption key seems "
+            "to be retired")
+      .without_env_var();
+  command.flag("yes", flags.options.is_confirmed, "make the changes without asking");
+}
+
 // Declares the flags of the commands that look into the past or at the load.
 void declare_inspection_flags(cli::Command& command, Flags& flags) {
   Options& options = flags.options;
-  if (is_one_of(command, {"get", "ls"})) {
+  const auto declare_when = [&](const char* name, store::archive::When& target, const char* help) {
     command
-        .option("at",
-                options.at_time,
-                "read the store as of this time: 2026-12-29T14:05:00Z, or 10m for ten minutes ago",
-                parse_time)
-        .placeholder("TIME");
+        .option(name,
+                target,
+                fmt::format("{}: a revision, a time such as 2026-12-29T14:05:00Z, or 10m for ten "
+                            "minutes ago",
+                            help),
+                cli::parse_when)
+        .placeholder("REVISION|TIME");
+  };
+  if (is_one_of(command, {"get", "ls", "du"})) {
+    declare_when(
+        "at", options.at, command.name() == "du" ? "with -from" : "read the store as it was");
+  }
+  if (is_one_of(command, {"get", "ls"})) {
+    command.option("revision", flags.revision, "the same as -at N", parse_revision)
+        .placeholder("N");
+  }
+  if (is_one_of(command, {"history"})) {
+    declare_when("since", options.since, "begin here");
+    declare_when("until", options.at, "end here");
+    command.flag("diff", options.shows_diffs, "show how each change has altered the value");
   }
   if (is_one_of(command, {"history", "du", "top"})) {
     command
@@ -198,23 +217,14 @@ void declare_inspection_flags(cli::Command& command, Flags& flags) {
                 10'000)
         .placeholder("N");
   }
-  if (is_one_of(command, {"history", "revert"})) {
+  if (is_one_of(command, {"get", "ls", "du", "history", "revert"})) {
     command
-        .option(
-            "from", options.backup_file, "read the past from this backup instead of the cluster")
-        .placeholder("FILE");
+        .option("from", options.from, "read the past from this archive or backup, not the cluster")
+        .placeholder("DIR|FILE");
   }
   if (is_one_of(command, {"revert"})) {
-    command
-        .option("to",
-                flags.target,
-                "the state to return to: a revision, a time such as 2026-12-29T14:05:00Z, or 10m "
-                "for ten minutes ago")
-        .placeholder("REVISION|TIME");
-    command.flag("leased",
-                 options.reverts_leased,
-                 "also revert keys that have or had a lease, which can give a lock two holders");
-    command.flag("yes", options.is_confirmed, "make the changes without asking");
+    declare_when("to", options.at, "the state to return to");
+    declare_revert_flags(command, flags);
   }
 }
 
@@ -252,8 +262,14 @@ void reject_conflicts(const Flags& flags) {
   if (options.ttl && !options.lease.empty()) {
     throw cli::UsageError("-ttl and -lease cannot be combined: -ttl creates a new lease");
   }
-  if (options.at_time && !options.revision.empty()) {
+  if (!options.at.is_latest() && !flags.revision.empty()) {
     throw cli::UsageError("-at and -revision cannot be combined");
+  }
+  if (flags.is_exact && flags.is_glob) {
+    throw cli::UsageError("-exact and -glob cannot be combined");
+  }
+  if (!options.from.empty() && options.repeat_interval) {
+    throw cli::UsageError("-from and -w cannot be combined, because the past does not change");
   }
   if (options.if_absent && !options.if_revision.empty()) {
     throw cli::UsageError("-if-absent and -if-revision cannot be combined");
@@ -279,15 +295,20 @@ Options validate(Flags flags, const cli::Invocation& invocation) {
       "-endpoints", options.has_explicit_endpoints ? flags.endpoints : "127.0.0.1", default_port);
   options.has_explicit_timeout = client.find_flag("timeout")->is_set();
   reject_conflicts(flags);
-  if (flags.target.find_first_not_of("0123456789") != std::string::npos) {
-    options.at_time = parse_time("-to", flags.target);
-  } else if (!flags.target.empty()) {
-    options.revision = parse_revision("-to", flags.target);
+  if (!flags.revision.empty()) {
+    options.at = cli::parse_when("-revision", flags.revision);
   }
+  options.scope.match = flags.is_exact  ? revert::Scope::Match::exact
+                        : flags.is_glob ? revert::Scope::Match::glob
+                                        : revert::Scope::Match::prefix;
   const std::vector<std::string> path = invocation.command.path();
   options.arguments.assign(path.begin() + std::ssize(client.path()), path.end());
   options.arguments.insert(
       options.arguments.end(), invocation.operands.begin(), invocation.operands.end());
+  if (std::string& password = options.credentials.password;
+      password.empty() && !options.credentials.user.empty() && uses_cluster(options)) {
+    password = cli::read_password(invocation.streams, options.credentials.user);
+  }
   if (invocation.command.name() == "du" && !options.has_explicit_timeout) {
     options.timeout = std::chrono::minutes(1);  // It visits every key and change.
   }
@@ -325,6 +346,10 @@ void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler)
     declare_inspection_flags(command, flags);
     declare_other_flags(command, flags);
   }
+}
+
+bool uses_cluster(const Options& options) {
+  return options.from.empty() || options.arguments.front() == "revert";
 }
 
 void configure_credentials(const Options& options, const cli::Environment& environment) {

@@ -5,6 +5,8 @@
 #include "cmd/client/bench/options.hpp"
 #include "core/host_port.hpp"
 #include "core/types.hpp"
+#include "net/revert/plan.hpp"
+#include "store/archive/archive.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -25,17 +27,18 @@ struct Options {
   Duration timeout = std::chrono::seconds(5);  // Limit for one request, including retries.
   bool has_explicit_timeout = false;           // False if `timeout` is the default.
   OutputFormat output = OutputFormat::text;
-  bool local = false;        // -local: read the node's own state, which may be stale.
-  bool all_members = false;  // status -cluster: query all members, not only the endpoints.
-  bool prefix = false;       // get, del, watch, history: the operand is a key prefix.
-  bool keys_only = false;    // get -prefix: omit the values.
-  // get, ls, revert: the revision or the time to read at. Neither is set for the latest state.
-  std::string revision;
-  std::optional<WallInstant> at_time;
-  std::string backup_file;      // history, revert: read this backup instead of the cluster.
+  bool local = false;           // -local: read the node's own state, which may be stale.
+  bool all_members = false;     // status -cluster: query all members, not only the endpoints.
+  bool prefix = false;          // get, del, watch, history: the operand is a key prefix.
+  bool keys_only = false;       // get -prefix: omit the values.
+  bool decodes = false;         // get -decode: print values as legible::describe() does.
+  store::archive::When at;      // The moment to read, to revert to, or at which the history ends.
+  store::archive::When since;   // history: where it begins; "latest" for no limit.
+  std::string from;             // Read the past from this archive or backup instead of the cluster.
+  bool shows_diffs = false;     // history -diff
   std::uint64_t limit = 0;      // history, du, top: the most rows; 0 for the command's default.
   bool is_confirmed = false;    // revert -yes: do not ask.
-  bool reverts_leased = false;  // revert -leased: include the keys that have or had a lease.
+  revert::Scope scope;          // The flags of revert, without the operands.
   std::string start_revision;   // watch: the first revision to report; empty for the next one.
   std::optional<Duration> ttl;  // -ttl of a key, lock or token; nullopt if not given.
   std::string lease;            // put: the ID of the lease to attach the key to, or empty.
@@ -52,6 +55,9 @@ struct Options {
 // Adds `client`, with its flags and subcommands, to the root command `graftd`. Every subcommand
 // runs `handler` with the validated Options.
 void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler);
+
+// Returns false if the command only reads the archive or backup of -from.
+bool uses_cluster(const Options& options);
 
 // Sets the process-wide certificates and token that later requests to nodes use. The token comes
 // from the flags, GRAFTD_TOKEN, or a saved login. Throws cli::UsageError for an invalid token, and

@@ -5,11 +5,11 @@
 #include "core/time_format.hpp"
 #include "net/base64.hpp"
 #include "net/http/message.hpp"
+#include "net/legible/value.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
 
-#include <cstdlib>
 #include <functional>
 #include <iostream>
 #include <optional>
@@ -39,16 +39,16 @@ int warn_if_wildcard(const Context& context, const std::string& prefix) {
 
 int list_range(Context& context,
                const std::string& prefix,
+               bool keys_only,
                const std::function<void(const json::object&)>& on_key) {
   const Options& options = context.options;
   bool is_empty = true;
-  const KeyListing listing =
-      for_each_key(context.cluster,
-                   {prefix, options.revision, options.keys_only, options.local, options.at_time},
-                   [&](const json::object& entry) {
-                     is_empty = false;
-                     on_key(entry);
-                   });
+  const KeyListing listing = for_each_key(context.cluster,
+                                          {prefix, keys_only, options.local, options.at},
+                                          [&](const json::object& entry) {
+                                            is_empty = false;
+                                            on_key(entry);
+                                          });
   if (const auto* failure = std::get_if<cli::CallResult>(&listing)) {
     return report_failure(context, *failure);
   }
@@ -61,16 +61,27 @@ std::string page_query(const KeyQuery& query, const std::string& after) {
                      keys_per_page,
                      after.empty() ? "" : "&after=" + http::percent_encode(after),
                      query.keys_only ? "&keys" : "",
-                     read_parameters(query));
+                     read_parameters(query.at, query.local));
 }
 
 }  // namespace
 
-std::string read_parameters(const KeyQuery& query) {
-  const std::string point = !query.revision.empty() ? "&revision=" + query.revision
-                            : query.at_time         ? "&at=" + format_rfc3339_us(*query.at_time)
-                                                    : "";
-  return point + (query.local ? "&level=local" : "");
+std::string read_parameters(const store::archive::When& at, bool local) {
+  const std::string point = at.revision ? fmt::format("&revision={}", at.revision->value)
+                            : at.time   ? "&at=" + format_rfc3339_us(*at.time)
+                                        : "";
+  return point + (local ? "&level=local" : "");
+}
+
+void print_value(Context& context, const std::string& key, const std::string& value) {
+  if (!context.options.decodes) {
+    return cli::print_value(context.streams, value);
+  }
+  const legible::Description description = legible::describe(key, value);
+  context.streams.out << "# " << escape_controls(description.title);
+  for (const std::string& line : description.lines) {
+    context.streams.out << "\n" << escape_controls(line);
+  }
 }
 
 int report_failure(Context& context, const cli::CallResult& result) {
@@ -103,11 +114,11 @@ KeyListing for_each_key(cli::ClusterClient& cluster,
         after = bytes_field(entry.get_object(), "key");
       }
     }
-    if (query.revision.empty()) {
-      query.revision = header_or_empty(*response, "x-graftd-revision");
+    if (!query.at.revision) {
+      query.at.revision = {numeric_header(*response, "x-graftd-revision").value_or(0)};
     }
     if (*more != json::value(true)) {
-      return Revision{std::strtoull(query.revision.c_str(), nullptr, 10)};
+      return *query.at.revision;
     }
     if (after <= previous_after) {
       return result;
@@ -138,6 +149,7 @@ int run_ls(Context& context) {
   }
   return list_range(context,
                     context.operands.empty() ? "" : context.operands.front(),
+                    context.options.output != OutputFormat::json,
                     [&](const json::object& entry) {
                       context.streams.out << (context.options.output == OutputFormat::json
                                                   ? json::serialize(entry)
@@ -147,14 +159,15 @@ int run_ls(Context& context) {
 }
 
 int get_prefix(Context& context, const std::string& prefix) {
-  return list_range(context, prefix, [&](const json::object& entry) {
+  return list_range(context, prefix, context.options.keys_only, [&](const json::object& entry) {
     if (context.options.output == OutputFormat::json) {
       context.streams.out << json::serialize(entry) << "\n";
     } else if (context.options.output == OutputFormat::raw) {
       cli::print_value(context.streams, bytes_field(entry, "value"));
     } else {
       context.streams.out << escape_controls(bytes_field(entry, "key")) << "\t";
-      cli::print_value(context.streams, bytes_field(entry, "value") + "\n");
+      print_value(context, bytes_field(entry, "key"), bytes_field(entry, "value"));
+      context.streams.out << "\n";
     }
   });
 }

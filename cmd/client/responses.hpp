@@ -2,8 +2,10 @@
 
 #include "cmd/cli/client_events.hpp"
 #include "cmd/cli/cluster_client.hpp"
+#include "cmd/cli/past.hpp"
 #include "cmd/cli/streams.hpp"
 #include "cmd/client/options.hpp"
+#include "net/archive/reader.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
@@ -34,6 +36,9 @@ struct Context {
   cli::ClusterClient& cluster;
   cli::OperationReporter& reporter;  // Reports operations to vizor; disabled without -vizor.
   cli::Streams streams;
+  // Both are null without -from. With it, `cluster` sends its requests to the archive.
+  archive::Reader* archive = nullptr;
+  cli::Progress* progress = nullptr;  // Shows the archive's reads.
 };
 
 // The HTTP status 404 Not Found, which a node returns for a missing key or lease.

@@ -1,50 +1,28 @@
+#include "net/revert/revert.hpp"
+
+#include "cmd/cli/past.hpp"
 #include "cmd/cli/usage_error.hpp"
+#include "cmd/client/login.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/ascii.hpp"
 #include "core/json_writer.hpp"
-#include "core/kv/inspection.hpp"
 #include "core/time_format.hpp"
+#include "net/archive/reader.hpp"
 #include "net/base64.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
-#include <chrono>
-#include <cstdlib>
 #include <istream>
-#include <map>
 #include <ostream>
-#include <span>
 #include <stdexcept>
-#include <utility>
 
-// The subcommand revert. It compares the past with the present, shows the difference, and writes it
-// in transactions that require each key to be as the preview saw it. It keeps no state, so a second
-// run finds and writes what an interrupted one has left. A key with a lease stands for a live
-// client, such as the holder of a lock, so it is left alone unless the operator asks.
+// The subcommand revert, which shows the plan of net/revert and asks before it writes.
 
 namespace graftd::client {
 namespace {
 
-namespace json = boost::json;
-
-// One key that differs between the past and the present.
-struct Difference {
-  std::string key{};
-  std::optional<std::string> value{};  // In the past; nullopt if the key did not exist.
-  std::uint64_t lease = 0;             // In the past.
-  std::uint64_t mod_revision = 0;      // In the preview; 0 if the key did not exist.
-  std::string skipped{};               // Why the key is not written; empty if it is.
-
-  std::string_view action() const {
-    return !skipped.empty() ? "skip" : !value ? "delete" : mod_revision == 0 ? "restore" : "change";
-  }
-};
-
-constexpr std::size_t batch_keys_max = 64;
-constexpr std::string_view lease_gone_reason = "its lease is gone";
 constexpr std::string_view backup_advice =
     "A compaction of the history, which these writes can cause too, discards that revision. To be "
     "able to\ncontinue after one, first run `graftd client snapshot save FILE`, and add -from "
@@ -52,152 +30,120 @@ constexpr std::string_view backup_advice =
 
 class Revert {
  public:
-  explicit Revert(Context& context) : context_(context), options_(context.options) {
-    std::vector<std::string> sorted = context.operands;
-    std::ranges::sort(sorted);
-    for (std::string& prefix : sorted) {
-      if (prefixes_.empty() || !prefix.starts_with(prefixes_.back())) {
-        prefixes_.push_back(std::move(prefix));
-      }
-    }
-  }
+  Revert(Context& context, revert::Scope scope)
+      : context_(context),
+        options_(context.options),
+        scope_(std::move(scope)),
+        client_({.endpoints = options_.endpoints,
+                 .certificates = cli::process_credentials().certificates,
+                 .token = cli::process_credentials().token,
+                 .user = options_.credentials.user,
+                 .password = options_.credentials.password,
+                 .timeout = options_.timeout}) {}
 
   int run() {
-    if (!(options_.backup_file.empty() ? read_history() : read_backup()) ||
-        !compare_with_present() || (options_.reverts_leased && !check_leases())) {
-      return report_failure(context_, *failure_);
+    try {
+      make_plan();
+      print_preview();
+      std::erase_if(plan_.steps, [](const revert::Step& step) { return !step.skipped.empty(); });
+      if (plan_.steps.size() > revert::batch_keys_max && context_.archive == nullptr) {
+        messages() << backup_advice;
+      }
+      if (plan_.steps.empty() || !is_confirmed()) {
+        return plan_.steps.empty() ? 0 : exit_failure;
+      }
+      write();
+      return written_ == plan_.steps.size() ? 0 : exit_failure;
+    } catch (const etcdclient::Unavailable& error) {
+      print_failure(error.what());
+      return exit_unavailable;
+    } catch (const grpc::CallError& error) {
+      print_failure(error.what());
+      return exit_failure;
     }
-    if (options_.at_time && revision_ == Revision{1}) {
-      throw std::runtime_error(fmt::format(
-          "the store's first write was after {}; check the date and the time zone, or pass -to 1 "
-          "to delete all of these keys",
-          format_rfc3339_us(*options_.at_time)));
-    }
-    print_preview();
-    std::erase_if(plan_, [](const Difference& difference) { return !difference.skipped.empty(); });
-    if (plan_.size() > batch_keys_max && options_.backup_file.empty()) {
-      messages() << backup_advice;
-    }
-    if (plan_.empty() || !is_confirmed()) {
-      return plan_.empty() ? 0 : exit_failure;
-    }
-    write_all();
-    return print_result();
   }
 
  private:
-  // The steps that return a bool return false after a failed request, which is in failure_.
-  bool list(KeyQuery& query, const std::function<void(const json::object&)>& on_key) {
-    for (const std::string& prefix : prefixes_) {
-      query.prefix = prefix;
-      const KeyListing listing = for_each_key(context_.cluster, query, on_key);
-      if (const auto* failure = std::get_if<cli::CallResult>(&listing)) {
-        failure_ = *failure;
-        return false;
-      }
-      query.revision = std::to_string(std::get<Revision>(listing).value);
-    }
-    return true;
-  }
-
-  bool read_history() {
-    KeyQuery query{.prefix = "", .revision = options_.revision, .at_time = options_.at_time};
-    const bool has_listed = list(query, [this](const json::object& entry) {
-      past_[bytes_field(entry, "key")] = {.value = bytes_field(entry, "value"),
-                                          .lease = number_field(entry, "lease")};
-    });
-    revision_ = {std::strtoull(query.revision.c_str(), nullptr, 10)};
-    return has_listed;
-  }
-
-  bool read_backup() {
-    const kv::StateMachine store = load_backup(options_.backup_file);
-    const auto [current, compacted] = store.revisions();
-    revision_ = options_.revision.empty()
-                    ? current
-                    : Revision{std::strtoull(options_.revision.c_str(), nullptr, 10)};
-    if (options_.at_time) {
-      const auto found = kv::find_revision_at(store, *options_.at_time);
-      if (const auto* error = std::get_if<kv::Error>(&found)) {
-        throw std::runtime_error(fmt::format("{}: {}", options_.backup_file, error->message));
-      }
-      revision_ = std::get<Revision>(found);
-    }
-    if (revision_ > current || revision_ < std::max(compacted, Revision{1})) {
-      throw std::runtime_error(fmt::format("{} has only the revisions {} to {}",
-                                           options_.backup_file,
-                                           std::max(compacted, Revision{1}).value,
-                                           current.value));
-    }
-    kv::WorkBudget unlimited;
-    for (const std::string& prefix : prefixes_) {
-      const kv::KeyRange range = kv::prefix_range(prefix);
-      kv::KeyScan(range, {revision_})
-          .advance(store, unlimited, [this](std::string_view key, const kv::VersionedValue& old) {
-            past_[std::string(key)] = {.value = std::string(old.value.view()),
-                                       .lease = old.metadata.lease.value};
-            return true;
-          });
-    }
-    return true;
-  }
-
-  bool compare_with_present() {
-    KeyQuery query;
-    const bool has_listed = list(query, [this](const json::object& entry) {
-      const auto found = past_.try_emplace(bytes_field(entry, "key")).first;
-      Difference& past = found->second;
-      past.mod_revision = number_field(entry, "mod_revision");
-      if (past.value == bytes_field(entry, "value") && past.lease == number_field(entry, "lease")) {
-        past_.erase(found);
-      } else if (!options_.reverts_leased && number_field(entry, "lease") != 0) {
-        past.skipped = "it has a lease";
-      }
-    });
-    for (auto& [key, difference] : std::exchange(past_, {})) {
-      if (!options_.reverts_leased && difference.lease != 0 && difference.skipped.empty()) {
-        difference.skipped = "it had a lease";
-      }
-      plan_.emplace_back(std::move(difference)).key = key;
-    }
-    return has_listed;
-  }
-
-  // If the user may not inspect a lease, the write finds out whether it exists.
-  bool check_leases() {
-    std::map<std::uint64_t, bool> is_gone = {{0, false}};
-    for (Difference& difference : plan_) {
-      if (!is_gone.contains(difference.lease)) {
-        const cli::CallResult result = context_.cluster.call(
-            "GET", fmt::format("/v1/leases/{}", difference.lease), "", "", cli::RequestKind::read);
-        const auto* response = std::get_if<http::Response>(&result);
-        if (response == nullptr) {
-          failure_ = result;
-          return false;
-        }
-        is_gone[difference.lease] = response->status == status_not_found;
-      }
-      difference.skipped = is_gone[difference.lease] ? lease_gone_reason : "";
-    }
-    return true;
-  }
-
-  void print(const Difference& difference) const {
-    if (options_.output == OutputFormat::json) {
-      const bool is_text = to_valid_utf8(difference.key) == difference.key;
-      json::object line{{"action", difference.action()},
-                        {is_text ? "key" : "key_base64",
-                         is_text ? difference.key : net::encode_base64(difference.key)}};
-      if (!difference.skipped.empty()) {
-        line["reason"] = difference.skipped;
-      }
-      context_.streams.out << json::serialize(line) << "\n";
+  void make_plan() {
+    revert::Planner planner(scope_);
+    if (context_.archive != nullptr) {
+      read_archive(planner);
     } else {
-      context_.streams.out << fmt::format(
-          "{:<8} {}{}\n",
-          difference.action(),
-          escape_controls(difference.key),
-          difference.skipped.empty() ? "" : " (" + difference.skipped + ")");
+      revision_ = options_.at.revision ? *options_.at.revision : find_revision(*options_.at.time);
+      read_keys(client_, scope_, revision_, [&](const std::string& key, revert::Stored stored) {
+        planner.add_past(key, std::move(stored));
+      });
+    }
+    if (options_.at.time && revision_ == Revision{1}) {
+      throw std::runtime_error(fmt::format(
+          "the store's first write was after {}; check the date and the time zone, or pass -to 1 "
+          "to delete all of these keys",
+          format_rfc3339_us(*options_.at.time)));
+    }
+    read_keys(client_, scope_, {}, [&](const std::string& key, const revert::Stored& stored) {
+      planner.add_present(key, stored);
+    });
+    plan_ = planner.finish(revert::ask(client_));
+  }
+
+  // Only graftd's own API knows the times of revisions.
+  Revision find_revision(WallInstant time) {
+    const cli::CallResult result =
+        log_in_with_flags(context_)
+            ? cli::Unavailable{"the login has failed"}
+            : context_.cluster.call("GET",
+                                    "/v1/kv",
+                                    fmt::format("prefix={}&limit=1&keys{}",
+                                                http::percent_encode(scope_.ranges().front().from),
+                                                read_parameters({.time = time})),
+                                    "",
+                                    cli::RequestKind::read);
+    const auto* response = std::get_if<http::Response>(&result);
+    if (response == nullptr) {
+      throw etcdclient::Unavailable(std::get<cli::Unavailable>(result).message +
+                                    "\nIf the cluster is an etcd, which records no times, give a "
+                                    "revision or add -from ARCHIVE.");
+    }
+    const auto revision = numeric_header(*response, "x-graftd-revision");
+    if (!is_success(*response) || !revision) {
+      throw std::runtime_error(cli::error_message(*response));
+    }
+    return {*revision};
+  }
+
+  void read_archive(revert::Planner& planner) {
+    store::archive::Archive& archive = context_.archive->archive();
+    const store::archive::Moment& moment = context_.archive->moment();
+    revision_ = moment.revision;
+    const store::archive::State state =
+        read_state(archive, moment, [&](std::string_view key) { return scope_.covers(key); });
+    std::vector<const std::string*> keys;
+    std::vector<const store::archive::Version*> versions;
+    for (const auto& [key, entry] : state) {
+      keys.push_back(&key);
+      versions.push_back(&entry.version);
+    }
+    for_each_value(archive, versions, [&](std::size_t i, std::string_view value) {
+      planner.add_past(*keys[i], {std::string(value), versions[i]->metadata.lease.value});
+    });
+    context_.progress->clear();
+  }
+
+  void print(const revert::Step& step) const {
+    if (options_.output == OutputFormat::json) {
+      const bool is_text = to_valid_utf8(step.key) == step.key;
+      boost::json::object line{
+          {"action", step.action()},
+          {is_text ? "key" : "key_base64", is_text ? step.key : net::encode_base64(step.key)}};
+      if (!step.skipped.empty()) {
+        line["reason"] = to_valid_utf8(step.skipped);
+      }
+      context_.streams.out << boost::json::serialize(line) << "\n";
+    } else {
+      context_.streams.out << fmt::format("{:<8} {}{}\n",
+                                          step.action(),
+                                          escape_controls(step.key),
+                                          step.skipped.empty() ? "" : " (" + step.skipped + ")");
     }
   }
 
@@ -207,26 +153,16 @@ class Revert {
   }
 
   void print_preview() const {
-    std::map<std::string_view, std::size_t> counts;
-    for (const Difference& difference : plan_) {
-      print(difference);
-      ++counts[difference.action()];
+    for (const revert::Step& step : plan_.steps) {
+      print(step);
     }
-    const std::string source =
-        fmt::format("revision {}{}",
-                    revision_.value,
-                    options_.backup_file.empty() ? "" : " of " + options_.backup_file);
-    messages() << (plan_.empty()
-                       ? fmt::format("Nothing differs from {}.\n", source)
-                       : fmt::format(
-                             "Back to {}: {} to restore, {} to change, {} to delete, {} to skip.\n",
-                             source,
-                             counts["restore"],
-                             counts["change"],
-                             counts["delete"],
-                             counts["skip"]));
-    if (counts["skip"] > 0 && !options_.reverts_leased) {
-      messages() << "-leased also reverts keys with a lease, which can give a lock two holders.\n";
+    const std::string source = fmt::format(
+        "revision {}{}", revision_.value, options_.from.empty() ? "" : " of " + options_.from);
+    messages() << (!plan_.steps.empty()  ? fmt::format("Back to {}: {}.\n", source, plan_.summary())
+                   : scope_.only_deleted ? fmt::format("No key was deleted since {}.\n", source)
+                                         : fmt::format("Nothing differs from {}.\n", source));
+    for (const std::string& note : plan_.notes) {
+      messages() << note << "\n";
     }
   }
 
@@ -246,99 +182,68 @@ class Revert {
     return answer == "y" || answer == "yes";
   }
 
-  void write_all() {
-    constexpr std::size_t batch_bytes_max = 512 << 10;
-    for (std::span<Difference> rest = plan_; !rest.empty() && !failure_;) {
-      std::size_t count = 0;
-      for (std::size_t bytes = 0;
-           count < std::min(rest.size(), batch_keys_max) && bytes < batch_bytes_max;
-           ++count) {
-        bytes += rest[count].key.size() + (rest[count].value ? rest[count].value->size() : 0);
+  void write() {
+    is_writing_ = true;
+    cli::Progress progress(context_.streams, "Writing keys");
+    write_steps(client_, plan_.steps, [&](const revert::Step& step) {
+      if (step.skipped.empty()) {
+        progress.update(++written_, plan_.steps.size());
+      } else {
+        progress.clear();
+        print(step);
       }
-      write(rest.first(count));
-      rest = rest.subspan(count);
-    }
+    });
+    progress.clear();
+    print_count();
   }
 
-  static std::string encode_transaction(std::span<const Difference> batch) {
-    json::array conditions;
-    json::array operations;
-    for (const Difference& difference : batch) {
-      const std::string key = net::encode_base64(difference.key);
-      conditions.push_back(
-          json::object{{"key_base64", key}, {"mod_revision", difference.mod_revision}});
-      operations.push_back(
-          difference.value ? json::object{{"put_base64", key},
-                                          {"value_base64", net::encode_base64(*difference.value)},
-                                          {"lease", difference.lease}}
-                           : json::object{{"delete_base64", key}});
-    }
-    return json::serialize(
-        json::object{{"if", std::move(conditions)}, {"then", std::move(operations)}});
+  void print_count() const {
+    messages() << fmt::format("Reverted {} of {} keys.\n", written_, plan_.steps.size());
   }
 
-  // A batch that fails because of one key or its size is split, until that key stands alone.
-  void write(std::span<Difference> batch) {
-    const cli::CallResult result = context_.cluster.call(
-        "POST", "/v1/txn", "", encode_transaction(batch), cli::RequestKind::idempotent_write);
-    const auto* response = std::get_if<http::Response>(&result);
-    constexpr std::array<unsigned, 5> statuses_of_keys = {200, 400, 403, 404, 413};
-    if (response == nullptr || std::ranges::count(statuses_of_keys, response->status) == 0) {
-      failure_ = result;
-    } else if (response->body.starts_with("{\"succeeded\":true")) {
-      written_ += batch.size();
-    } else if (batch.size() > 1) {
-      write(batch.first(batch.size() / 2));
-      if (!failure_) {
-        write(batch.subspan(batch.size() / 2));
-      }
-    } else {
-      batch.front().skipped = is_success(*response) ? "it has changed since the preview"
-                              : response->status == status_not_found
-                                  ? std::string(lease_gone_reason)
-                                  : cli::error_message(*response);
-      print(batch.front());
+  void print_failure(std::string_view message) const {
+    context_.streams.err << "graftd client: " << message
+                         << (message.ends_with("has been compacted") && context_.archive == nullptr
+                                 ? "; read it from an archive or a backup with -from\n"
+                                 : "\n");
+    if (is_writing_) {
+      print_count();
+      context_.streams.err << fmt::format(
+          "graftd client: to revert the rest, run the command again with -to {}\n{}",
+          revision_.value,
+          context_.archive == nullptr ? backup_advice : "");
     }
-  }
-
-  int print_result() {
-    messages() << fmt::format("Reverted {} of {} keys.\n", written_, plan_.size());
-    if (!failure_) {
-      return written_ == plan_.size() ? 0 : exit_failure;
-    }
-    const int exit_code = report_failure(context_, *failure_);
-    context_.streams.err << fmt::format(
-        "graftd client: to revert the rest, run the command again with -to {}\n", revision_.value);
-    context_.streams.err << (options_.backup_file.empty() ? backup_advice : "");
-    return exit_code;
   }
 
   Context& context_;
   const Options& options_;
-  std::vector<std::string> prefixes_;  // None of them begins with another.
-  Revision revision_;                  // The one to return to.
-  std::map<std::string, Difference> past_;
-  std::vector<Difference> plan_;  // In key order.
+  revert::Scope scope_;
+  etcdclient::Client client_;
+  Revision revision_;  // The one to return to.
+  revert::Plan plan_;
+  bool is_writing_ = false;
   std::size_t written_ = 0;
-  std::optional<cli::CallResult> failure_;
 };
 
 }  // namespace
 
 int run_revert(Context& context) {
   const Options& options = context.options;
-  if (context.operands.empty() ||
-      (options.revision.empty() && !options.at_time && options.backup_file.empty())) {
-    throw cli::UsageError(
-        "revert takes one or more prefixes, and -to or -from: revert app/ -to 10m");
+  revert::Scope scope = options.scope;
+  scope.operands = context.operands;
+  if (scope.operands.empty() && !scope.name_space.empty()) {
+    scope.operands = {"/registry/"};
   }
-  if (options.at_time && options.backup_file.empty() &&
-      options.at_time->time_since_epoch() >
-          std::chrono::system_clock::now().time_since_epoch() + std::chrono::minutes(1)) {
+  if (scope.operands.empty() ||
+      (options.at.is_latest() &&
+       (context.archive == nullptr || !context.archive->archive().is_backup()))) {
+    throw cli::UsageError("revert takes one or more prefixes, and -to: revert app/ -to 10m");
+  }
+  if (options.at.time > cli::wall_now() + std::chrono::minutes(1)) {
     throw cli::UsageError(fmt::format("-to: {} is in the future; check the date and the time zone",
-                                      format_rfc3339_us(*options.at_time)));
+                                      format_rfc3339_us(*options.at.time)));
   }
-  return Revert(context).run();
+  return Revert(context, std::move(scope)).run();
 }
 
 }  // namespace graftd::client

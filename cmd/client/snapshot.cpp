@@ -1,7 +1,5 @@
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "cmd/cli/input_file.hpp"
-#include "cmd/cli/private_file.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
@@ -10,6 +8,8 @@
 #include "net/http/served_by_header.hpp"
 #include "net/json_text.hpp"
 #include "store/etcd/snapshot_file.hpp"
+#include "store/input_file.hpp"
+#include "store/private_file.hpp"
 
 #include <fmt/core.h>
 
@@ -50,7 +50,7 @@ int save_snapshot(Context& context, const std::string& path) {
   request.target = "/v1/snapshot";
   std::string errors;
   for (const HostPort& endpoint : context.cluster.endpoints()) {
-    cli::PrivateFileWriter file(path);
+    store::PrivateFileWriter file(path);
     const cli::HttpResult result =
         cli::make_node_client(endpoint, std::chrono::seconds(1))
             .stream(request, std::chrono::seconds(30), [&](std::string_view bytes) {
@@ -62,7 +62,7 @@ int save_snapshot(Context& context, const std::string& path) {
       continue;
     }
     try {
-      const cli::InputFile saved(file.flush());
+      const store::InputFile saved(file.flush());
       const SnapshotFile snapshot(saved.bytes(), SnapshotFile::Checksum::require);
       file.commit();
       print_backup_summary(context, path, snapshot.summary());
@@ -76,7 +76,7 @@ int save_snapshot(Context& context, const std::string& path) {
 }
 
 int inspect_snapshot(Context& context, const std::string& path) {
-  const cli::InputFile file(path);
+  const store::InputFile file(path);
   try {
     print_backup_summary(
         context, path, SnapshotFile(file.bytes(), SnapshotFile::Checksum::require).summary());
@@ -89,15 +89,6 @@ int inspect_snapshot(Context& context, const std::string& path) {
 }
 
 }  // namespace
-
-kv::StateMachine load_backup(const std::string& path) {
-  const cli::InputFile file(path);
-  try {
-    return SnapshotFile(file.bytes(), SnapshotFile::Checksum::verify_if_present).load(std::nullopt);
-  } catch (const store::etcd::CorruptFileError& error) {
-    throw std::runtime_error(fmt::format("{} is not a valid backup: {}", path, error.what()));
-  }
-}
 
 int run_snapshot(Context& context) {
   if (context.operands.size() != 2) {

@@ -67,6 +67,7 @@ cli::CommandSpec get_spec() {
           "graftd client get a b\n"
           "graftd client get -prefix app/\n"
           "graftd client get -at 10m user\n"
+          "graftd client get -from archive -at 26h -decode /registry/deployments/shop/web\n"
           "graftd client -o raw get photo > photo.png",
       .operands_are_data = true};
 }
@@ -196,34 +197,37 @@ cli::CommandSpec bench_spec() {
 }
 
 cli::CommandSpec history_spec() {
-  return {.name = "history",
-          .operands = "KEY",
-          .summary = "list the versions of a key, with the time and author of each",
-          .description =
-              "Lists the puts and deletes that have not been compacted, the newest first. Only "
-              "administrators see users and addresses.",
-          .examples =
-              "graftd client history app/config\n"
-              "graftd client history -prefix -limit 20 app/\n"
-              "graftd client history -from store.backup app/config",
-          .operands_are_data = true};
+  return {
+      .name = "history",
+      .operands = "KEY",
+      .summary = "list the changes to a key or a prefix, with their times and authors",
+      .description =
+          "Lists the puts and deletes that have not been compacted, or those in an archive, the "
+          "newest first. Only graftd records authors, and only administrators see them.",
+      .examples =
+          "graftd client history app/config\n"
+          "graftd client history -prefix -limit 20 app/\n"
+          "graftd client history -from archive -prefix -since 26h -until 25h -diff /registry/",
+      .operands_are_data = true};
 }
 
 cli::CommandSpec revert_spec() {
-  return {.name = "revert",
-          .operands = "PREFIX...",
-          .summary = "put the keys with a prefix back as they were",
-          .description =
-              "Shows what would change and asks first. Deleted keys return, changed keys get their "
-              "old values, and newer keys are deleted, "
-              "all in new revisions that watchers see. A key is skipped if it changes after the "
-              "preview, or has or had a lease; the exit code is 1 in the first case. "
-              "An interrupted revert can be run again.",
-          .examples =
-              "graftd client revert app/ -to 4711\n"
-              "graftd client revert app/ jobs/ -to 10m\n"
-              "graftd client revert app/ -from store.backup",
-          .operands_are_data = true};
+  return {
+      .name = "revert",
+      .operands = "PREFIX...",
+      .summary = "put the keys with a prefix back as they were, on graftd or etcd",
+      .description =
+          "Shows what would change and asks first. Deleted keys return, changed keys get their "
+          "old values, and newer keys are deleted, "
+          "all in new revisions that watchers see. The preview lists the keys that are unsafe "
+          "to write as skipped. A key is also skipped if it changes after the preview, and then "
+          "the exit code is 1. An interrupted revert can be run again.",
+      .examples =
+          "graftd client revert app/ jobs/ -to 10m\n"
+          "graftd client revert -exact app/color -to 4711\n"
+          "graftd client revert -deleted -glob 'users/*/email' -from store.backup\n"
+          "graftd client revert -namespace shop -from archive -to 26h",
+      .operands_are_data = true};
 }
 
 cli::CommandSpec du_spec() {

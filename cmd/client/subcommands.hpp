@@ -2,7 +2,7 @@
 
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/client/responses.hpp"
-#include "core/kv/state_machine.hpp"
+#include "net/client_name.hpp"
 
 #include <functional>
 #include <optional>
@@ -93,25 +93,23 @@ int run_bench(Context& context);
 // cli::UsageError if the input cannot be read or exceeds 64 MiB.
 std::string read_operand(Context& context, const std::string& operand);
 
-// The keys that for_each_key() reads.
-struct KeyQuery {
-  std::string prefix;
-  std::string revision{};  // Empty for the latest.
-  bool keys_only = false;
-  bool local = false;                    // Read the node's own state, which may be stale.
-  std::optional<WallInstant> at_time{};  // Applies while `revision` is empty.
-};
+// Returns the query parameters that select the moment `at`, and with `local` a read that may be
+// stale. Each is preceded by '&'.
+std::string read_parameters(const store::archive::When& at, bool local = false);
 
-// Returns the query parameters for the revision or time and the consistency of `query`, each
-// preceded by '&'.
-std::string read_parameters(const KeyQuery& query);
+// Prints a key's value: as it is, or with -decode as legible lines without the last line end.
+void print_value(Context& context, const std::string& key, const std::string& value);
 
 // Prints why the request with `result` has failed, and returns the exit code.
 int report_failure(Context& context, const cli::CallResult& result);
 
-// Returns the store in the backup at `path`, with its history. Throws std::runtime_error if the
-// file cannot be read or is not a valid backup.
-kv::StateMachine load_backup(const std::string& path);
+// The keys that for_each_key() reads.
+struct KeyQuery {
+  std::string prefix;
+  bool keys_only = false;
+  bool local = false;  // Read the node's own state, which may be stale.
+  store::archive::When at{};
+};
 
 // The revision of a complete listing, or else the result of the request that cut it short.
 using KeyListing = std::variant<Revision, cli::CallResult>;
@@ -135,6 +133,12 @@ std::string bytes_field(const boost::json::object& object, std::string_view name
 
 // Returns the field `name` of a JSON response, or 0 if it is not a whole number of 0 or more.
 std::uint64_t number_field(const boost::json::object& object, std::string_view name);
+
+// Returns the JSON object that a successful `response` holds, or an empty one.
+boost::json::object parse_object(const http::Response* response);
+
+// Returns the client that the fields "user", "address" and "user_agent" name.
+net::ClientName client_of(const boost::json::object& object);
 
 // Returns the objects in the array `name` of `body`.
 std::vector<boost::json::object> objects_in(const boost::json::object& body, std::string_view name);

@@ -358,7 +358,7 @@ void set_compaction(const Settings& settings, replica::Options& options) {
   const std::string& retention = settings.auto_compaction_retention;
   const bool is_number = retention.find_first_not_of("0123456789") == std::string::npos;
   const std::uint64_t number =
-      is_number ? node::parse_count(name, retention, json_safe_limit, 0) : 0;
+      is_number ? cli::parse_count(name, retention, json_safe_limit, 0) : 0;
   const Duration period = is_number ? Duration(std::chrono::hours(std::min(number, hours_max)))
                                     : parse_go_duration(name, retention);
   options.history_retention = {};

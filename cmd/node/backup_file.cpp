@@ -1,9 +1,9 @@
 #include "cmd/node/backup_file.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "cmd/cli/private_file.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "store/etcd/snapshot_writer.hpp"
+#include "store/private_file.hpp"
 #include "store/values/file_cell.hpp"
 
 #include <filesystem>
@@ -70,11 +70,12 @@ void keep_outvoted_state(const Options& options,
   const std::uint64_t bytes = outvoted.state_machine.quota().status().used_bytes();
   try {
     for (const auto& entry : std::filesystem::directory_iterator(directory)) {
-      if (entry.path().string().starts_with(path) && entry.path().extension() == ".part") {
+      if (entry.path().string().starts_with(path) &&
+          entry.path().extension() == store::PrivateFileWriter::temporary_suffix) {
         std::filesystem::remove(entry);  // A crash has left it.
       }
     }
-    cli::PrivateFileWriter file(path);
+    store::PrivateFileWriter file(path);
     write_backup(outvoted.state_machine,
                  cluster,
                  outvoted.metadata.configuration,

@@ -1,8 +1,8 @@
 // `graftd etcdutl`: the commands `snapshot status` and `snapshot restore` of etcd's etcdutl.
 #include "cmd/cli/command.hpp"
-#include "cmd/cli/input_file.hpp"
 #include "cmd/restore/restore.hpp"
 #include "cmd/subcommands.hpp"
+#include "store/input_file.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -73,7 +73,7 @@ void print_status(const SnapshotFile& file, const std::string& format) {
 }
 
 int run_status(const Flags& flags, const std::string& path) {
-  const cli::InputFile input(path);
+  const store::InputFile input(path);
   try {
     print_status(SnapshotFile(input.bytes(), SnapshotFile::Checksum::verify_if_present),
                  flags.write_out);

@@ -1,13 +1,17 @@
-// `graftd export`: writes a backup from the directory of a stopped node.
+// `graftd export`: writes a backup from the directory of a stopped node, or from an archive.
 #include "cmd/cli/command.hpp"
-#include "cmd/cli/private_file.hpp"
+#include "cmd/cli/past.hpp"
+#include "cmd/cli/quoting.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/backup_file.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
+#include "core/time_format.hpp"
+#include "store/archive/state.hpp"
 #include "store/etcd/fence.hpp"
+#include "store/private_file.hpp"
 #include "store/state/salvage.hpp"
 #include "store/state/value_files.hpp"
 #include "store/state/wipe.hpp"
@@ -34,6 +38,7 @@ using store::state::FinalState;
 struct ExportFlags {
   bool salvage = false;
   bool json = false;
+  store::archive::When at;
 };
 
 // A temporary copy of a node's files, on which SQLite can work without touching the original.
@@ -175,10 +180,78 @@ void print_result(const FinalState& state,
             "restore it with --bump-revision and --mark-compacted.");
 }
 
-int run_export(const ExportFlags& flags, const std::vector<std::string>& operands) {
+void reject_file_inside(const std::string& directory, const std::string& file) {
+  std::error_code ignored;
+  if ((files::weakly_canonical(files::absolute(file), ignored).string() + "/")
+          .starts_with(files::canonical(directory).string() + "/")) {
+    throw cli::UsageError(fmt::format(
+        "{} is in the directory to export, which is never modified; choose another file", file));
+  }
+}
+
+// Clients may have seen any revision in the archive, and some that it has missed.
+int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) {
+  constexpr std::uint64_t bump_margin = 1'000'000'000;
+  const std::string& file = invocation.operands[1];
+  cli::Progress progress(invocation.streams, "Reading " + invocation.operands[0]);
+  store::archive::Archive archive(invocation.operands[0], progress.callback());
+  reject_file_inside(archive.path(), file);
+  const store::archive::Moment moment = archive.find(flags.at);
+  store::PrivateFileWriter output(file);
+  const std::size_t keys =
+      export_snapshot(archive, moment, [&](std::string_view bytes) { output.write(bytes); });
+  output.commit();
+  progress.clear();
+  const Revision highest =
+      std::ranges::max(archive.files(), {}, &store::archive::ArchiveFile::to).to;
+  const std::uint64_t bump = highest.value - moment.revision.value + bump_margin;
+  const std::string time = format_rfc3339_us(moment.time);
+  std::cerr << (moment.caveat.empty() ? "" : "graftd export: " + moment.caveat + "\n");
+  if (flags.json) {
+    std::cout << boost::json::object{{"revision", moment.revision.value},
+                                     {"time", time},
+                                     {"keys", keys},
+                                     {"bump_revision", bump}}
+              << "\n";
+    return 0;
+  }
+  std::cout << fmt::format(
+      "Exported {0} {1} at revision {2} to {3}.{4}\n"
+      "Stop all members, and restore it on each with its own name, directory and peer URLs:\n"
+      "  etcdutl snapshot restore {3} --bump-revision {5} --mark-compacted \\\n"
+      "      --name NAME --data-dir DIR --initial-cluster NAME=URL,... "
+      "--initial-advertise-peer-urls URL\n"
+      "or, for graftd:\n"
+      "  graftd restore -id NAME -bump-revision {5} -initial-cluster NAME=URL,... {3} DIR\n",
+      keys,
+      keys == 1 ? "key" : "keys",
+      moment.revision.value,
+      cli::shell_quote(file),
+      flags.at.is_latest() && !archive.is_backup() ? " The archive ends there, at " + time + "."
+                                                   : "",
+      bump);
+  return 0;
+}
+
+bool is_archive(const std::string& path) {
+  try {
+    return !store::archive::list_files(path).empty();
+  } catch (const store::archive::ArchiveError&) {
+    return false;  // The error for a data directory follows.
+  }
+}
+
+int run_export(const ExportFlags& flags, const cli::Invocation& invocation) {
+  const std::vector<std::string>& operands = invocation.operands;
   if (operands.size() != 2) {
     throw cli::UsageError(
-        "export requires a data directory and a file: export ~/node0 store.backup");
+        "export requires a data directory or an archive, and a file: export ~/node0 store.backup");
+  }
+  if (!flags.at.is_latest() || is_archive(operands[0])) {
+    if (flags.salvage) {
+      throw cli::UsageError("-salvage applies only to the data directory of a node");
+    }
+    return export_archive(flags, invocation);
   }
   node::reject_part_of_directory(operands[0]);
   const std::string member = store::member_directory(operands[0]);
@@ -189,13 +262,8 @@ int run_export(const ExportFlags& flags, const std::vector<std::string>& operand
         "{} has no data of graftd, or is not readable; give the data directory of a stopped node",
         member));
   }
-  if (std::error_code ignored; files::weakly_canonical(files::absolute(file), ignored)
-                                   .string()
-                                   .starts_with(files::canonical(member).string() + "/")) {
-    throw cli::UsageError(fmt::format(
-        "{} is in the directory to export, which is never modified; choose another file", file));
-  }
-  cli::PrivateFileWriter output(file);
+  reject_file_inside(member, file);
+  store::PrivateFileWriter output(file);
   boost::json::array losses;
   const FinalState state = read_state(member, file, flags, losses);
   if (state.position.index == Index{} && state.store.size() == 0) {
@@ -215,23 +283,33 @@ int run_export(const ExportFlags& flags, const std::vector<std::string>& operand
 void add_export_command(cli::Command& graftd) {
   cli::Command& command = graftd.add_command(
       {.name = "export",
-       .operands = "DATA-DIR FILE",
-       .summary = "write a backup from the data directory of a stopped node",
+       .operands = "DATA-DIR|ARCHIVE FILE",
+       .summary = "write a backup from a stopped node, or from any moment of an archive",
        .description =
-           "Applies the node's whole log, writes an etcd snapshot, and prints the last term and "
+           "From an archive, writes an etcd snapshot of one moment, and prints the commands that "
+           "restore it.\n"
+           "From a data directory, applies the node's whole log, writes an etcd snapshot, and "
+           "prints the last term and "
            "index. The directory is never modified. To lose no write, stop all members, and "
            "restore the file with the highest term and index on every member, with `graftd "
            "restore` or with etcd's own etcdutl.",
-       .examples = "graftd export ~/node0 store.backup\n"
+       .examples = "graftd export -at 26h archive old.db\n"
+                   "graftd export ~/node0 store.backup\n"
                    "graftd export -salvage ~/node0 store.backup"});
   ExportFlags& flags = command.make_state<ExportFlags>();
+  command
+      .option("at",
+              flags.at,
+              "the moment of an archive or a backup: a revision, a time such as "
+              "2026-12-29T14:05:00Z, or 26h for 26 hours ago (default: the latest)",
+              cli::parse_when)
+      .placeholder("REVISION|TIME");
   command.flag("salvage",
                flags.salvage,
                "recover what is intact in a damaged directory, and list what is not");
   command.json_flag(flags.json, "print the result as one JSON object");
-  command.set_action([&flags](const cli::Invocation& invocation) {
-    return run_export(flags, invocation.operands);
-  });
+  command.set_action(
+      [&flags](const cli::Invocation& invocation) { return run_export(flags, invocation); });
 }
 
 }  // namespace graftd::restore

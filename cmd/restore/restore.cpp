@@ -2,7 +2,6 @@
 
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/cli/input_file.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/restored_store.hpp"
 #include "cmd/node/options/limits.hpp"
@@ -13,6 +12,7 @@
 #include "core/json_writer.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/file.hpp"
+#include "store/input_file.hpp"
 #include "store/state/wipe.hpp"
 
 #include <boost/json.hpp>
@@ -217,7 +217,7 @@ void declare_flags(cli::Command& command, RestoreOptions& options) {
 
 void restore(const RestoreOptions& options) {
   node::validate_etcd_name("-id", options.id);
-  const cli::InputFile input(options.file);
+  const store::InputFile input(options.file);
   try {
     const store::etcd::SnapshotFile file(
         input.bytes(),

@@ -33,7 +33,7 @@ void apply_credentials(const cli::CredentialFlags& flags,
   cluster.user = flags.user;
   cluster.password = flags.password;
   cli::set_process_credentials(cluster.own, cluster.nodes);
-  if (!(flags.certs + flags.cert + cluster.user + cluster.own.token).empty()) {
+  if (!(flags.certs + flags.cert + cluster.user + cluster.own.token + options.archive).empty()) {
     options.startup_token = net::random_secret();
   }
 }

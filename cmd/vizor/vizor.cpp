@@ -49,6 +49,7 @@ constexpr const char* serve_examples =
     "graftd vizor serve -nodes 127.0.0.1:11000\n"
     "graftd vizor serve --endpoints https://127.0.0.1:2379 --cacert ca.crt --cert a.crt --key "
     "a.key\n"
+    "graftd vizor serve -archive /var/lib/graftd-archive\n"
     "graftd vizor serve -addr 127.0.0.1:8090 -store ~/vizor\n"
     "graftd vizor serve -insecure -docker=/var/run/docker.sock\n"
     "graftd vizor serve -tail node0.log -tail node1.log -tail node2.log\n"
@@ -70,6 +71,7 @@ struct ServeFlags {
   bool allow_chaos = false;
   bool allow_writes = false;
   std::string nodes;
+  std::string archive;
   std::string log_format = "text";
   cli::CredentialFlags credentials;
 };
@@ -84,6 +86,12 @@ void declare_cluster_flags(cli::Command& command, ServeFlags& flags) {
   command.option("endpoints", flags.nodes, "the same as -nodes (or ETCDCTL_ENDPOINTS)")
       .placeholder("URL,...")
       .without_env_var();
+  command
+      .option("archive",
+              flags.archive,
+              "show the keys of this archive or backup instead of a cluster, to the holder of the "
+              "link that vizor prints")
+      .placeholder("DIR|FILE");
   command.flag("allow-writes",
                flags.allow_writes,
                "allow viewers to change keys, revoke leases and transfer leadership, with their "
@@ -284,6 +292,17 @@ void parse_action_flags(const ServeFlags& flags, ServeConfig& config) {
   }
 }
 
+void check_archive(const ServeFlags& flags, const ServeConfig& config) {
+  if (!flags.nodes.empty() || flags.allow_writes || !config.replay_files.empty()) {
+    throw cli::UsageError(
+        "-archive: cannot be combined with -nodes, -allow-writes or replay; start a second vizor "
+        "with another -addr");
+  }
+  if (std::error_code ignored; !std::filesystem::exists(flags.archive, ignored)) {
+    throw cli::UsageError(fmt::format("-archive: there is no \"{}\"", flags.archive));
+  }
+}
+
 int serve(const ServeConfig& config) {
   viz::server::Options options = config.server;
   options.open_files_max = cli::raise_open_file_limit();
@@ -311,8 +330,11 @@ int serve(const ServeConfig& config) {
   std::cout << "vizor: the web UI is at " << scheme << to_string(ui_address) << "/, events go to "
             << scheme << to_string(HostPort{options.host, server.port()}) << std::endl;
   if (!options.startup_token.empty() && config.replay_files.empty()) {
-    std::cout << "vizor: to work with vizor's own credentials, open " << scheme
-              << to_string(ui_address) << "/#token=" << options.startup_token << std::endl;
+    std::cout << "vizor: to "
+              << (options.archive.empty() ? "work with vizor's own credentials"
+                                          : "read the archive")
+              << ", open " << scheme << to_string(ui_address) << "/#token=" << options.startup_token
+              << std::endl;
   }
   loop.run();
   return 0;
@@ -330,7 +352,12 @@ ServeConfig parse_serve_flags(ServeFlags flags, const cli::Invocation& invocatio
     throw cli::UsageError(fmt::format("unexpected argument \"{}\"; vizor serve takes only flags",
                                       invocation.operands.front()));
   }
-  if (config.replay_files.empty()) {
+  config.server.archive = flags.archive;
+  const bool has_cluster = config.replay_files.empty() && flags.archive.empty();
+  if (!flags.archive.empty()) {
+    check_archive(flags, config);
+  }
+  if (has_cluster) {
     cli::resolve_etcdctl_flags(flags.credentials, flags.nodes, invocation.environment);
   }
   if (!flags.credentials.user.empty() && flags.credentials.password.empty()) {
@@ -354,7 +381,7 @@ ServeConfig parse_serve_flags(ServeFlags flags, const cli::Invocation& invocatio
   }
   parse_source_flags(flags, invocation.environment, config.server);
   parse_auth_flags(flags, config.server);
-  if (config.replay_files.empty()) {
+  if (has_cluster) {
     parse_cluster_flags(flags, config.server);
   }
   parse_action_flags(flags, config);

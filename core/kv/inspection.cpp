@@ -101,18 +101,18 @@ bool ChangesRead::advance(const StateMachine& store, WorkBudget& work, ResultBud
          });
 }
 
+// A client's range of all keys starts after the empty key.
 UsageRead::UsageRead(KeyRange range, Revision current, Options options)
-    : range_(std::move(range)), revision_(current), options_(options) {
-  // A client's range of all keys starts after the empty key.
-  const bool is_all = !range_.to && range_.from <= std::string_view("\0", 1);
-  result_.total.prefix = is_all ? "" : range_.from;
-}
+    : range_(std::move(range)),
+      revision_(current),
+      counts_history_(options.counts_history),
+      totals_(!range_.to && range_.from <= std::string_view("\0", 1) ? "" : range_.from, options) {}
 
 // A key with changes in the history either exists or has a tombstone, so this merges both lists.
 bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudget& /*unused*/) {
   const auto& tombstones = store.history().tombstones();
   const std::string_view from = started_key_ ? started_key_->view() : range_.from;
-  auto tombstone = options_.counts_history ? tombstones.lower_bound(from) : tombstones.end();
+  auto tombstone = counts_history_ ? tombstones.lower_bound(from) : tombstones.end();
   for (auto cursor = store.keys().lower_bound(from);;) {
     const KeyMap::Item* item = cursor.item();
     const bool is_deleted =
@@ -121,7 +121,7 @@ bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
       break;
     }
     const SharedBytes& key = is_deleted ? tombstone->first : item->key;
-    if (!range_.contains(key) || (is_page_full() && segment_.bytes() > 0)) {
+    if (!range_.contains(key) || totals_.has_enough()) {
       break;
     }
     if (std::exchange(started_key_, std::nullopt) != key) {
@@ -134,16 +134,44 @@ bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
     }
     is_deleted ? void(++tombstone) : cursor.advance();
   }
-  end_segment();
-  if (!options_.skipped) {
-    keep_largest();
-  }
+  totals_.finish();
   return true;
 }
 
 void UsageRead::start_key(const StateMachine& store,
                           std::string_view key,
                           const VersionedValue* current) {
+  PrefixUsage& segment = totals_.segment_of(key);
+  if (current != nullptr) {
+    ++segment.keys;
+    segment.live_bytes += counted_bytes(
+        store, Quota::key_cost(key.size(), current->value.size(), current->metadata.lease));
+  }
+  next_change_ = counts_history_ ? store.history().last_change_revision(key, current) : Revision{};
+}
+
+bool UsageRead::add_history(const StateMachine& store, std::string_view key, WorkBudget& work) {
+  const History& history = store.history();
+  while (next_change_ > history.compacted() && !work.is_spent()) {
+    work.charge_lookup();
+    std::size_t index = history.index_of(next_change_, key);
+    next_change_ = history.changes()[index].previous_revision;
+    do {
+      const KeyChange& change = history.changes()[index];
+      const auto old_bytes =
+          change.old_value ? std::optional(change.old_value->value.size()) : std::nullopt;
+      totals_.segment().history_bytes +=
+          counted_bytes(store, Quota::change_cost(key.size(), old_bytes, change.deleted));
+    } while (history.has_repeat_change(index++));
+  }
+  return !work.is_spent();
+}
+
+UsageTotals::UsageTotals(std::string prefix, Options options) : options_(options) {
+  result_.total.prefix = std::move(prefix);
+}
+
+PrefixUsage& UsageTotals::segment_of(std::string_view key) {
   const std::size_t start = result_.total.prefix.size();
   std::string_view prefix = key.substr(0, start + segment_bytes_max);
   std::string_view group = prefix;
@@ -161,33 +189,17 @@ void UsageRead::start_key(const StateMachine& store,
     segment_.prefix = group;
     segment_.is_group = true;
   }
-  if (current != nullptr) {
-    ++segment_.keys;
-    segment_.live_bytes += counted_bytes(
-        store, Quota::key_cost(key.size(), current->value.size(), current->metadata.lease));
-  }
-  next_change_ =
-      options_.counts_history ? store.history().last_change_revision(key, current) : Revision{};
+  return segment_;
 }
 
-bool UsageRead::add_history(const StateMachine& store, std::string_view key, WorkBudget& work) {
-  const History& history = store.history();
-  while (next_change_ > history.compacted() && !work.is_spent()) {
-    work.charge_lookup();
-    std::size_t index = history.index_of(next_change_, key);
-    next_change_ = history.changes()[index].previous_revision;
-    do {
-      const KeyChange& change = history.changes()[index];
-      const auto old_bytes =
-          change.old_value ? std::optional(change.old_value->value.size()) : std::nullopt;
-      segment_.history_bytes +=
-          counted_bytes(store, Quota::change_cost(key.size(), old_bytes, change.deleted));
-    } while (history.has_repeat_change(index++));
+void UsageTotals::finish() {
+  end_segment();
+  if (!options_.skipped) {
+    keep_largest();
   }
-  return !work.is_spent();
 }
 
-void UsageRead::end_segment() {
+void UsageTotals::end_segment() {
   if (segment_.bytes() == 0) {
     return;
   }
@@ -204,7 +216,7 @@ void UsageRead::end_segment() {
   }
 }
 
-void UsageRead::keep_largest() {
+void UsageTotals::keep_largest() {
   std::ranges::stable_sort(result_.largest, std::greater(), &PrefixUsage::bytes);
   result_.largest.resize(std::min<std::size_t>(result_.largest.size(), options_.limit));
 }

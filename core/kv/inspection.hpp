@@ -46,15 +46,13 @@ class ChangesRead {
   Changes result_;
 };
 
-// Adds up what the keys with a prefix count toward the quota, by the next segment of their path. A
-// segment ends with a slash, unless that is its first byte, or with the key. The memory that the
-// read needs does not depend on the number of segments. Keys that are written between two slices
-// are counted as they are when the read reaches them.
-class UsageRead {
+// Adds up the sizes of keys by the next segment of their path. A segment ends with a slash, unless
+// that is its first byte, or with the key. The memory does not depend on the number of segments.
+class UsageTotals {
  public:
   struct Options {
-    std::uint64_t limit = 1;  // The result has this many of the largest segments.
-    bool counts_history = true;
+    std::uint64_t limit = 1;     // The result has this many of the largest segments.
+    bool counts_history = true;  // Applies to UsageRead.
     // A last segment ends after its first separator or before its first digit, so that keys such
     // as "session-7" add up. A key that is alone in its group keeps its name.
     bool groups_names = false;
@@ -62,6 +60,41 @@ class UsageRead {
     // the segment after them, and so do the totals.
     std::optional<std::uint64_t> skipped{};
   };
+
+  UsageTotals(std::string prefix, Options options);
+
+  // Returns the segment to which the caller adds `key`. Requires: the keys ascend and have the
+  // prefix.
+  PrefixUsage& segment_of(std::string_view key);
+
+  // Returns the latest result of segment_of().
+  PrefixUsage& segment() { return segment_; }
+
+  // Returns true if the page is full, so that no further key is needed.
+  bool has_enough() const { return is_page_full() && segment_.bytes() > 0; }
+
+  // Completes result().
+  void finish();
+
+  Usage& result() { return result_; }
+
+ private:
+  void end_segment();
+  void keep_largest();
+
+  bool is_page_full() const { return options_.skipped && result_.largest.size() == options_.limit; }
+
+  Options options_;
+  PrefixUsage segment_;
+  std::string group_;  // What the keys of segment_ share.
+  Usage result_;
+};
+
+// Adds up what the keys with a prefix count toward the quota. Keys that are written between two
+// slices are counted as they are when the read reaches them.
+class UsageRead {
+ public:
+  using Options = UsageTotals::Options;
 
   // `range` is the range of a prefix.
   UsageRead(KeyRange range, Revision current, Options options);
@@ -72,25 +105,19 @@ class UsageRead {
   Revision revision() const { return revision_; }
 
   // The result is complete once advance() has returned true. The caller may move from it.
-  Usage& result() { return result_; }
+  Usage& result() { return totals_.result(); }
 
  private:
   void start_key(const StateMachine& store, std::string_view key, const VersionedValue* current);
   // Follows the changes of `key` back from next_change_. Returns false if `work` was spent first.
   bool add_history(const StateMachine& store, std::string_view key, WorkBudget& work);
-  void end_segment();
-  void keep_largest();
-
-  bool is_page_full() const { return options_.skipped && result_.largest.size() == options_.limit; }
 
   KeyRange range_;
   Revision revision_;
-  Options options_;
+  bool counts_history_;
   std::optional<SharedBytes> started_key_;  // Only its changes remain to be counted.
   Revision next_change_;
-  PrefixUsage segment_;
-  std::string group_;  // What the keys of segment_ share.
-  Usage result_;
+  UsageTotals totals_;
 };
 
 }  // namespace graftd::kv

@@ -33,7 +33,7 @@ constexpr std::int64_t no_watch = -1;
 
 constexpr SharedField events_field{pb::WatchResponse::kEventsFieldNumber, "events", true};
 
-template <WireFormat Format>
+template <WireFormat Format, bool WithStamp = false>
 std::string encode_event(const kv::WatchEvent& source) {
   pb::Event event;
   if (source.current) {
@@ -45,6 +45,16 @@ std::string encode_event(const kv::WatchEvent& source) {
   }
   if (source.previous) {
     write_key_value(*event.mutable_prev_kv(), {source.key.str(), *source.previous});
+  }
+  if (WithStamp && source.stamp.is_known()) {
+    pb::Stamp& stamp = *event.mutable_stamp();
+    stamp.set_time_us(source.stamp.time.time_since_epoch().count());
+    if (const SharedAuthor& author = source.stamp.author) {
+      stamp.set_has_author(true);
+      stamp.set_user(author->user);
+      stamp.set_address(author->address);
+      stamp.set_is_lease_expiry(author->is_lease_expiry);
+    }
   }
   return encode_field(events_field, Format, event);
 }
@@ -98,6 +108,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
                          .watch_id = request.cancel_request().watch_id()};
     if (request.has_create_request()) {
       queued.watch_id = request.create_request().watch_id();
+      wants_stamps_ = wants_stamps_ || request.create_request().stamps();
       service::WatchOptions options =
           to_watch_options(request.create_request(), context().options().watch_progress_interval);
       queued.rejection = rejection_reason(request.create_request(), options.range);
@@ -314,10 +325,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   bool send_events() {
     constexpr std::size_t encoded_per_step_max = 1024;
     const service::WatchOutput& output = sending_->output;
-    const service::EventEncoder encoder{event_encoding(wire_format()),
-                                        wire_format() == WireFormat::json
-                                            ? encode_event<WireFormat::json>
-                                            : encode_event<WireFormat::protobuf>};
+    const service::EventEncoder encoder = choose_encoder();
     const std::size_t first = sending_->encoded;
     const std::size_t fragment_bytes =
         std::min(fragment_bytes_max, context().options().request_bytes_max);
@@ -345,6 +353,17 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     head.fragment() ? charge_for_sending() : sending_.reset();
     send_parts(std::move(response));
     return true;
+  }
+
+  service::EventEncoder choose_encoder() const {
+    if (wire_format() == WireFormat::json) {
+      return {service::EventEncoding::etcd_json, encode_event<WireFormat::json>};
+    }
+    if (wants_stamps_ && client().sees_everything()) {
+      return {service::EventEncoding::etcd_protobuf_stamped,
+              encode_event<WireFormat::protobuf, true>};
+    }
+    return {service::EventEncoding::etcd_protobuf, encode_event<WireFormat::protobuf>};
   }
 
   void charge_for_sending() {
@@ -409,6 +428,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   std::shared_ptr<service::WatchSet> watches_;  // Null until the first request.
   std::int64_t next_id_ = 0;
+  bool wants_stamps_ = false;
   std::list<QueuedRequest> requests_;
   bool is_reading_revisions_ = false;
   std::optional<Revision> progress_revision_;  // Set while a progress request is being executed.

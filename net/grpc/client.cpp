@@ -1,6 +1,10 @@
 #include "net/grpc/client.hpp"
 
+#include "net/grpc/message_framing.hpp"
+#include "net/http/message.hpp"
+
 #include <algorithm>
+#include <cstdlib>
 #include <nghttp2/nghttp2.h>
 #include <utility>
 #include <vector>
@@ -8,9 +12,7 @@
 namespace graftd::grpc {
 namespace {
 
-// A message is preceded by a compression flag and a 32-bit big-endian length.
-constexpr std::size_t frame_prefix_bytes = 5;
-constexpr std::size_t incoming_bytes_max = 64 << 20;
+constexpr std::size_t whole_message_bytes_max = 1 << 30;
 constexpr std::int32_t window_bytes = 16 << 20;
 
 void require_success(ssize_t result) {
@@ -30,23 +32,6 @@ nghttp2_nv header_field(std::string_view name, std::string_view value) {
     return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
   };
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
-}
-
-// Removes the first message from `incoming` and returns it, or returns nullopt if it is incomplete.
-std::optional<std::string> extract_message(std::string& incoming) {
-  if (incoming.size() < frame_prefix_bytes) {
-    return std::nullopt;
-  }
-  std::size_t size = 0;
-  for (std::size_t i = 1; i < frame_prefix_bytes; ++i) {
-    size = size << 8 | static_cast<unsigned char>(incoming[i]);
-  }
-  if (incoming.size() < frame_prefix_bytes + size) {
-    return std::nullopt;
-  }
-  std::string message = incoming.substr(frame_prefix_bytes, size);
-  incoming.erase(0, frame_prefix_bytes + size);
-  return message;
 }
 
 }  // namespace
@@ -74,35 +59,36 @@ struct Client::Callbacks {
       return 0;
     }
     if (name == "grpc-message" && !value.empty()) {
-      stream->status = value;
-    } else if (name == "grpc-status" && stream->status.empty()) {
-      stream->status = "gRPC status " + value;
+      stream->status.message = http::percent_decode(value).value_or(value);
+    } else if (name == "grpc-status") {
+      Status& status = stream->status;
+      status.code = static_cast<StatusCode>(std::strtoul(value.c_str(), nullptr, 10));
+      status.message = status.message.empty() ? "gRPC status " + value : status.message;
     } else if (name == ":status" && value != "200") {
-      stream->status = "HTTP status " + value;
+      stream->status.message = "HTTP status " + value;
     }
     stream->has_ended = stream->has_ended || name == "grpc-status";
     return 0;
   }
 
-  static int on_data(nghttp2_session*,
+  static int on_data(nghttp2_session* session,
                      std::uint8_t,
                      StreamId id,
                      const std::uint8_t* bytes,
                      std::size_t size,
                      void* client) {
-    Stream* stream = find(client, id);
-    if (stream == nullptr) {
-      return 0;
+    if (Stream* stream = find(client, id)) {
+      stream->incoming += as_text(bytes, size);
     }
-    stream->incoming += as_text(bytes, size);
-    return stream->incoming.size() > incoming_bytes_max ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
+    // A stream that is not being read must not block the others.
+    return nghttp2_session_consume_connection(session, size);
   }
 
   static int on_close(nghttp2_session*, StreamId id, std::uint32_t error, void* client) {
     if (Stream* stream = find(client, id)) {
       stream->has_ended = true;
-      if (stream->status.empty()) {
-        stream->status = std::string("stream closed: ") + nghttp2_http2_strerror(error);
+      if (stream->status.message.empty()) {
+        stream->status.message = std::string("stream closed: ") + nghttp2_http2_strerror(error);
       }
     }
     return 0;
@@ -130,20 +116,24 @@ struct Client::Callbacks {
 
 Client::Client(const HostPort& server,
                const std::shared_ptr<tls::Certificates>& certificates,
-               std::string token,
                Deadline deadline)
     : socket_(server, certificates, "h2", deadline),
       scheme_(certificates == nullptr ? "http" : "https"),
       authority_(to_string(server)),
-      token_(std::move(token)),
       session_(nullptr, nghttp2_session_del) {
   nghttp2_session_callbacks* callbacks = nullptr;
   require_success(nghttp2_session_callbacks_new(&callbacks));
   nghttp2_session_callbacks_set_on_header_callback(callbacks, Callbacks::on_header);
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, Callbacks::on_data);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::on_close);
+  nghttp2_option* options = nullptr;
   nghttp2_session* session = nullptr;
-  const int result = nghttp2_session_client_new(&session, callbacks, this);
+  int result = nghttp2_option_new(&options);
+  if (result == 0) {
+    nghttp2_option_set_no_auto_window_update(options, 1);
+    result = nghttp2_session_client_new2(&session, callbacks, this, options);
+  }
+  nghttp2_option_del(options);
   nghttp2_session_callbacks_del(callbacks);
   require_success(result);
   session_.reset(session);
@@ -153,15 +143,17 @@ Client::Client(const HostPort& server,
       nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, window_bytes));
 }
 
-Client::StreamId Client::open(const std::string& method) {
+Client::StreamId Client::open(const std::string& method, const Metadata& metadata) {
   std::vector<nghttp2_nv> fields = {header_field(":method", "POST"),
                                     header_field(":scheme", scheme_),
                                     header_field(":authority", authority_),
                                     header_field(":path", method),
                                     header_field("content-type", "application/grpc"),
                                     header_field("te", "trailers")};
-  if (!token_.empty()) {
-    fields.push_back(header_field("token", token_));
+  for (const auto& [name, value] : metadata) {
+    if (!value.empty()) {
+      fields.push_back(header_field(name, value));
+    }
   }
   const nghttp2_data_provider body{.source = {}, .read_callback = Callbacks::read_outgoing};
   const StreamId id =
@@ -173,10 +165,8 @@ Client::StreamId Client::open(const std::string& method) {
 
 void Client::send(StreamId id, std::string_view message, bool is_last) {
   Stream& stream = streams_.at(id);
-  stream.outgoing += '\0';
-  for (int shift = 24; shift >= 0; shift -= 8) {
-    stream.outgoing += static_cast<char>(message.size() >> shift & 0xff);
-  }
+  const auto prefix = encode_prefix(message.size());
+  stream.outgoing.append(prefix.begin(), prefix.end());
   stream.outgoing += message;
   stream.is_half_closed = is_last;
   nghttp2_session_resume_data(session_.get(), id);  // fails harmlessly if nothing is deferred
@@ -184,14 +174,50 @@ void Client::send(StreamId id, std::string_view message, bool is_last) {
 }
 
 std::optional<std::string> Client::receive(StreamId id, Deadline deadline) {
+  std::string& message = streams_.at(id).message;
+  while (const std::optional<Piece> piece = receive_piece(id, deadline)) {
+    message += piece->bytes;
+    if (piece->is_last) {
+      return std::exchange(message, {});
+    }
+    if (message.size() > whole_message_bytes_max) {
+      throw std::runtime_error("a response is larger than 1 GiB");
+    }
+  }
+  return std::nullopt;
+}
+
+std::string Client::consume(StreamId id, Stream& stream, std::size_t size) {
+  std::string bytes = stream.incoming.substr(stream.read_bytes, size);
+  stream.read_bytes += size;
+  if (stream.read_bytes >= stream.incoming.size() / 2) {
+    stream.incoming.erase(0, std::exchange(stream.read_bytes, 0));
+  }
+  require_success(nghttp2_session_consume_stream(session_.get(), id, size));
+  return bytes;
+}
+
+std::optional<Client::Piece> Client::receive_piece(StreamId id, Deadline deadline) {
   Stream& stream = streams_.at(id);
+  const auto unread_bytes = [&] { return stream.incoming.size() - stream.read_bytes; };
   for (;;) {
-    if (std::optional<std::string> message = extract_message(stream.incoming)) {
-      return message;
+    if (!stream.missing_bytes && unread_bytes() >= prefix_bytes) {
+      const auto prefix = parse_prefix(consume(id, stream, prefix_bytes), UINT32_MAX);
+      if (const auto* error = std::get_if<Status>(&prefix)) {
+        throw std::runtime_error(error->message);
+      }
+      stream.missing_bytes = std::get<std::size_t>(prefix);
+    }
+    if (stream.missing_bytes && (unread_bytes() > 0 || stream.missing_bytes == 0)) {
+      const std::size_t size = std::min(*stream.missing_bytes, unread_bytes());
+      const bool is_last = (*stream.missing_bytes -= size) == 0;
+      stream.missing_bytes = is_last ? std::nullopt : stream.missing_bytes;
+      return Piece{consume(id, stream, size), is_last};
     }
     if (stream.has_ended) {
       throw CallError(stream.status);
     }
+    flush();
     const std::string bytes = socket_.receive(deadline);
     if (bytes.empty()) {
       return std::nullopt;

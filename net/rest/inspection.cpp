@@ -37,28 +37,16 @@ ParseResult parse_inspection(const RouteRequest& input, kv::RangeRequest request
 
 // Like a range, a history holds many keys and values, so it is written without a JSON tree.
 void append_change(std::string& out, const RouteContext& route, const kv::WatchEvent& event) {
-  out += '{';
-  append_bytes_field(out, "key", event.key);
-  append_field(out, "revision", event.revision.value);
-  append_field(out, "type", event.current ? "put" : "delete");
-  if (event.stamp.is_known()) {
-    append_field(out, "time", format_rfc3339_us(event.stamp.time));
-  }
-  if (const SharedAuthor& author = event.stamp.author; author && author->is_lease_expiry) {
-    out += ",\"lease_expired\":true";
-  } else if (author && route.sees_everything) {
-    append_field(out, "user", author->user);
-    append_field(out, "address", author->address);
-  }
-  if (event.current) {
-    append_field(out, "version", event.current->metadata.version);
-    append_field(out, "size", event.current->value.size());
-    if (event.current->metadata.lease != LeaseId{}) {
-      append_field(out, "lease", event.current->metadata.lease.value);
-    }
-    if (!route.format.keys_only) {
-      append_bytes_field(out += ',', "value", event.current->value.view());
-    }
+  append_change_fields(out += '{',
+                       {.key = event.key,
+                        .revision = event.revision,
+                        .metadata = event.current ? event.current->metadata : kv::KeyMetadata{},
+                        .deleted = !event.current,
+                        .stamp = event.stamp},
+                       event.current ? event.current->value.size() : 0,
+                       route.sees_everything);
+  if (event.current && !route.format.keys_only) {
+    append_bytes_field(out += ',', "value", event.current->value.view());
   }
   out += '}';
 }
@@ -160,6 +148,31 @@ ParseResult parse_usage(const RouteRequest& input) {
       {.range = kv::prefix_range(prefix == nullptr ? "" : *prefix),
        .mode = find_parameter(input, "skip") == nullptr ? kv::RangeMode::usage
                                                         : kv::RangeMode::usage_by_name});
+}
+
+void append_change_fields(std::string& out,
+                          const kv::VersionHeader& change,
+                          std::uint64_t value_bytes,
+                          bool with_author) {
+  append_bytes_field(out, "key", change.key);
+  append_field(out, "revision", change.revision.value);
+  append_field(out, "type", change.deleted ? "delete" : "put");
+  if (change.stamp.is_known()) {
+    append_field(out, "time", format_rfc3339_us(change.stamp.time));
+  }
+  if (const SharedAuthor& author = change.stamp.author; author && author->is_lease_expiry) {
+    out += ",\"lease_expired\":true";
+  } else if (author && with_author) {
+    append_field(out, "user", author->user);
+    append_field(out, "address", author->address);
+  }
+  if (!change.deleted) {
+    append_field(out, "version", change.metadata.version);
+    append_field(out, "size", value_bytes);
+    if (change.metadata.lease != LeaseId{}) {
+      append_field(out, "lease", change.metadata.lease.value);
+    }
+  }
 }
 
 std::string history_json(const RouteContext& route, const kv::Changes& changes) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/kv/key_version.hpp"
 #include "net/activity.hpp"
 #include "net/rest/route_request.hpp"
 
@@ -14,6 +15,11 @@ namespace graftd::rest {
 ParseResult parse_history(const RouteRequest& input);
 ParseResult parse_usage(const RouteRequest& input);
 
+// Appends the fields of one element of GET /v1/history, without its value and without braces.
+void append_change_fields(std::string& out,
+                          const kv::VersionHeader& change,
+                          std::uint64_t value_bytes,
+                          bool with_author);
 // Returns the JSON body of GET /v1/history. It has values unless route.format.keys_only is set, and
 // users and addresses only if route.sees_everything is.
 std::string history_json(const RouteContext& route, const kv::Changes& changes);

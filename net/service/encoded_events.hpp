@@ -17,6 +17,7 @@ namespace graftd::service {
 // The forms in which a change is sent to clients.
 enum class EventEncoding : std::uint8_t {
   etcd_protobuf,
+  etcd_protobuf_stamped,
   etcd_json,
   native,
   sse_opening,  // The text before the first change of a revision.

@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstring>
 #include <etcd_records.pb.h>
 #include <unordered_map>
 #include <utility>
@@ -77,6 +78,18 @@ kv::KeyVersion to_version(const Row& row) {
   }
   return {kv.key(),
           {kv.value(), {kv.mod_revision()}, {{kv.create_revision()}, kv.version(), {kv.lease()}}}};
+}
+
+// Returns the place of `value` in the encoded `record` from which it was parsed. In etcd's records,
+// only the lease follows the value, so the search begins near that place.
+std::string_view find_value(std::string_view record, std::string_view value) {
+  constexpr std::size_t lease_field_bytes_max = 11;
+  const auto search = [&](std::string_view bytes) {
+    return static_cast<const char*>(memmem(bytes.data(), bytes.size(), value.data(), value.size()));
+  };
+  const std::size_t tail_bytes = std::min(record.size(), value.size() + lease_field_bytes_max);
+  const char* found = search(record.substr(record.size() - tail_bytes));
+  return {found != nullptr ? found : search(record), value.size()};
 }
 
 // Finds the stamps of ascending revisions, and decodes each row of their bucket at most once.
@@ -284,16 +297,10 @@ std::map<std::string, std::string> SnapshotFile::read_small_bucket(std::string_v
   return pairs;
 }
 
-// In etcd's records, only the lease follows the value. With any other order, it stays in memory.
 void SnapshotFile::leave_in_file(kv::Value& value, std::string_view record) const {
-  constexpr std::size_t lease_field_bytes_max = 11;
-  record.remove_prefix(record.size() -
-                       std::min(record.size(), value.size() + lease_field_bytes_max));
-  const std::size_t position = record.rfind(value.view());
+  const char* place = find_value(record, value.view()).data();
   value.make_evictable(values::make_cell);
-  if (position != std::string_view::npos) {
-    values::evict(value, file_, static_cast<std::uint64_t>(&record[position] - bytes_.data()));
-  }
+  values::evict(value, file_, static_cast<std::uint64_t>(place - bytes_.data()));
 }
 
 kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
@@ -336,6 +343,26 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
     throw_gap(revisions.current);
   }
   return store;
+}
+
+void SnapshotFile::for_each_version(
+    const std::function<void(const kv::VersionHeader&, std::string_view value)>& visit) const {
+  StampReader stamps(bolt_);
+  for_each_row(bolt_, [&](const Row& row, std::string_view /*name*/, std::string_view record) {
+    const etcd_records::KeyValue& kv = row.record;
+    if (record.empty()) {
+      return;
+    }
+    kv::VersionHeader header{.key = kv.key(),
+                             .revision = row.revision,
+                             .deleted = row.is_tombstone,
+                             .stamp = stamps.stamp_of(row.revision)};
+    if (!row.is_tombstone) {
+      header.revision = {kv.mod_revision()};
+      header.metadata = {{kv.create_revision()}, kv.version(), {kv.lease()}};
+    }
+    visit(header, find_value(record, kv.value()));
+  });
 }
 
 std::uint32_t SnapshotFile::hash() const {

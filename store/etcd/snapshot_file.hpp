@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/configuration.hpp"
+#include "core/kv/key_version.hpp"
 #include "core/kv/state_machine.hpp"
 #include "store/etcd/bolt_file.hpp"
 #include "store/etcd/users.hpp"
@@ -85,6 +86,11 @@ class SnapshotFile {
 
   // Returns the hash that `etcdutl snapshot status` prints: the CRC-32C of all buckets.
   std::uint32_t hash() const;
+
+  // Calls `visit` for each put and delete in the file, oldest first. The header has the key, the
+  // revision, the metadata and the stamp. The value points into the file.
+  void for_each_version(
+      const std::function<void(const kv::VersionHeader&, std::string_view value)>& visit) const;
 
   // Returns the keys, leases and users. With `jump_to`, which must not be before the snapshot's
   // revision, the store is at that revision and has no history. A key whose lease is missing has no

@@ -47,7 +47,7 @@ class UntrustedFiles(unittest.TestCase):
 
     def test_backups_and_event_files_are_private_even_if_their_path_exists(self):
         events, target = self.readable_file("events"), self.readable_file("target")
-        for name in ("link", "new.part"):
+        for name in ("link", "new.tmp"):
             (self.directory / name).symlink_to(target)
         with Cluster(1, flags=("-events", str(events))) as cluster:
             cluster.start()

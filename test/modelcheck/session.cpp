@@ -59,7 +59,6 @@ grpc::Client& Session::connection() {
     const WorkloadOptions& options = run_.options;
     client_.emplace(options.endpoints[endpoint_ % options.endpoints.size()],
                     options.certificates,
-                    options.token,
                     deadline_in(call_timeout));
   }
   return *client_;
@@ -97,7 +96,7 @@ void Session::invoke(Call& call,
   grpc::Client::StreamId id = 0;
   std::string error;
   try {
-    id = connection().open(std::string("/etcdserverpb.") + method);
+    id = connection().open(std::string("/etcdserverpb.") + method, {{"token", run_.options.token}});
     // LeaseKeepAlive is a streaming method, and a server may end it when the client's side closes.
     const bool is_unary = !std::is_same_v<Response, pb::LeaseKeepAliveResponse>;
     client_->send(id, request.SerializeAsString(), is_unary);
@@ -207,7 +206,7 @@ LeaseCall Session::revoke(std::int64_t lease) {
 void Session::open_watch() {
   close_watch();
   try {
-    watch_ = connection().open("/etcdserverpb.Watch/Watch");
+    watch_ = connection().open("/etcdserverpb.Watch/Watch", {{"token", run_.options.token}});
     stream_.endpoint = endpoint_name();
   } catch (const std::runtime_error& failure) {
     fail(failure.what());

@@ -275,7 +275,7 @@ void Server::Impl::handle_store(const http::Request& request, const http::Respon
     }
     authenticator->audit_allowed(request, call.request.method + " " + call.request.path);
   }
-  if (lesson_cluster != nullptr) {
+  if (lesson_cluster != nullptr && call.request.path.starts_with("/v1/")) {
     return lesson_cluster->read_store(std::move(call.request), respond);
   }
   if (store_requests == store_requests_max) {

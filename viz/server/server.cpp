@@ -287,6 +287,7 @@ void Server::Impl::accept_client(std::unique_ptr<http::WebSocket> socket) {
       .commands = accepts_commands() && permits(identity.permission, Permission::command),
       .writes = options.allows_writes && permits(identity.permission, Permission::command),
       .lessons = lesson_cluster != nullptr,
+      .archive = !options.archive.empty(),
       .recorded = is_replay,
       .logout = authenticator.has_value()};
   ui_clients.emplace(

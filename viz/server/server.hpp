@@ -51,6 +51,7 @@
 //   authenticator.hpp   authentication, login sessions and the audit log; see also tokens.hpp
 //   ui_commands.hpp     fault injection requested from the web UI
 //   store_proxy.hpp     requests to the key-value store with the viewer's permissions
+//   console.hpp         decoded values and reverts
 //   explain.hpp         analysis of uploaded log files
 //   assets.hpp          the static files of the web UI
 //   lesson_cluster.hpp  the interface to the simulated cluster of the Raft lessons
@@ -99,8 +100,9 @@ struct Options {
   CommandTargets command_targets;
   // The cluster whose store the web UI shows. If it has `nodes`, their events are pulled.
   sources::ClusterOptions cluster{};
+  std::string archive{};       // If not empty, the web UI shows this archive instead of a cluster.
   bool allows_writes = false;  // Whether the web UI may change the store and the leadership.
-  // Not empty if vizor has credentials of its own. It uses them only for a viewer who sends this
+  // Not empty if vizor has credentials or an archive. It uses them only for a viewer who sends this
   // token in the header X-Graftd-Startup-Token.
   std::string startup_token{};
   // If set, creates the simulated cluster for the Raft lessons, which then receives the web UI's

@@ -212,7 +212,7 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<net::Worker> explain_worker;  // Null until the first upload.
   std::unique_ptr<net::Worker> command_worker;  // Null if commands to nodes are disabled.
   sources::ClusterAccess cluster;
-  StoreProxy store_proxy{cluster};
+  StoreProxy store_proxy{cluster, options.archive};
   std::unique_ptr<boost::asio::thread_pool> store_threads;  // Null until the first request.
   std::size_t store_requests = 0;                           // Queued or running.
   std::vector<std::unique_ptr<sources::Source>> sources;

@@ -3,6 +3,7 @@
 #include "core/json_writer.hpp"
 #include "net/http/served_by_header.hpp"
 #include "viz/json_value.hpp"
+#include "viz/server/console.hpp"
 
 #include <algorithm>
 #include <array>
@@ -38,6 +39,9 @@ constexpr std::array store_routes = {
     StoreRoute{"POST", "/v1/txn", true},
     StoreRoute{"DELETE", "/v1/leases/*", true},
     StoreRoute{"POST", "/v1/leader/transfer", true},
+    StoreRoute{"POST", "/vizor/describe"},
+    StoreRoute{"POST", "/vizor/revert", true},
+    StoreRoute{"GET", "/vizor/archive"},
 };
 
 bool is_visible_ascii(std::string_view text) {
@@ -92,6 +96,14 @@ std::variant<StoreRequest, http::Response> parse_store_request(std::string_view 
 // The probe needs no credentials, and shows within a second whether a member can serve a request
 // that may itself take much longer.
 http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentials) {
+  if (request.request.path == "/vizor/describe") {
+    return describe_value(request.request);
+  }
+  if (archive_) {
+    return uses_own_credentials
+               ? archive_->answer(request.request)
+               : http::json_error(403, "link_required", "an archive holds every key and secret");
+  }
   const std::vector<HostPort> addresses =
       cluster_.addresses(!request.token.empty() || http::carries_credentials(request.request));
   if (addresses.empty()) {
@@ -99,6 +111,9 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
         404, "no_store", "vizor knows no running graftd member; start it with -nodes HOST:PORT");
   }
   const sources::Caller caller{uses_own_credentials, std::move(request.token)};
+  if (request.request.path == "/vizor/revert") {
+    return revert_keys(request.request, cluster_.etcd_options(caller));
+  }
   if (request.request.path == "/v1/top") {
     return forward_to_all(addresses, request.request, caller);
   }

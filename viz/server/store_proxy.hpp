@@ -1,10 +1,12 @@
 #pragma once
 
+#include "net/archive/console.hpp"
 #include "net/http/message.hpp"
 #include "viz/sources/cluster_access.hpp"
 
 #include <atomic>
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -15,6 +17,8 @@
 // Members reject cross-origin requests, so vizor sends them on the browser's behalf. It adds no
 // authority: the member checks the viewer's own cluster token and records the viewer as the author.
 // The only exception is a viewer who has the startup token, whom vizor lends its credentials.
+// An archive has no permissions of its own, so only that viewer may read it. The targets that begin
+// with /vizor/ are described in console.hpp and net/archive/console.hpp.
 
 namespace graftd::viz::server {
 
@@ -33,8 +37,11 @@ std::variant<StoreRequest, http::Response> parse_store_request(std::string_view 
 // Chooses a member for each request and returns its response. Thread-safe.
 class StoreProxy {
  public:
-  // `cluster` must outlive this object.
-  explicit StoreProxy(sources::ClusterAccess& cluster) : cluster_(cluster) {}
+  // `cluster` must outlive this object. If `archive_path` is not empty, that directory replaces it.
+  StoreProxy(sources::ClusterAccess& cluster, const std::string& archive_path)
+      : cluster_(cluster),
+        archive_(archive_path.empty() ? nullptr
+                                      : std::make_unique<archive::Console>(archive_path)) {}
 
   // Sends `request` once, so a write is never repeated. Blocks for up to half a minute. The header
   // X-Graftd-Served-By marks a member's response, and X-Graftd-Stale a read without a quorum.
@@ -48,6 +55,7 @@ class StoreProxy {
                                 const sources::Caller& caller);
 
   sources::ClusterAccess& cluster_;
+  std::unique_ptr<archive::Console> archive_;
   std::atomic<std::size_t> preferred_ = 0;  // The index of the address that last had a quorum.
 };
 

@@ -49,6 +49,15 @@ std::vector<HostPort> ClusterAccess::addresses(bool has_credentials) const {
   return all;
 }
 
+etcdclient::Options ClusterAccess::etcd_options(const Caller& caller) const {
+  const bool has_own_token = caller.is_vizor && caller.token.empty();
+  return {.endpoints = addresses(true),
+          .certificates = caller.is_vizor ? options_.own.certificates : options_.trusted_cas,
+          .token = has_own_token ? options_.own.token : caller.token,
+          .user = has_own_token ? options_.user : "",
+          .password = options_.password};
+}
+
 ClusterAccess::Discovery ClusterAccess::discover() {
   const std::vector<HostPort> known = addresses();
   for (const HostPort& address : known) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/host_port.hpp"
+#include "net/etcdclient/client.hpp"
 #include "net/http/client.hpp"
 
 #include <functional>
@@ -63,6 +64,9 @@ class ClusterAccess {
               http::Request request,
               const Caller& caller,
               Duration timeout);
+
+  // Returns the members and the credentials of `caller`, for calls to the etcd API.
+  etcdclient::Options etcd_options(const Caller& caller) const;
 
  private:
   bool is_member_at(const HostPort& address,

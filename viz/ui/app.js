@@ -128,6 +128,9 @@ function draw() {
     if (location.hash === "") location.hash = "view=lesson";
   }
   lessonsOpened ||= timeline.hasLessons;
+  const showsArchive = timeline.hasArchive && timeline.source === "";
+  setAttribute(document.body, "data-archive", showsArchive || null);
+  if (showsArchive && !/^#view=(keys|space)\b/.test(location.hash)) location.replace("#view=keys");
   const { summary, phase } = timeline;
   const isEmpty = summary === null && timeline.received && phase.name === "live";
   // Without a cluster the advanced views would be empty, so the home view is shown instead.

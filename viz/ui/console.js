@@ -3,11 +3,13 @@
 //
 // The console does not use events. Its views read the cluster's HTTP API with the viewer's own
 // credentials (console/api.js), so the members decide what a viewer may see and change.
+// With an archive, vizor answers the same requests at one moment (console/archive.js).
 
 import { bdi, byId, el, muted, setText } from "./core/dom.js";
 import { startupToken } from "./core/startup_token.js";
 import { signIn } from "./console/actions.js";
 import { ApiError, session } from "./console/api.js";
+import { archiveBar, openArchive } from "./console/archive.js";
 import { clientsView } from "./console/clients.js";
 import { KeysView } from "./console/keys.js";
 import { leasesView } from "./console/leases.js";
@@ -33,10 +35,11 @@ const identity = el("span", { class: "actions" });
 const staleNote = el("p", { class: "level-warn", role: "status" });
 const content = el("div");
 byId("main").append(el("div", { id: "console", class: "console wrap" },
-  el("div", { class: "console-head" }, heading, identity), staleNote, content));
+  el("div", { class: "console-head" }, heading, identity), archiveBar, staleNote, content));
 
 let keysView = new KeysView();
 let [view, hasStore, pollAt, reads] = ["", true, Infinity, 0];
+let [hasArchive, isOpening] = [false, false];
 let [shownKey, shownHash] = ["", ""];
 
 function signOut() {
@@ -47,6 +50,7 @@ function signOut() {
 }
 
 function drawIdentity() {
+  if (hasArchive) return identity.replaceChildren(button("Refresh", shell.refresh));
   identity.replaceChildren(
     muted(session.token ? bdi(session.user) : startupToken() ? "vizor’s credentials" : "",
       !session.allowsWrites && el("span", { class: "tag",
@@ -68,9 +72,24 @@ async function read() {
   }
 }
 
+/** Reads everything again. An archive may have grown, or the viewer has chosen another moment. */
+async function reload() {
+  if (!hasArchive || view === "") return draw(true);
+  const number = ++reads;
+  isOpening = true;
+  drawIdentity();
+  content.replaceChildren(el("p", { class: "muted none" }, "Loading …"));
+  const error = await openArchive().catch((thrown) => thrown);
+  if (number !== reads) return;
+  isOpening = Boolean(error);
+  content.replaceChildren(...(error ? [failure(error)] : []));
+  draw(true);
+}
+
 /** @param {boolean} reloads False if only the selection within the view has changed. */
 function draw(reloads) {
   drawIdentity();
+  if (isOpening) return;
   if (!hasStore) {
     content.replaceChildren(failure(new ApiError("no_store", "Logs contain events, but no keys.")));
   } else if (view === "keys") {
@@ -87,20 +106,22 @@ function draw(reloads) {
  * Shows the view `name`, with the selection in the URL, or stops reading if `name` is empty. Does
  * nothing if none of its inputs has changed, so it may be called for every frame.
  * @param {string} name
- * @param {{source: string, allowsWrites: boolean}} timeline
+ * @param {{source: string, allowsWrites: boolean, hasArchive: boolean}} timeline
  */
-export function show(name, { source, allowsWrites }) {
-  const key = JSON.stringify([name, source, allowsWrites, startupToken()]);
+export function show(name, { source, allowsWrites, hasArchive: isArchive }) {
+  const key = JSON.stringify([name, source, allowsWrites, isArchive, startupToken()]);
   if (key === shownKey && (name === "" || location.hash === shownHash)) return;
   const reloads = key !== shownKey;
   [shownKey, shownHash, view, hasStore] = [key, location.hash, name, source === ""];
   Object.assign(session, { allowsWrites });
   setText(heading, PAGES[name]?.title ?? "");
-  if (reloads) content.replaceChildren();
-  draw(reloads);
+  archiveBar.hidden = !(hasArchive = isArchive);
+  if (!reloads) return draw(false);
+  content.replaceChildren();
+  void reload();
 }
 
-Object.assign(shell, { refresh: () => draw(true), signIn });
+Object.assign(shell, { refresh: () => void reload(), signIn });
 setInterval(() => {
   setText(staleNote, session.isStale ? "No quorum confirmed this data, so it may be stale." : "");
   // Replacing the tables would take away the focus or the text that the viewer has selected.

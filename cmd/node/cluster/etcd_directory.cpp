@@ -1,7 +1,6 @@
 #include "cmd/node/cluster/etcd_directory.hpp"
 
 #include "cmd/cli/flag_values.hpp"
-#include "cmd/cli/input_file.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/etcd_replay.hpp"
 #include "cmd/node/cluster/open_store.hpp"
@@ -11,6 +10,7 @@
 #include "store/etcd/raft_state.hpp"
 #include "store/etcd/snapshot_file.hpp"
 #include "store/file.hpp"
+#include "store/input_file.hpp"
 
 #include <fmt/format.h>
 
@@ -44,7 +44,7 @@ std::string wal_directory(const Options& options) {
 // etcd creates its database before its log, also in a start that fails.
 bool is_unused(const std::string& database) {
   try {
-    const cli::InputFile input(database);
+    const store::InputFile input(database);
     const SnapshotFile file(input.bytes(), SnapshotFile::Checksum::ignore);
     return file.summary().revisions.current == Revision{1} &&
            file.summary().users.state.users.empty();
@@ -164,7 +164,7 @@ std::string convert(const Options& options,
 }
 
 Contents read_contents(const Options& options, const std::string& database, bool loads_data) {
-  const cli::InputFile input(database);
+  const store::InputFile input(database);
   const SnapshotFile file(
       input.bytes(),
       SnapshotFile::Checksum::ignore,

@@ -59,9 +59,10 @@ const std::string& checked_restriction(const std::string& value,
 // Makes `port` use a generated certificate, unless it has files.
 void generate_if_missing(const TlsFlags& flags, const Options& options, tls::Files& port) {
   if (port.certificate.empty() && port.key.empty()) {
-    const std::uint64_t years = parse_count(options.name_of(Setting::self_signed_cert_validity),
-                                            std::to_string(flags.self_signed_cert_validity),
-                                            validity_years_max);
+    const std::uint64_t years =
+        cli::parse_count(options.name_of(Setting::self_signed_cert_validity),
+                         std::to_string(flags.self_signed_cert_validity),
+                         validity_years_max);
     port.generated_days = 365 * static_cast<int>(years);
   }
 }

@@ -70,14 +70,14 @@ Field count(Integer& target,
             std::uint64_t max,
             const std::string& placeholder = "N") {
   return {placeholder, [&target, min, max](const Value& value) {
-            target = static_cast<Integer>(parse_count(value.name, value.text, max, min));
+            target = static_cast<Integer>(cli::parse_count(value.name, value.text, max, min));
           }};
 }
 
 template <class Integer>
 Field size(Integer& target, std::uint64_t min, std::uint64_t max) {
   return {"SIZE", [&target, min, max](const Value& value) {
-            target = parse_size(value.name, value.text, max, min);
+            target = cli::parse_size(value.name, value.text, max, min);
           }};
 }
 
@@ -172,7 +172,7 @@ void set_auto_compaction(const Value& value, replica::Options& replica) {
   replica.history_retention = {};
   if (text.ends_with(revisions_suffix)) {
     const std::string count = text.substr(0, text.size() - revisions_suffix.size());
-    replica.history_revisions = parse_count(value.name, count, json_safe_limit);
+    replica.history_revisions = cli::parse_count(value.name, count, json_safe_limit);
   } else if (text != "off") {
     if (text.find_first_not_of("0123456789") != std::string::npos) {
       replica.history_retention = cli::parse_duration_flag(value.name, text);

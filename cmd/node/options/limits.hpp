@@ -6,23 +6,9 @@
 #include <cstdint>
 #include <string>
 
-// Parsers for the counts, sizes, timeouts and paths in the settings of a node.
+// Parsers for the counts, timeouts and paths in the settings of a node.
 
 namespace graftd::node {
-
-// Parses `text` as a size from `min` to `max` bytes, inclusive, written in bytes or with KiB, MiB
-// or GiB. Otherwise throws a cli::UsageError that names `flag`. Requires: `min` is at least 1.
-std::uint64_t parse_size(const std::string& flag,
-                         const std::string& text,
-                         std::uint64_t max,
-                         std::uint64_t min = 1);
-
-// Parses `text` as a decimal number from `min` to `max`, inclusive. Otherwise throws a
-// cli::UsageError that names `flag`.
-std::uint64_t parse_count(const std::string& flag,
-                          const std::string& text,
-                          std::uint64_t max,
-                          std::uint64_t min = 1);
 
 // Parses `text` as a duration from 1ms to 1h, such as "500ms". Otherwise throws a cli::UsageError
 // that names `flag`.

@@ -15,6 +15,8 @@ import { encodeBytes, fromText } from "./bytes.js";
  * @property {string} [lease]
  * @property {number} [version]
  * @property {string} [time]
+ * @property {string} [not_before] In an archive: the change was made between this and `time`.
+ * @property {string} [generation] In an archive.
  * @property {string} [user]
  * @property {string} [address]
  * @property {boolean} [lease_expired]
@@ -33,8 +35,16 @@ import { encodeBytes, fromText } from "./bytes.js";
 
 const BYTES_FIELD = /^(key|value|prefix|range_end)(_base64)?$/;
 
+/** @type {Record<string, number>} */
+const UNIT_MS = { s: 1e3, m: 60e3, h: 3600e3, d: 86400e3 };
+
 /** The viewer's state. The cluster token is never stored, so it is gone after a reload. */
-export const session = { token: "", user: "", allowsWrites: false, isStale: false };
+export const session = { token: "", user: "", allowsWrites: false, isStale: false,
+  /**
+   * The moment of the archive that all reads use; null for a cluster.
+   * @type {{generation: string, revision: number, path: string, hasGaps: boolean}|null}
+   */
+  moment: null };
 
 /** A failed request. `code` is the HTTP API's, or vizor's. */
 export class ApiError extends Error {
@@ -68,19 +78,23 @@ export function parseResponse(text) {
 /**
  * Sends a request once and returns its parsed response. Throws an ApiError.
  * @param {string} method
- * @param {string} path
+ * @param {string} path Relative to /v1/, unless it begins with a slash.
  * @param {Record<string, Bytes|number|undefined>} [query]
  * @param {string} [body]
  * @returns {Promise<any>}
  */
 export async function call(method, path, query = {}, body = "") {
-  const parameters = Object.entries(query).filter(([, value]) => value !== undefined)
+  const { generation, revision } = session.moment ?? {};
+  const parameters = Object.entries({ ...query, at_generation: generation, at_revision: revision })
+    .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${encodeBytes(String(value))}`);
-  const target = `/v1/${path}${parameters.length > 0 ? "?" : ""}${parameters.join("&")}`;
+  const target = `${path.startsWith("/") ? "" : "/v1/"}${path}${parameters.length > 0 ? "?" : ""}${
+    parameters.join("&")}`;
   const token = method === "POST" && path === "login" ? "" : session.token;
   const response = await postJson("api/store", { method, target, body, token }).catch(() => {
     throw new ApiError("no_response", "vizor did not respond" +
-      (method === "GET" ? "" : ", so the change may or may not have been made"));
+      (method === "GET" || path === "/vizor/describe" ? ""
+        : ", so the change may or may not have been made"));
   });
   const result = parseResponse((await response.text()).trim() || "{}");
   if (!response.ok) throw new ApiError(result.error?.code ?? "", result.error?.message ?? "");
@@ -100,15 +114,44 @@ export function readUsage(prefix, limit, skip) {
 }
 
 /**
- * Applies all `writes` in one transaction, or none if one of the keys has changed.
- * @param {Write[]} writes
- * @returns {Promise<boolean>} Whether they were applied.
+ * Applies a write unless its key has changed.
+ * @param {Write} write
+ * @returns {Promise<boolean>} Whether it was applied.
  */
-export async function compareAndSwap(writes) {
+export async function compareAndSwap({ key, modRevision, value, lease }) {
   const body = JSON.stringify({
-    if: writes.map((write) => ({ key_base64: btoa(write.key), mod_revision: write.modRevision })),
-    then: writes.map(({ key, value, lease }) => (value === undefined ? { delete_base64: btoa(key) }
-      : { put_base64: btoa(key), value_base64: btoa(value), lease })),
+    if: [{ key_base64: btoa(key), mod_revision: modRevision }],
+    then: [value === undefined ? { delete_base64: btoa(key) }
+      : { put_base64: btoa(key), value_base64: btoa(value), lease }],
   }).replace(/"lease":"(\d+)"/g, '"lease":$1');
   return (await call("POST", "txn", {}, body)).succeeded;
+}
+
+/**
+ * Has vizor decode a value, or compare it with `before` (net/legible/value.hpp).
+ * @param {Bytes} key
+ * @param {Bytes} value
+ * @param {Bytes} [before]
+ * @returns {Promise<{title: string, lines: string[], omitted_lines: number, is_secret: boolean,
+ *   is_being_deleted: boolean}>}
+ */
+export function describe(key, value, before) {
+  return call("POST", "/vizor/describe", {},
+    JSON.stringify({ key: btoa(key), value: btoa(value), before: before && btoa(before) }));
+}
+
+/**
+ * Parses a revision, a local time, or an age. Throws if `text` is none of them.
+ * @param {string} text
+ * @returns {{revision?: number, time?: string}}
+ */
+export function parseMoment(text) {
+  const [, count, unit] = /^(\d+)([smhd]?)$/.exec(text) ?? [];
+  if (unit === "" && Number(count) > 0) return { revision: Number(count) };
+  const date = /^\d\d?:/.test(text) ? `${new Date().toDateString()} ${text}` : text;
+  const time = unit ? Date.now() - Number(count) * (UNIT_MS[unit] ?? 0) : Date.parse(date);
+  if (unit !== "" && time > 0 && time <= Date.now()) {
+    return { time: /^\S+T\S+\.\d+Z$/.test(text) ? text : new Date(time).toISOString() };
+  }
+  throw new Error("Enter a revision, a past time (14:05 or 2026-12-29 14:05), or an age (10m).");
 }

@@ -3,14 +3,14 @@
 
 import { el, muted, setAttribute } from "../core/dom.js";
 import { formatCount, formatDuration } from "../core/time.js";
-import {
-  createKey, deleteKey, editKey, restoreVersion, revertPrefix, writeButton,
-} from "./actions.js";
-import { ApiError, call, session } from "./api.js";
+import { createKey, deleteKey, editKey, writeButton } from "./actions.js";
+import { ApiError, call, describe, session } from "./api.js";
+import { momentButton } from "./archive.js";
 import { fragmentField, keyText, leaseText, parseKey } from "./bytes.js";
 import {
-  authorCell, breadcrumbs, button, fill, keyLink, section, table, timeCell, valueBox,
+  authorCell, breadcrumbs, button, changeTime, fill, keyLink, section, table, valueBox,
 } from "./parts.js";
+import { revertButton } from "./revert.js";
 import { KeyTree } from "./tree.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
@@ -55,24 +55,55 @@ class ChangeReader {
 }
 
 /**
- * @param {Change} change
- * @param {Change|undefined} previous The change before it, if that has been read.
- * @param {Change} latest
+ * Returns the last revision at which a key still had the version `changes[index]`.
+ * @param {Change[]} changes Newest first.
+ * @param {number} index
  */
-function versionItem(change, previous, latest) {
+function lastMomentOf(changes, index) {
+  const { revision, generation } = /** @type {Change} */ (changes[index]);
+  const next = changes[index - 1];
+  const isReplaced = next && next.generation === generation;
+  return { revision: isReplaced ? Math.max(revision, next.revision - 1) : revision, generation };
+}
+
+/**
+ * @param {Change} change
+ * @param {number} index
+ * @param {Change[]} changes
+ */
+function versionItem(change, index, changes) {
   const { key, type, value = "", version } = change;
+  const previous = changes[index + 1];
   const label = type === "delete" ? "deleted" : version === 1 ? "created" : "changed";
   const item = el("details", {}, el("summary", {}, el("span", { class: `tag ${label}` }, label),
-    timeCell(change.time), authorCell(change), muted(`revision ${change.revision}`)));
+    changeTime(change), authorCell(change), muted(`revision ${change.revision}`)));
   item.addEventListener("toggle", () => {
-    const restored = type === "put" ? change : previous;
+    const restored = type === "put" ? index : index + 1;
     item.append(el("div", {},
       type === "put" ? valueBox(key, value, previous?.value)
         : previous && valueBox(key, previous.value ?? ""),
-      restored && restored !== latest && writeButton(type === "put" ? "Restore this version"
-        : "Restore the deleted version", () => restoreVersion(restored, latest))));
+      changes[restored] && (restored > 0 || session.moment) &&
+        revertButton(type === "put" ? "Restore this version" : "Restore the deleted version",
+          { operand: key, exact: true }, lastMomentOf(changes, restored))));
   }, { once: true });
   return item;
+}
+
+/**
+ * Returns the buttons that bring a deleted key back. Kubernetes first marks an object as being
+ * deleted, so they go back to the version before that.
+ * @param {Bytes} key
+ * @param {Change[]} changes
+ */
+async function restoreButtons(key, changes) {
+  for (const [index, { type, value = "" }] of changes.entries()) {
+    if (type === "delete" || (await describe(key, value)).is_being_deleted) continue;
+    const target = lastMomentOf(changes, index);
+    const [, root = "", namespace] = /^(.*\/)namespaces\/([^/]+)$/.exec(key) ?? [];
+    return [revertButton("Restore", { operand: key, exact: true }, target),
+      namespace && revertButton("Restore with its objects", { operand: root, namespace }, target)];
+  }
+  return [];
 }
 
 /** @param {string} lease */
@@ -92,20 +123,21 @@ async function keyDetails(key) {
   }
   const list = el("div", { class: "versions" });
   const drawVersions = async () => [
-    ...changes.map((change, i) => versionItem(change, changes[i + 1], latest)),
+    ...changes.map(versionItem),
     reader.next && button("Show older versions", () => void fill(list, async () => {
       changes.push(...await reader.read());
       return drawVersions();
     }))];
   await fill(list, drawVersions);
   const lastPut = changes.find(({ type }) => type === "put");
+  const edit = async () => editKey(latest, (await describe(key, latest.value ?? "")).is_secret);
   return [
     el("div", { class: "actions" }, ...(latest.type === "put"
-      ? [writeButton("Edit", () => editKey(latest)), writeButton("Delete", () => deleteKey(latest))]
-      : [el("p", { class: "gone" }, "Deleted at ", timeCell(latest.time),
+      ? [writeButton("Edit", edit), writeButton("Delete", () => deleteKey(latest))]
+      : [el("p", { class: "gone" }, "Deleted at ", changeTime(latest),
         latest.address !== undefined && " by ", latest.lease_expired && ": ",
         (latest.address !== undefined || latest.lease_expired) && authorCell(latest)),
-      lastPut && writeButton("Restore", () => restoreVersion(lastPut, latest))])),
+      ...await restoreButtons(key, changes)])),
     latest.lease && await describeLease(latest.lease),
     lastPut && valueBox(key, lastPut.value ?? ""),
     section("Versions", "newest first; open one to see what changed", list)];
@@ -146,8 +178,9 @@ export class KeysView {
     this.prefix = path;
     content.append(
       el("div", { class: "actions" }, writeButton("New key", () => createKey(path)),
-        writeButton("Revert…", () => revertPrefix(path, ""))),
-      section("Recent changes", "until the history is compacted",
+        revertButton("Revert…", { operand: path }, null)),
+      section("Recent changes",
+        session.moment ? "up to the chosen moment" : "until the history is compacted",
         el("div", { class: "actions" }, this.search,
           el("label", {}, this.deletionsOnly, "Only deleted keys")), this.changes));
     this.#showChanges();
@@ -173,10 +206,12 @@ export class KeysView {
       const rows = found.slice(0, wanted).map((change) => [
         el("span", {}, change.type === "delete" && el("span", { class: "tag deleted" }, "deleted"),
           keyLink("key", change.key, change.key.slice(start) || change.key)),
-        timeCell(change.time), authorCell(change),
-        writeButton(`Before ${change.revision}`,
-          () => revertPrefix(prefix, String(change.revision - 1))) ?? change.revision]);
-      const last = session.allowsWrites ? "#Revert prefix to" : "#Revision";
+        changeTime(change), authorCell(change),
+        session.moment ? momentButton(`Before ${change.revision}`, String(change.revision - 1))
+          : revertButton(`Before ${change.revision}`, { operand: prefix },
+            { revision: change.revision - 1 }) ?? change.revision]);
+      const last = session.moment ? "#Show the keys"
+        : session.allowsWrites ? "#Revert prefix to" : "#Revision";
       return [table(["Key", "Time", "Author", last], rows, searched === 0
         ? "The history has no such changes." : `None of ${formatCount(searched)} changes matches.`),
       (reader.next || found.length > wanted) &&

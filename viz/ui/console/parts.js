@@ -3,21 +3,20 @@
 import { bdi, el, muted, scrollBox } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
 import { dayTime, formatSize } from "../core/time.js";
-import { ApiError } from "./api.js";
+import { ApiError, describe } from "./api.js";
 import { encodeBytes, keyText } from "./bytes.js";
-import { describeValue, diffLines } from "./values.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
 /** @typedef {import("../core/dom.js").Child} Child */
 
 const NAME_CHARS_MAX = 200;
-const LINES_MAX = 2000;
 const LINE_CHARS_MAX = 4000;
 /** The heading for each error code. @type {Record<string, string>} */
 const ERROR_TITLES = {
   no_store: "There is no store to read",
   unauthenticated: "Sign in to the cluster, or open the link that vizor printed at startup",
   compacted: "The history no longer reaches that far back",
+  link_required: "Open the link that vizor printed at startup",
   forbidden: "You do not have the permission for this",
   certificate_required: "The cluster requires a client certificate. " +
     "Open the link that vizor printed at startup",
@@ -127,6 +126,11 @@ export function timeCell(time) {
     : muted("earlier");
 }
 
+/** @param {{time?: string, not_before?: string}} change */
+export function changeTime({ time, not_before: earliest }) {
+  return earliest ? el("span", {}, timeCell(earliest), " to ", timeCell(time)) : timeCell(time);
+}
+
 /** @param {{user?: string, address?: string, user_agent?: string, lease_expired?: boolean}} who */
 export function authorCell({ user, address, user_agent: agent, lease_expired: expired }) {
   if (address === undefined) return muted(expired ? "lease expired" : "–");
@@ -135,15 +139,14 @@ export function authorCell({ user, address, user_agent: agent, lease_expired: ex
 }
 
 /**
- * @param {string[]} lines
+ * @param {{lines: string[], omitted_lines: number}} description
  * @param {boolean} isDiff
  */
-function lineBox(lines, isDiff) {
-  const shown = lines.slice(0, LINES_MAX).map((line) => el("div",
+function lineBox({ lines, omitted_lines: omitted }, isDiff) {
+  const shown = lines.map((line) => el("div",
     { class: isDiff && { "+": "added", "-": "removed" }[line.charAt(0)] },
     line.split("\t").map((part) => sanitize(part, LINE_CHARS_MAX)).join("\t") || " "));
-  return el("pre", { tabindex: 0 }, ...shown,
-    lines.length > LINES_MAX && muted(`… ${lines.length - LINES_MAX} more lines`));
+  return el("pre", { tabindex: 0 }, ...shown, omitted > 0 && muted(`… ${omitted} more lines`));
 }
 
 /**
@@ -153,18 +156,20 @@ function lineBox(lines, isDiff) {
  * @param {Bytes} [before]
  */
 export function valueBox(key, value, before) {
-  const shown = describeValue(key, value);
-  const old = before === undefined ? null : describeValue(key, before);
-  const content = () => {
-    const lines = old ? diffLines(old.lines, shown.lines) : shown.lines;
-    return lines.length > 0 ? lineBox(lines, old !== null)
+  const box = el("div", { class: "value" });
+  const isDiff = before !== undefined;
+  void fill(box, async () => {
+    const shown = await describe(key, value, before);
+    const content = () => (shown.lines.length > 0 ? lineBox(shown, isDiff)
       : el("p", { class: "muted" }, before === value ? "The value is the same."
-        : "The values differ only in bytes that are not shown.");
-  };
-  const reveal = button("Show this Secret", () => reveal.replaceWith(content()));
-  return el("div", { class: "value" },
-    !old && el("p", {}, el("b", {}, bdi(shown.title)), muted(` · ${formatSize(value.length)}`)),
-    shown.isSecret || old?.isSecret ? reveal : value !== "" || old ? content() : null);
+        : "The values differ only in bytes that are not shown."));
+    const reveal = button("Show this Secret", () => reveal.replaceWith(content()));
+    return [
+      !isDiff && el("p", {}, el("b", {}, bdi(shown.title)),
+        muted(` · ${formatSize(value.length)}`)),
+      shown.is_secret ? reveal : value !== "" || isDiff ? content() : null];
+  });
+  return box;
 }
 
 /** @param {Child} content A long list inside a dialog. */

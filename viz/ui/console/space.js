@@ -2,7 +2,7 @@
 
 import { el, muted } from "../core/dom.js";
 import { formatCount, formatSize } from "../core/time.js";
-import { readUsage } from "./api.js";
+import { readUsage, session } from "./api.js";
 import { fragmentField } from "./bytes.js";
 import { breadcrumbs, isFolder, keyLink, legend, meter, table } from "./parts.js";
 
@@ -75,7 +75,8 @@ export async function spaceView() {
     el("div", { class: "actions" }, breadcrumbs(usage.prefix, "space"),
       keyLink("prefix", usage.prefix, "Browse these keys")),
     legend([["live-data", `${formatSize(usage.live_bytes)} live, which only deletion frees`],
-      ["history", `${formatSize(usage.history_bytes)} history, which compaction frees`]]),
+      ["history", `${formatSize(usage.history_bytes)} history, ${
+        session.moment ? "from the preceding base on" : "which compaction frees"}`]]),
     table(["Prefix", "Size", "#Keys", "#Live", "#History"], rows, "No key has this prefix."),
     count > rows.length && el("p", { class: "muted none" },
       `These are the ${rows.length} largest of ${formatCount(count)}.`)];

@@ -111,6 +111,8 @@ export class Timeline {
     /** True if vizor offers lessons. */
     this.hasLessons = false;
     this.allowsWrites = false;
+    /** True if vizor shows an archive instead of a cluster. */
+    this.hasArchive = false;
     /** Why vizor cannot pull the events of any member; empty if it can. */
     this.pullError = "";
     /** vizor's clock minus the browser's clock, in µs. */
@@ -142,6 +144,7 @@ export class Timeline {
     if (message.type === "welcome") {
       this.hasLessons = message.lessons === true;
       this.allowsWrites = message.writes === true;
+      this.hasArchive = message.archive === true;
       this.recorded = message.recorded === true;
       this.#setRun(String(message.run ?? ""));
     }

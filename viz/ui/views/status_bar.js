@@ -48,7 +48,8 @@ export class StatusBar {
   /** @param {Timeline} timeline */
   draw(timeline) {
     const { phase, summary, live } = timeline;
-    const source = timeline.source || (timeline.recorded ? "a recording" : "");
+    const source = timeline.source ||
+      (timeline.recorded ? "a recording" : timeline.hasArchive ? "an archive" : "");
     const at = summary?.at ?? 0;
     const container = byId("source");
     setText(this.text, source === "" ? PHASE_LABELS[phase.name] : sanitize(source, 80));

@@ -1,6 +1,6 @@
-#include "cmd/cli/input_file.hpp"
+#include "store/input_file.hpp"
 
-#include "cmd/cli/usage_error.hpp"
+#include "store/data_directory.hpp"
 
 #include <fmt/core.h>
 
@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd::cli {
+namespace graftd::store {
 
 namespace {
 
@@ -58,7 +58,7 @@ InputFile::InputFile(const std::string& path)
                                   ? "its temporary copy does not fit; set TMPDIR to a larger disk"
                                   : std::generic_category().message(errno);
     ::close(descriptor_);
-    throw UsageError(fmt::format("cannot read {}: {}", path, error));
+    throw StoreError(fmt::format("cannot read {}: {}", path, error));
   }
 }
 
@@ -71,4 +71,4 @@ InputFile::~InputFile() {
   }
 }
 
-}  // namespace graftd::cli
+}  // namespace graftd::store

@@ -4,13 +4,13 @@
 #include <string>
 #include <string_view>
 
-namespace graftd::cli {
+namespace graftd::store {
 
 // A file that is mapped into memory, where the kernel can evict its pages. A pipe is first copied
 // to an anonymous file in $TMPDIR or /var/tmp, or else in memory.
 class InputFile {
  public:
-  // "-" is standard input. Throws UsageError if `path` cannot be read.
+  // "-" is standard input. Throws StoreError if `path` cannot be read.
   explicit InputFile(const std::string& path);
   ~InputFile();
   InputFile(const InputFile&) = delete;
@@ -26,4 +26,4 @@ class InputFile {
   int descriptor_;
 };
 
-}  // namespace graftd::cli
+}  // namespace graftd::store

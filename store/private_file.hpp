@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace graftd::cli {
+namespace graftd::store {
 
 // Atomically creates or replaces a file that holds secrets, such as a backup or a login token.
 //
@@ -14,7 +14,9 @@ namespace graftd::cli {
 // writing through it. All methods throw std::runtime_error on I/O errors.
 class PrivateFileWriter {
  public:
-  // Creates the temporary file, PATH.RANDOM.part. Does not touch `path`.
+  static constexpr std::string_view temporary_suffix = ".tmp";
+
+  // Creates the temporary file, PATH.RANDOM.tmp. Does not touch `path`.
   explicit PrivateFileWriter(std::string path);
   // Deletes the temporary file unless commit() has succeeded.
   ~PrivateFileWriter();
@@ -26,8 +28,9 @@ class PrivateFileWriter {
   void write(std::string_view bytes);
   // Returns the path of the temporary file, after flushing what was written.
   const std::string& flush();
-  // Fsyncs the file and renames it to its final path. Call it at most once.
-  void commit();
+  // Fsyncs the file and renames it to its final path, or to `path` in the same directory. Call it
+  // at most once.
+  void commit(const std::string& path = "");
 
  private:
   void sync();
@@ -41,4 +44,4 @@ class PrivateFileWriter {
   bool is_committed_ = false;
 };
 
-}  // namespace graftd::cli
+}  // namespace graftd::store

@@ -1,4 +1,4 @@
-#include "cmd/cli/private_file.hpp"
+#include "store/private_file.hpp"
 
 #include <fmt/core.h>
 
@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace graftd::cli {
+namespace graftd::store {
 
 PrivateFileWriter::PrivateFileWriter(std::string path) : path_(std::move(path)) {
   std::error_code ignored;
@@ -20,9 +20,9 @@ PrivateFileWriter::PrivateFileWriter(std::string path) : path_(std::move(path)) 
         "cannot write {}: a pipe or device cannot be replaced atomically; name a regular file",
         path_));
   }
-  constexpr std::string_view suffix = ".part";
-  temp_path_ = fmt::format("{}.{}{}", path_, std::string(6, 'X'), suffix);
-  const int fd = ::mkostemps(temp_path_.data(), static_cast<int>(suffix.size()), O_CLOEXEC);
+  temp_path_ = fmt::format("{}.{}{}", path_, std::string(6, 'X'), temporary_suffix);
+  const int fd =
+      ::mkostemps(temp_path_.data(), static_cast<int>(temporary_suffix.size()), O_CLOEXEC);
   check(fd >= 0);
   file_ = ::fdopen(fd, "w");
   if (file_ == nullptr) {
@@ -53,7 +53,8 @@ const std::string& PrivateFileWriter::flush() {
   return temp_path_;
 }
 
-void PrivateFileWriter::commit() {
+void PrivateFileWriter::commit(const std::string& path) {
+  path_ = path.empty() ? path_ : path;
   sync();
   check(std::rename(temp_path_.c_str(), path_.c_str()) == 0);
   is_committed_ = true;
@@ -83,4 +84,4 @@ void PrivateFileWriter::check(bool ok) const {
   }
 }
 
-}  // namespace graftd::cli
+}  // namespace graftd::store

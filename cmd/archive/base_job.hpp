@@ -1,0 +1,54 @@
+#pragma once
+
+#include "net/etcdclient/client.hpp"
+#include "store/archive/writer.hpp"
+
+#include <atomic>
+#include <future>
+#include <memory>
+#include <optional>
+
+namespace graftd::archive {
+
+// Saves one base, so that segments continue meanwhile. It downloads the source's snapshot on a
+// connection of its own, waits for the segments to reach its revision, and compares it with the
+// previous base plus those segments.
+//
+// The job must not outlive the watch that was open when it began, because only that watch shows
+// that the source was not restored in between.
+class BaseJob {
+ public:
+  // Starts the download. `revision` is the latest one that the watch has delivered.
+  BaseJob(const store::archive::Writer& writer,
+          const etcdclient::Options& source,
+          const HostPort& endpoint,
+          Revision revision);
+
+  // Waits for the thread, which stops within a few seconds.
+  ~BaseJob() { is_canceled_ = true; }
+
+  BaseJob(const BaseJob&) = delete;
+  BaseJob& operator=(const BaseJob&) = delete;
+
+  // Returns the revision that must be published before the job can continue, if it waits for one.
+  std::optional<Revision> awaited_revision() const {
+    return step_.valid() ? std::nullopt : std::optional(base_.to);
+  }
+
+  // Continues the job without waiting, and returns true once it has published the base. Throws
+  // store::archive::HistoryBreak if the comparison fails, and otherwise std::runtime_error.
+  bool advance(store::archive::Writer& writer, Revision published, std::uint64_t users_version);
+
+ private:
+  void download(const etcdclient::Options& source, const HostPort& endpoint, Revision revision);
+  void compare(const std::string& directory);
+  void throw_if_canceled() const;
+
+  std::unique_ptr<store::PrivateFileWriter> file_;
+  store::archive::ArchiveFile base_{.is_base = true};
+  bool is_downloaded_ = false;
+  std::atomic<bool> is_canceled_ = false;
+  std::future<void> step_;  // Its thread uses the other members until it is ready.
+};
+
+}  // namespace graftd::archive

@@ -1,0 +1,64 @@
+#include "net/archive/console.hpp"
+
+#include "core/time_format.hpp"
+#include "core/timestamp.hpp"
+#include "net/json_text.hpp"
+
+#include <boost/json.hpp>
+
+#include <cstdlib>
+#include <filesystem>
+
+namespace graftd::archive {
+namespace {
+
+Revision revision_parameter(const http::Request& request, std::string_view name) {
+  return {std::strtoull(request.query_value(name).value_or("").c_str(), nullptr, 10)};
+}
+
+}  // namespace
+
+http::Response Console::open(const http::Request& request) {
+  When at;
+  if (request.query_value("revision")) {
+    at.revision = revision_parameter(request, "revision");
+  } else if (const auto time_ns = parse_timestamp(request.query_value("time").value_or(""))) {
+    at.time = WallInstant(Duration(*time_ns / 1000));
+  }
+  auto reader = std::make_unique<Reader>(path_, at);
+  boost::json::object body{{"path", std::filesystem::absolute(path_).string()},
+                           {"spans", spans_json(reader->archive())}};
+  try {
+    const store::archive::Moment& moment = reader->moment();
+    body["moment"] = {{"generation", moment.base->generation},
+                      {"revision", moment.revision.value},
+                      {"time", format_rfc3339_us(moment.time)},
+                      {"caveat", moment.caveat}};
+    reader_ = std::move(reader);
+  } catch (const store::archive::ArchiveError& error) {
+    body["problem"] = error.what();
+  }
+  return http::json_response(200, net::to_json_text(body));
+}
+
+http::Response Console::answer(const http::Request& request) {
+  const std::scoped_lock lock(mutex_);
+  try {
+    if (request.path == "/vizor/archive") {
+      return open(request);
+    }
+    const When at{.revision = revision_parameter(request, "at_revision"),
+                  .generation = request.query_value("at_generation").value_or("")};
+    if (!reader_ || reader_->moment().revision != at.revision ||
+        reader_->moment().base->generation != at.generation) {
+      auto reader = std::make_unique<Reader>(path_, at);
+      reader->moment();
+      reader_ = std::move(reader);
+    }
+    return reader_->answer(request);
+  } catch (const store::archive::ArchiveError& error) {
+    return http::json_error(404, "not_in_archive", error.what());
+  }
+}
+
+}  // namespace graftd::archive

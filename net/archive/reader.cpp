@@ -1,0 +1,287 @@
+#include "net/archive/reader.hpp"
+
+#include "core/json_writer.hpp"
+#include "core/kv/inspection.hpp"
+#include "core/time_format.hpp"
+#include "net/rest/inspection.hpp"
+#include "net/rest/key_value_json.hpp"
+
+#include <boost/json.hpp>
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <utility>
+
+namespace graftd::archive {
+namespace {
+
+using store::archive::Change;
+using store::archive::Span;
+using store::archive::Version;
+
+constexpr std::uint64_t page_bytes_max = 64 << 20;
+
+std::uint64_t number_parameter(const http::Request& request, std::string_view name) {
+  return std::strtoull(request.query_value(name).value_or("").c_str(), nullptr, 10);
+}
+
+std::uint64_t limit_parameter(const http::Request& request) {
+  constexpr std::uint64_t limit_max = 100'000;
+  return std::clamp<std::uint64_t>(number_parameter(request, "limit"), 1, limit_max);
+}
+
+std::vector<std::string> read_values(store::archive::Archive& archive,
+                                     const std::vector<const Version*>& versions) {
+  std::vector<std::string> values(versions.size());
+  for_each_value(
+      archive, versions, [&](std::size_t index, std::string_view value) { values[index] = value; });
+  return values;
+}
+
+std::string position_json(const Span& span, Revision revision, std::uint64_t skip) {
+  return fmt::format(R"({{"generation":"{}","revision":{},"skip":{}}})",
+                     span.back().generation,
+                     revision.value,
+                     skip);
+}
+
+}  // namespace
+
+boost::json::array spans_json(store::archive::Archive& archive) {
+  boost::json::array spans;
+  for (const Span& span : archive.spans()) {
+    const bool has_base = !span.bases.empty();
+    boost::json::object object{
+        {"generation", span.back().generation},
+        {"from", format_rfc3339_us(has_base ? span.first_time() : span.front().time)},
+        {"to", format_rfc3339_us(span.back().time)},
+        {"first_revision", (has_base ? span.first_revision() : span.front().from).value},
+        {"last_revision", span.back().to.value},
+        {"bases", span.bases.size()}};
+    if (!spans.empty()) {
+      object["gap_reason"] = archive.describe_gap_before(span);
+    }
+    spans.push_back(std::move(object));
+  }
+  return spans;
+}
+
+Reader::Reader(const std::string& path,
+               When at,
+               When since,
+               store::archive::Archive::Progress progress)
+    : archive_(path, std::move(progress)), at_(std::move(at)), since_(std::move(since)) {}
+
+const store::archive::Moment& Reader::moment() {
+  if (!moment_) {
+    moment_ = archive_.find(at_);
+  }
+  return *moment_;
+}
+
+const store::archive::State& Reader::state(const kv::KeyRange& range) {
+  if (!state_range_ || range.from < state_range_->from ||
+      (state_range_->to && (!range.to || *range.to > *state_range_->to))) {
+    state_range_.reset();
+    state_.clear();
+    state_ = read_state(
+        archive_, moment(), [&](std::string_view key) { return range.contains(key); }, true);
+    state_range_ = range;
+  }
+  return state_;
+}
+
+http::Response Reader::answer(const http::Request& request) {
+  constexpr std::string_view key_path = "/v1/kv/";
+  const std::string path = request.method == "GET" ? request.path : "";
+  return path.starts_with(key_path)
+             ? get(http::percent_decode(path.substr(key_path.size())).value_or(""))
+         : path == "/v1/kv"      ? list(request)
+         : path == "/v1/usage"   ? usage(request)
+         : path == "/v1/history" ? history(request)
+                                 : http::bad_request("an archive has only keys and their history");
+}
+
+http::Response Reader::get(const std::string& key) {
+  const store::archive::State& keys = state(kv::single_key_range(key));
+  const auto found = keys.find(key);
+  if (found == keys.end() || found->second.version.is_delete()) {
+    return http::json_error(404, "not_found", "key not found");
+  }
+  const Version& version = found->second.version;
+  return {.headers = {{"X-Graftd-Revision", std::to_string(version.revision.value)}},
+          .body = std::string(archive_.value(version))};
+}
+
+http::Response Reader::list(const http::Request& request) {
+  const kv::KeyRange range = kv::prefix_range(request.query_value("prefix").value_or(""));
+  const bool keys_only = request.query_value("keys").has_value();
+  const store::archive::State& keys = state(range);
+  std::vector<kv::KeyValue> page;
+  std::vector<const Version*> versions;
+  auto next =
+      keys.lower_bound(std::max(range.from, request.query_value("after").value_or("") + '\0'));
+  const auto has_more = [&] { return next != keys.end() && range.contains(next->first); };
+  for (std::uint64_t bytes = 0; has_more() && bytes < page_bytes_max; ++next) {
+    if (const Version& version = next->second.version; !version.is_delete()) {
+      page.push_back({next->first, {{}, version.revision, version.metadata}});
+      versions.push_back(keys_only ? nullptr : &version);
+      bytes += sizeof(Change) + next->first.size() + (keys_only ? 0 : version.value_bytes);
+    }
+  }
+  for_each_value(archive_, versions, [&](std::size_t index, std::string_view value) {
+    page[index].versioned.value = value;
+  });
+  std::string body = "{\"keys\":[";
+  append_list(body, page, [&](const auto& item) { rest::append_key_value(body, item, keys_only); });
+  return http::json_response(200, body + fmt::format("],\"more\":{}}}", has_more()));
+}
+
+http::Response Reader::usage(const http::Request& request) {
+  const std::string prefix = request.query_value("prefix").value_or("");
+  const bool is_paged = request.query_value("skip").has_value();
+  kv::UsageTotals totals(
+      prefix,
+      {.limit = limit_parameter(request),
+       .groups_names = !is_paged,
+       .skipped = is_paged ? std::optional(number_parameter(request, "skip")) : std::nullopt});
+  const store::archive::State& keys = state(kv::prefix_range(prefix));
+  for (auto key = keys.lower_bound(prefix);
+       key != keys.end() && key->first.starts_with(prefix) && !totals.has_enough();
+       ++key) {
+    kv::PrefixUsage& segment = totals.segment_of(key->first);
+    segment.history_bytes += key->second.history_bytes;
+    if (const Version& version = key->second.version; !version.is_delete()) {
+      ++segment.keys;
+      segment.live_bytes += kv::Quota::key_cost(key->first.size(), version.value_bytes, {}).encoded;
+    }
+  }
+  totals.finish();
+  return http::json_response(200, rest::usage_json(totals.result()));
+}
+
+Reader::Page Reader::find_changes(const http::Request& request) {
+  const std::optional<std::string> key = request.query_value("key");
+  const kv::KeyRange range = key ? kv::single_key_range(*key)
+                                 : kv::prefix_range(request.query_value("prefix").value_or(""));
+  const bool only_deletes = request.query_value("deletes").has_value();
+  const bool has_values = !request.query_value("keys");
+  const std::uint64_t limit = limit_parameter(request);
+  const std::span<const Span> spans = archive_.spans();
+  Page page{.span = at_.is_latest() ? &spans.back() : moment().span};
+  Revision newest = at_.is_latest() ? page.span->back().to : moment().revision;
+  if (const std::optional<std::string> generation = request.query_value("generation")) {
+    newest = {number_parameter(request, "revision")};
+    const auto found = std::ranges::find_if(spans, [&](const Span& span) {
+      return span.back().generation == *generation && span.back().to >= newest;
+    });
+    if (found == spans.end()) {
+      return {};  // It has expired.
+    }
+    page.span = &*found;
+  }
+  std::uint64_t skip = number_parameter(request, "skip");
+  std::uint64_t seen = 0;  // The changes of `newest` so far.
+  std::uint64_t bytes = 0;
+  const auto add = [&](const Change& change) {
+    if (std::exchange(newest, change.version.revision) != newest) {
+      seen = skip = 0;
+    }
+    if (page.changes.size() == limit || bytes >= page_bytes_max) {
+      page.next = position_json(*page.span, newest, seen);
+    } else if (seen++ >= skip && (change.version.is_delete() || !only_deletes)) {
+      page.changes.push_back(change);
+      bytes += change.key.size() + (has_values ? change.version.value_bytes : 0);
+    }
+    return page.next.empty();
+  };
+  for (;; newest = (--page.span)->back().to, seen = skip = 0) {
+    archive_.for_each_change(*page.span, range, newest, since_, add);
+    if (!page.next.empty() || page.span == spans.data() ||
+        (page.span - 1)->back().time + store::archive::clock_tolerance < since_.time) {
+      return page;
+    }
+    if (!page.changes.empty()) {
+      page.next = position_json(*(page.span - 1), (page.span - 1)->back().to, 0);
+      return page;
+    }
+  }
+}
+
+std::vector<std::optional<Version>> Reader::find_previous(const Page& page) {
+  std::map<std::string_view, std::optional<Version>> latest;
+  for (const Change& change : page.changes) {
+    latest[change.key];
+  }
+  Revision before;  // Only the version from before the span can be older than the span.
+  for (const Change& change : page.changes) {
+    before = page.span->has_state(change.version.revision.prev()) ? change.version.revision.prev()
+                                                                  : before;
+  }
+  store::archive::State older;
+  if (before != Revision{}) {
+    older = read_state(archive_, moment_in(*page.span, before), [&](std::string_view key) {
+      return latest.contains(key);
+    });
+  }
+  std::vector<std::optional<Version>> previous(page.changes.size());
+  for (std::size_t i = page.changes.size(); i-- > 0;) {
+    const Change& change = page.changes[i];
+    std::optional<Version>& version = latest[change.key];
+    if (const auto found = older.find(change.key);
+        !version && found != older.end() && change.version.revision > before) {
+      version = found->second.version;
+    }
+    previous[i] = version && !version->is_delete() ? version : std::nullopt;
+    version = change.version;
+  }
+  return previous;
+}
+
+http::Response Reader::history(const http::Request& request) {
+  const Page page = find_changes(request);
+  const bool keys_only = request.query_value("keys").has_value();
+  const std::size_t count = page.changes.size();
+  const auto previous = request.query_value("previous")
+                            ? find_previous(page)
+                            : std::vector<std::optional<Version>>(count);
+  std::vector<const Version*> versions(2 * count);  // Each value is followed by the previous one.
+  for (std::size_t i = 0; i < count; ++i) {
+    const Version& version = page.changes[i].version;
+    versions[2 * i] = keys_only || version.is_delete() ? nullptr : &version;
+    versions[2 * i + 1] = previous[i] ? &*previous[i] : nullptr;
+  }
+  const std::vector<std::string> values = read_values(archive_, versions);
+  std::string body = "{\"changes\":[";
+  for (std::size_t i = 0; i < count; ++i) {
+    const auto& [key, version, stamp, not_before] = page.changes[i];
+    body += i == 0 ? "{" : ",{";
+    rest::append_change_fields(body,
+                               {.key = key,
+                                .revision = version.revision,
+                                .metadata = version.metadata,
+                                .deleted = version.is_delete(),
+                                .stamp = stamp},
+                               version.value_bytes,
+                               true);
+    if (versions[2 * i] != nullptr) {
+      rest::append_bytes_field(body += ',', "value", values[2 * i]);
+    }
+    if (previous[i]) {
+      rest::append_bytes_field(body += ',', "previous", values[2 * i + 1]);
+    }
+    if (not_before != WallInstant{}) {
+      append_field(body, "not_before", format_rfc3339_us(not_before));
+    }
+    if (!archive_.is_backup()) {
+      append_field(body, "generation", page.span->back().generation);
+    }
+    body += '}';
+  }
+  return http::json_response(200,
+                             body + (page.next.empty() ? "]}" : "],\"next\":" + page.next + "}"));
+}
+
+}  // namespace graftd::archive

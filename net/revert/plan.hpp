@@ -1,0 +1,101 @@
+#pragma once
+
+#include "core/kv/transaction.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// Decides what a revert writes, without I/O. See revert.hpp for an overview.
+
+namespace graftd::revert {
+
+// Thrown if a revert cannot be planned. Nothing has been written. what() is for the operator.
+struct PlanError : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+// The keys that a revert covers, and what it may do to them.
+struct Scope {
+  // In a `glob`, as in fnmatch(3), * matches any text including slashes.
+  enum class Match : std::uint8_t { prefix, exact, glob };
+
+  std::vector<std::string> operands{};
+  Match match = Match::prefix;
+  // If not empty, only this Kubernetes namespace and its objects are covered.
+  std::string name_space{};
+  bool only_deleted = false;  // Keys that exist are left alone.
+  bool with_leased = false;   // Keys that have or had a lease are reverted too.
+  bool is_forced = false;     // Kubernetes objects are written even if that seems harmful.
+
+  // Returns the disjoint ranges that contain all covered keys, in ascending order.
+  std::vector<kv::KeyRange> ranges() const;
+  // Returns true if the name of `key` matches `operand`, or any operand.
+  bool covers(const std::string& operand, std::string_view key) const;
+  bool covers(std::string_view key) const;
+};
+
+// One key in the past or in the present.
+struct Stored {
+  std::string value{};
+  std::uint64_t lease = 0;
+  std::uint64_t mod_revision = 0;
+};
+
+// One key that differs between the past and the present.
+struct Step {
+  std::string key{};
+  std::optional<Stored> past{};    // nullopt if the key did not exist.
+  std::uint64_t mod_revision = 0;  // In the preview; 0 if the key did not exist.
+  std::string skipped{};           // Why the key is not written; empty if it is.
+  std::size_t stage = 0;           // It is written after all steps with a lower stage.
+
+  std::string_view action() const {
+    return !skipped.empty() ? "skip" : !past ? "delete" : mod_revision == 0 ? "restore" : "change";
+  }
+};
+
+// What a revert would do.
+struct Plan {
+  std::vector<Step> steps{};         // In the order of writing.
+  std::vector<std::string> notes{};  // Sentences for the operator.
+
+  // Returns a text such as "2 to restore, 0 to change, 1 to delete, 0 to skip".
+  std::string summary() const;
+};
+
+// What a Planner must ask the cluster.
+struct Questions {
+  std::function<bool(std::uint64_t lease)> is_lease_gone;
+  // Calls `visit` with the present values of the keys that begin with `prefix`, until it returns
+  // false.
+  std::function<void(const std::string& prefix, const std::function<bool(std::string_view)>& visit)>
+      for_each_value;
+};
+
+// Compares the past with the present. It holds the past values, but not the present ones.
+class Planner {
+ public:
+  explicit Planner(Scope scope) : scope_(std::move(scope)) {}
+
+  // Add a key that Scope::covers(). All keys of the past must come first.
+  void add_past(const std::string& key, Stored stored);
+  void add_present(const std::string& key, const Stored& stored);
+
+  // Call it once. Throws PlanError if an operand matches no key, or the plan would be futile.
+  Plan finish(const Questions& questions);
+
+ private:
+  bool is_in_scope(const std::string& key, std::string_view value);
+
+  Scope scope_;
+  std::vector<std::string> unmatched_ = scope_.operands;
+  std::map<std::string, Step> steps_;
+};
+
+}  // namespace graftd::revert

@@ -1,0 +1,166 @@
+#include "store/archive/follower.hpp"
+
+#include "store/archive/state.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace graftd::store::archive {
+namespace {
+
+constexpr std::uint64_t overlap_revisions = 100;
+constexpr std::size_t waiting_reads_max = 1000;
+
+[[noreturn]] void throw_no_overlap() {
+  throw HistoryBreak(
+      "the source and the archive had no history in common by which to rule out a restore");
+}
+
+[[noreturn]] void throw_lower_revision(Revision source, Revision archived) {
+  throw HistoryBreak(
+      fmt::format("the source went back from revision {} to {}, so it was restored "
+                  "or wiped",
+                  archived.value,
+                  source.value));
+}
+
+}  // namespace
+
+Tail read_tail(Archive& archive) {
+  const Span& span = archive.spans().back();
+  Tail tail{.revision = span.back().to, .time = span.back().time};
+  const Revision after{
+      std::max(span.changes_after().value + overlap_revisions, tail.revision.value) -
+      overlap_revisions};
+  const auto add = [&](const Change& change) {
+    const Version& version = change.version;
+    if (version.revision > after) {
+      tail.digests[version.revision].value +=
+          digest_of_change(change.key, version, archive.value(version)).value;
+    }
+    return version.revision > after;
+  };
+  archive.for_each_change(span, kv::prefix_range(""), tail.revision, {after.next()}, add);
+  return tail;
+}
+
+Follower::Follower(Revision revision, WallInstant time)
+    : tail_{revision, time}, ignored_(revision), next_(revision.next()), read_time_(time) {}
+
+Follower::Follower(Tail tail, Revision revision) : tail_(std::move(tail)), read_time_(tail_.time) {
+  if (revision < tail_.revision) {
+    throw_lower_revision(revision, tail_.revision);
+  }
+  if (tail_.digests.empty()) {
+    throw_no_overlap();
+  }
+  next_ = tail_.digests.begin()->first;
+  ignored_ = next_.prev();
+}
+
+void Follower::on_compacted(Revision revision) {
+  if (revision > tail_.revision) {
+    throw HistoryBreak(fmt::format(
+        "the source had compacted its history up to revision {} when the archive ended at {}",
+        revision.value,
+        tail_.revision.value));
+  }
+  if (revision == tail_.revision && !is_verified()) {
+    throw_no_overlap();
+  }
+  partial_.clear();
+  ignored_ = std::max(revision, next_.prev());
+  next_ = ignored_.next();
+  tail_.digests.erase(tail_.digests.begin(), tail_.digests.lower_bound(next_));
+}
+
+void Follower::on_change(Change change, std::string_view value, WallInstant now) {
+  const Revision revision = change.version.revision;
+  if (revision == ignored_ && next_ == ignored_.next() && partial_.empty()) {
+    return;
+  }
+  if (revision != next_) {
+    end_revision();
+  }
+  if (revision != next_) {
+    throw HistoryBreak(fmt::format(
+        "the source sent revision {} instead of revision {}", revision.value, next_.value));
+  }
+  const WallInstant stamped = change.stamp.time;
+  if (!partial_.empty()) {
+    change.stamp = partial_.front().first.stamp;
+    change.not_before = partial_.front().first.not_before;
+  } else if (stamped < read_time_ - clock_tolerance || stamped > now + clock_tolerance) {
+    change.stamp.time = now;
+    change.not_before = now - read_time_ > delay_max ? read_time_ : WallInstant{};
+  }
+  partial_.emplace_back(std::move(change), value);
+}
+
+void Follower::on_response_end() { end_revision(); }
+
+void Follower::end_revision() {
+  if (partial_.empty()) {
+    return;
+  }
+  if (is_verified()) {
+    const Change& first = partial_.front().first;
+    if (first.stamp.time - read_time_ <= delay_max && first.not_before == WallInstant{}) {
+      advance_time(first.stamp.time);
+    }
+    for (auto& [change, value] : partial_) {
+      batch_bytes_ += sizeof(Change) + change.key.size() + value.size();
+      batch_.values += value;
+      batch_.changes.push_back(std::move(change));
+    }
+    tail_.revision = next_;
+  } else {
+    Digest sum;
+    for (const auto& [change, value] : partial_) {
+      sum.value += digest_of_change(change.key, change.version, value).value;
+    }
+    if (const auto archived = tail_.digests.find(next_);
+        archived == tail_.digests.end() || archived->second != sum) {
+      throw HistoryBreak(fmt::format(
+          "the source's revision {} differs from the archived one, so it was restored or wiped",
+          next_.value));
+    }
+    tail_.digests.erase(next_);
+  }
+  partial_.clear();
+  next_ = next_.next();
+  settle_reads();
+}
+
+// Behind a proxy, the source can be restored without the connection being closed.
+void Follower::on_read(Revision revision, WallInstant time) {
+  if (revision < tail_.revision) {
+    throw_lower_revision(revision, tail_.revision);
+  }
+  if (reads_.size() == waiting_reads_max) {
+    reads_.pop_back();
+  }
+  reads_.emplace_back(revision, time);
+  settle_reads();
+}
+
+void Follower::settle_reads() {
+  for (; is_verified() && !reads_.empty() && reads_.front().first <= tail_.revision;
+       reads_.pop_front()) {
+    advance_time(read_time_ = reads_.front().second);
+  }
+}
+
+// Each batch starts afresh, so that the time follows a clock that was set back.
+void Follower::advance_time(WallInstant time) {
+  tail_.time = std::exchange(has_new_time_, true) ? std::max(tail_.time, time) : time;
+}
+
+Batch Follower::take() {
+  batch_bytes_ = 0;
+  has_new_time_ = false;
+  return std::exchange(batch_, {});
+}
+
+}  // namespace graftd::store::archive

@@ -1,0 +1,89 @@
+#include "store/archive/verify.hpp"
+
+#include "store/archive/state.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+namespace graftd::store::archive {
+namespace {
+
+// Returns the number of the oldest file that should exist, according to the newest intact segment.
+std::uint64_t read_oldest_number(Archive& archive) {
+  for (auto file = archive.files().rbegin(); file != archive.files().rend(); ++file) {
+    try {
+      if (!file->is_base) {
+        return archive.segment(*file).header().oldest_number;
+      }
+    } catch (const ArchiveError&) {  // verify() reports it.
+    }
+  }
+  return 1;
+}
+
+}  // namespace
+
+std::vector<std::string> find_missing_files(Archive& archive) {
+  std::vector<std::string> problems;
+  const std::uint64_t oldest_number = read_oldest_number(archive);
+  const ArchiveFile* previous = nullptr;
+  for (const ArchiveFile& file : archive.files()) {
+    const bool is_current = file.archive_id() == archive.files().back().archive_id();
+    const bool is_first = previous == nullptr || previous->archive_id() != file.archive_id();
+    std::uint64_t expected = is_first ? 1 : previous->number + 1;
+    if (is_current && archive.has_all_generations()) {
+      expected = std::max(expected, oldest_number);
+    } else if (is_first) {
+      expected = file.number;
+    }
+    if (expected < file.number) {
+      problems.push_back(fmt::format(
+          "{} missing before {}",
+          expected + 1 == file.number
+              ? fmt::format("the file {:010} is", expected)
+              : fmt::format("the files {:010} to {:010} are", expected, file.number - 1),
+          archive.path_of(file)));
+    } else if (!is_first && file.number <= previous->number) {
+      problems.push_back(
+          fmt::format("{} repeats a number, so two archivers have continued the same "
+                      "files; give each archiver its own directory and copy",
+                      archive.path_of(file)));
+    }
+    previous = &file;
+  }
+  return problems;
+}
+
+std::vector<std::string> verify(Archive& archive) {
+  std::vector<std::string> problems = find_missing_files(archive);
+  const auto check = [&](const std::function<void()>& action) {
+    try {
+      action();
+    } catch (const ArchiveError& error) {
+      if (std::ranges::count(problems, error.what()) == 0) {
+        problems.emplace_back(error.what());
+      }
+    }
+  };
+  std::size_t done = 0;
+  for (const ArchiveFile& file : archive.files()) {
+    archive.report_progress(done++, archive.files().size());
+    check([&] { file.is_base ? void(archive.base(file)) : void(archive.segment(file, true)); });
+  }
+  for (const Span& span : archive.spans()) {
+    for (std::size_t i = 0; i < span.bases.size(); ++i) {
+      const ArchiveFile* next = i + 1 < span.bases.size() ? span.bases[i + 1] : nullptr;
+      const Revision end = next != nullptr ? next->to : span.back().to;
+      check([&] {
+        const Digest replayed = digest_at(archive, {&span, span.bases[i], end});
+        if (next != nullptr && replayed != digest_at(archive, {&span, next, end})) {
+          archive.throw_damage(*next, "it differs from the previous base plus its segments");
+        }
+      });
+    }
+  }
+  return problems;
+}
+
+}  // namespace graftd::store::archive

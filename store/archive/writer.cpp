@@ -1,0 +1,201 @@
+#include "store/archive/writer.hpp"
+
+#include "store/input_file.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <numeric>
+#include <random>
+
+namespace graftd::store::archive {
+namespace {
+
+// Returns the position of the first file that the base at `position` needs. Segments continue while
+// a base is saved, so some of those before it can be newer than its revision.
+std::size_t first_needed(std::span<const ArchiveFile> files, std::size_t position) {
+  const ArchiveFile& base = files[position];
+  std::size_t needed = position;
+  for (; position > 0 && files[position - 1].generation == base.generation; --position) {
+    if (files[position - 1].is_base) {
+      return needed;
+    }
+    needed = files[position - 1].to > base.to ? position - 1 : needed;
+  }
+  return position;  // The first base needs its whole generation, which is older than the base.
+}
+
+bool is_intact_base(const std::string& path) {
+  constexpr std::size_t checksum_bytes = 32;
+  try {
+    const InputFile input(path);
+    const std::string_view bytes = input.bytes();
+    return bytes.ends_with(sha256_of(bytes.substr(0, bytes.size() - checksum_bytes)));
+  } catch (const StoreError&) {
+    return false;
+  }
+}
+
+}  // namespace
+
+Cut find_cut(std::span<const ArchiveFile> files,
+             std::span<const std::uint64_t> sizes,
+             const Retention& retention,
+             WallInstant now) {
+  Cut cut;
+  std::uint64_t bytes = std::reduce(sizes.begin(), sizes.end());
+  for (std::size_t position = 0; position < files.size(); ++position) {
+    const ArchiveFile& base = files[position];
+    const std::size_t needed = base.is_base ? first_needed(files, position) : 0;
+    if (needed <= cut.expired) {
+      continue;
+    }
+    const ArchiveFile& before = files[needed - 1];
+    const WallInstant end = before.generation == base.generation ? base.time : before.time;
+    if (now - end <= retention.age && bytes <= retention.bytes_max) {
+      break;
+    }
+    const std::span removed = sizes.subspan(cut.expired, needed - cut.expired);
+    bytes -= std::reduce(removed.begin(), removed.end());
+    cut = {needed, &base};
+  }
+  return cut;
+}
+
+Writer::Writer(const std::string& path, Retention retention)
+    : directory_(path),
+      retention_(retention),
+      random_(std::uint64_t{std::random_device()()} << 32U) {
+  if (is_generation_name(std::filesystem::canonical(path).filename().string())) {
+    throw ArchiveError(path + " is one generation of an archive; give the directory above it");
+  }
+  for (const std::string& generation : directory_.list()) {
+    if (!is_generation_name(generation)) {
+      continue;
+    }
+    for (const auto& entry : std::filesystem::directory_iterator(directory_.path_of(generation))) {
+      if (entry.path().extension() == PrivateFileWriter::temporary_suffix) {
+        std::filesystem::remove(entry);
+      }
+    }
+  }
+  reload();
+}
+
+// If a segment is damaged, read_tail() fails too, and the next generation needs no previous hash.
+void Writer::reload() {
+  std::vector<ArchiveFile> files = list_files(path());
+  std::vector<std::uint64_t> sizes;
+  for (const ArchiveFile& file : files) {
+    sizes.push_back(std::filesystem::file_size(directory_.path_of(file.name())));
+  }
+  files_ = std::move(files);
+  sizes_ = std::move(sizes);
+  for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
+    try {
+      if (!file->is_base) {
+        const InputFile input(directory_.path_of(file->name()));
+        const Segment segment(input.bytes(), *file);
+        header_ = segment.header();
+        header_.previous_hash = file->from < file->to ? segment.hash() : header_.previous_hash;
+        return;
+      }
+    } catch (const std::runtime_error&) {  // An older segment still knows the cluster.
+    }
+  }
+}
+
+std::uint64_t Writer::bytes(std::size_t first) const {
+  return std::reduce(sizes_.begin() + static_cast<std::ptrdiff_t>(first), sizes_.end());
+}
+
+void Writer::begin_generation(std::uint64_t cluster_id,
+                              const std::string& reason,
+                              Revision revision,
+                              WallInstant time) {
+  const std::string generation =
+      next_generation(files_.empty() ? "" : files_.back().generation, random_);
+  const DataDirectory created(directory_.path_of(generation));
+  publish({.generation = generation, .from = revision, .to = revision, .time = time},
+          {.cluster_id = cluster_id, .oldest_number = header_.oldest_number, .reason = reason},
+          {});
+}
+
+// The segment announces the removal, so that `verify` can tell it from a loss after a crash.
+void Writer::add_segment(const Batch& batch, WallInstant time) {
+  const ArchiveFile& last = *std::find_if(
+      files_.rbegin(), files_.rend(), [](const ArchiveFile& file) { return !file.is_base; });
+  const ArchiveFile file{
+      .generation = last.generation,
+      .from = last.to,
+      .to = batch.changes.empty() ? last.to : batch.changes.back().version.revision,
+      .time = time};
+  const std::size_t expired = count_expired(time);
+  header_.oldest_number = expired > 0 ? files_[expired].number : header_.oldest_number;
+  header_.reason.clear();
+  try {
+    publish(file, header_, batch);
+  } catch (const std::runtime_error&) {
+    remove_oldest(expired);
+    throw;
+  }
+  remove_oldest(expired);
+}
+
+void Writer::publish(ArchiveFile file, SegmentHeader header, const Batch& batch) {
+  file.number = files_.empty() ? 1 : files_.back().number + 1;
+  header.name = file.name();
+  const std::string bytes = encode_segment(header, batch);
+  PrivateFileWriter output(directory_.path_of(header.name));
+  output.write(bytes);
+  commit(output, file);
+  header_ = std::move(header);
+  if (!batch.changes.empty()) {
+    header_.previous_hash = Segment(bytes, file).hash();
+  }
+}
+
+void Writer::commit(PrivateFileWriter& output, ArchiveFile file) {
+  const std::uint64_t size = std::filesystem::file_size(output.flush());
+  output.commit(directory_.path_of(file.name()));
+  files_.push_back(std::move(file));
+  sizes_.push_back(size);
+}
+
+std::unique_ptr<PrivateFileWriter> Writer::create_base() const {
+  return std::make_unique<PrivateFileWriter>(
+      directory_.path_of(files_.back().generation + "/base"));
+}
+
+void Writer::add_base(PrivateFileWriter& file, ArchiveFile base, std::uint64_t users_version) {
+  base.generation = files_.back().generation;
+  base.number = files_.back().number + 1;
+  commit(file, std::move(base));
+  header_.users_version = users_version;
+}
+
+// A base may have been damaged since it was saved. The older files then stay until a later base
+// lets them expire.
+std::size_t Writer::count_expired(WallInstant now) {
+  const Cut cut = find_cut(files_, sizes_, retention_, now);
+  if (cut.base == nullptr || cut.base->number == damaged_base_) {
+    return 0;
+  }
+  if (!is_intact_base(directory_.path_of(cut.base->name()))) {
+    damaged_base_ = cut.base->number;
+    return 0;
+  }
+  return cut.expired;
+}
+
+void Writer::remove_oldest(std::size_t count) {
+  for (std::size_t i = 0; i < count; ++i) {
+    std::filesystem::remove(directory_.path_of(files_[i].name()));
+    if (std::error_code not_empty; files_[i].generation != files_[i + 1].generation) {
+      std::filesystem::remove(directory_.path_of(files_[i].generation), not_empty);
+    }
+  }
+  files_.erase(files_.begin(), files_.begin() + static_cast<std::ptrdiff_t>(count));
+  sizes_.erase(sizes_.begin(), sizes_.begin() + static_cast<std::ptrdiff_t>(count));
+}
+
+}  // namespace graftd::store::archive

@@ -1,0 +1,133 @@
+#include "viz/server/console.hpp"
+
+#include "net/base64.hpp"
+#include "net/json_text.hpp"
+#include "net/legible/value.hpp"
+#include "net/revert/revert.hpp"
+#include "viz/json_value.hpp"
+
+#include <boost/json.hpp>
+
+#include <algorithm>
+
+namespace graftd::viz::server {
+namespace {
+
+boost::json::object parse_body(const http::Request& request) {
+  const std::optional<boost::json::value> body = parse_json(request.body, {});
+  return body && body->is_object() ? body->get_object() : boost::json::object();
+}
+
+std::string get_bytes(const boost::json::object& body, std::string_view name) {
+  return net::decode_base64(get_string(body, name)).value_or("");
+}
+
+void add_step(boost::json::array& rows, const revert::Step& step) {
+  constexpr std::size_t rows_max = 500;
+  if (rows.size() < rows_max) {
+    rows.push_back({{"action", step.action()},
+                    {"key_base64", net::encode_base64(step.key)},
+                    {"reason", step.skipped}});
+  }
+}
+
+revert::Plan make_plan(etcdclient::Client& client,
+                       const boost::json::object& body,
+                       Revision& present) {
+  constexpr std::size_t bytes_max = 128 << 20;
+  const revert::Scope scope{
+      .operands = {get_bytes(body, "operand")},
+      .match = get_bool(body, "exact") ? revert::Scope::Match::exact : revert::Scope::Match::prefix,
+      .name_space = get_bytes(body, "namespace"),
+      .only_deleted = get_bool(body, "deleted"),
+      .with_leased = get_bool(body, "leased")};
+  const Revision past{get_uint(body, "revision").value_or(0)};
+  if (past == Revision{}) {
+    throw revert::PlanError("the revision must be 1 or more");
+  }
+  std::size_t bytes = 0;
+  const auto count = [&](std::size_t added) {
+    if ((bytes += sizeof(revert::Step) + added) > bytes_max) {
+      throw revert::PlanError(
+          "these keys are too large for vizor; choose a longer prefix, or use graftd client "
+          "revert");
+    }
+  };
+  revert::Planner planner(scope);
+  read_keys(client, scope, past, [&](const std::string& key, revert::Stored stored) {
+    count(key.size() + stored.value.size());
+    planner.add_past(key, std::move(stored));
+  });
+  present = read_keys(client, scope, present, [&](const auto& key, const revert::Stored& stored) {
+    count(key.size());
+    planner.add_present(key, stored);
+  });
+  return planner.finish(revert::ask(client));
+}
+
+}  // namespace
+
+http::Response describe_value(const http::Request& request) {
+  constexpr std::size_t lines_max = 2000;
+  const boost::json::object body = parse_body(request);
+  const std::string before = get_bytes(body, "before");
+  legible::Description description = legible::describe(
+      get_bytes(body, "key"),
+      get_bytes(body, "value"),
+      body.contains("before") ? std::optional<std::string_view>(before) : std::nullopt);
+  const std::size_t line_count = description.lines.size();
+  description.lines.resize(std::min(line_count, lines_max));
+  return http::json_response(
+      200,
+      net::to_json_text({{"title", description.title},
+                         {"lines", boost::json::value_from(description.lines)},
+                         {"omitted_lines", line_count - description.lines.size()},
+                         {"is_secret", description.is_secret},
+                         {"is_being_deleted", description.is_being_deleted}}));
+}
+
+http::Response revert_keys(const http::Request& request, etcdclient::Options cluster) {
+  const boost::json::object body = parse_body(request);
+  etcdclient::Client client(std::move(cluster));
+  Revision present{get_uint(body, "present_revision").value_or(0)};
+  const bool is_preview = present == Revision{};
+  std::size_t written = 0;
+  const auto failure = [&](unsigned status, std::string_view code, const std::string& message) {
+    return http::json_error(
+        status,
+        code,
+        written == 0 ? message : message + "; preview again to revert the other keys");
+  };
+  try {
+    revert::Plan plan = make_plan(client, body, present);
+    const auto writes = std::ranges::count(plan.steps, "", &revert::Step::skipped);
+    boost::json::array rows;
+    if (is_preview) {
+      std::ranges::for_each(plan.steps, [&](const revert::Step& step) { add_step(rows, step); });
+    } else {
+      write_steps(client, plan.steps, [&](const revert::Step& step) {
+        step.skipped.empty() ? void(++written) : add_step(rows, step);
+      });
+    }
+    return http::json_response(200,
+                               net::to_json_text({{"present_revision", present.value},
+                                                  {"summary", plan.summary()},
+                                                  {"notes", boost::json::value_from(plan.notes)},
+                                                  {"steps", plan.steps.size()},
+                                                  {"writes", writes},
+                                                  {"written", written},
+                                                  {"rows", rows}}));
+  } catch (const revert::PlanError& error) {
+    return http::bad_request(error.what());
+  } catch (const grpc::CallError& error) {
+    return error.code == grpc::StatusCode::permission_denied
+               ? failure(403, "forbidden", error.what())
+           : error.code == grpc::StatusCode::unauthenticated
+               ? failure(401, "unauthenticated", error.what())
+               : failure(400, "bad_request", error.what());
+  } catch (const etcdclient::Unavailable& error) {
+    return failure(502, "cluster_unavailable", error.what());
+  }
+}
+
+}  // namespace graftd::viz::server

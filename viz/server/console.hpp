@@ -1,0 +1,20 @@
+#pragma once
+
+#include "net/etcdclient/client.hpp"
+#include "net/http/message.hpp"
+
+// The requests of the web UI that vizor answers itself, with the code that `graftd client` uses.
+// They arrive through POST /api/store (store_proxy.hpp). Bytes in a request body are in base64.
+// These functions block.
+
+namespace graftd::viz::server {
+
+// Answers POST /vizor/describe, {"key","value","before"}, with the fields of a
+// legible::Description. "before" is optional. "omitted_lines" counts those beyond the first 2,000.
+http::Response describe_value(const http::Request& request);
+
+// Answers POST /vizor/revert, {"operand","exact","namespace","deleted","leased","revision"}, with a
+// preview. If the request also has the "present_revision" of a preview, it writes that plan.
+http::Response revert_keys(const http::Request& request, etcdclient::Options cluster);
+
+}  // namespace graftd::viz::server
