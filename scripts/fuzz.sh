@@ -4,8 +4,8 @@
 # Usage: scripts/fuzz.sh [--seconds N] [NAME...]
 #   --seconds N   how long each fuzzer runs (default 8); two run at a time
 #   NAME          http (HTTP requests), etcd (etcd requests), frames (peer streams), rows (stored
-#                 rows), events (vizor's input), backup (snapshot files) or wal (etcd's log);
-#                 default: all
+#                 rows), events (vizor's input), backup (snapshot files), wal (etcd's log) or
+#                 segment (archives and stored values); default: all
 # The preset `fuzz` uses -O0, which builds quickly but runs slowly. Change it to -O1 for long runs.
 set -u
 repository=$(cd "$(dirname "$0")/.." && pwd) || exit 1
@@ -20,10 +20,10 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-[ ${#names[@]} -gt 0 ] || names=(http etcd frames rows events backup wal)
+[ ${#names[@]} -gt 0 ] || names=(http etcd frames rows events backup wal segment)
 for name in "${names[@]}"; do
   [ -f "test/fuzz/corpus/$name.tar.gz" ] ||
-    { echo "fuzz: unknown target $name; the targets are http, etcd, frames, rows, events, backup and wal" >&2 && exit 2; }
+    { echo "fuzz: unknown target $name; the targets are http, etcd, frames, rows, events, backup, wal and segment" >&2 && exit 2; }
 done
 
 cmake --preset fuzz >/dev/null || exit 1

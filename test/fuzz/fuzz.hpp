@@ -15,6 +15,7 @@
 //   events.cpp   the events and logs that vizor ingests
 //   backup.cpp   backups, and the database of an etcd member
 //   wal.cpp      the WAL and the .snap files of an etcd member
+//   segment.cpp  the segments and file names of an archive, and the decoder of stored values
 //
 // The first two send the input over a real TCP connection (loopback.hpp), so that the server's
 // connection handling is covered too. TLS is not fuzzed.

@@ -120,11 +120,12 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
   } catch (const revert::PlanError& error) {
     return http::bad_request(error.what());
   } catch (const grpc::CallError& error) {
+    const bool is_anonymous = error.code == grpc::StatusCode::unauthenticated ||
+                              std::string_view(error.what()).ends_with("user name is empty");
     return error.code == grpc::StatusCode::permission_denied
                ? failure(403, "forbidden", error.what())
-           : error.code == grpc::StatusCode::unauthenticated
-               ? failure(401, "unauthenticated", error.what())
-               : failure(400, "bad_request", error.what());
+           : is_anonymous ? failure(401, "unauthenticated", error.what())
+                          : failure(400, "bad_request", error.what());
   } catch (const etcdclient::Unavailable& error) {
     return failure(502, "cluster_unavailable", error.what());
   }

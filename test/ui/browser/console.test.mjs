@@ -1,11 +1,13 @@
-// Tests attaching to a real cluster, and the views Keys, Clients, Space and Leases on it.
+// Tests attaching to a real cluster, and the views Keys, Clients, Space and Leases on it and on an archive.
 
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 import { STORE_VIEWS, VIEWS } from "../../../viz/ui/core/view_registry.js";
 import { recordedText } from "../recorded.mjs";
 import { axeViolations } from "./axe.mjs";
@@ -13,7 +15,7 @@ import { ARTIFACTS } from "./browser.mjs";
 import { ADMIN, API_SERVER, EtcdCluster, kubernetesObject } from "./etcd_cluster.mjs";
 import { newTab } from "./fixtures.mjs";
 import { until } from "./helpers.mjs";
-import { SKIP_IF_NOT_BUILT as skip, temporaryDirectory, Vizor } from "./vizor.mjs";
+import { PROGRAM, SKIP_IF_NOT_BUILT as skip, temporaryDirectory, Vizor } from "./vizor.mjs";
 
 const HOSTILE = "<img src=x onerror=alert(1)>";
 
@@ -111,11 +113,13 @@ test("an operator attaches after a failover, restores a deleted key and finds a 
   await page.click(".details-pane td a >> text=settings");
   await see(page, /Deleted at .* by cleanup-job at 127.0.0.1[^]*ConfigMap shop\/settings \(v1\)/);
   await press(page, "Restore");
-  await press(page, "Restore");
+  await press(page, "Revert 1 key");
+  await see(page, /Reverted 1 of 1/, "dialog.console");
+  await press(page, "Close");
   await see(page, new RegExp(`Edit[^]*created\\s.*\\s${ADMIN} at`));
   assert.match((await cluster.send("GET", "/v1/kv//registry/configmaps/shop/settings")).text, /^k8s.*green/s);
   await page.click(".versions summary >> nth=2");
-  await see(page, /-2: color = blue\n\+2: color = green/);
+  await see(page, /data:\n- {2}color: blue\n\+ {2}color: green/);
 
   await go(page, "view=keys&key=/registry/secrets/shop/db");
   await see(page, /Secret shop\/db/);
@@ -210,6 +214,12 @@ test("a viewer sees and changes only what their own user may, and hostile text s
   }
   const put = { method: "POST", target: "/v1/txn", body: '{"then":[{"put":"payroll/eve","value":""}]}' };
   assert.match(await storeRequest(vizor.url, put), /^40[13]/);
+  const revert = { method: "POST", target: "/vizor/revert", body: JSON.stringify({ operand: btoa("payroll/"), revision: 1 }) };
+  const { token } = JSON.parse((await auth("authenticate", { name: "shop", password: "shop-password" })).text);
+  assert.match(await storeRequest(vizor.url, revert), /^401/);
+  assert.match(await storeRequest(vizor.url, { ...revert, token }), /^403/);
+  const ownKeys = JSON.stringify({ operand: btoa("shop/"), revision: 1 });
+  assert.match(await storeRequest(vizor.url, { ...revert, token, body: ownKeys }), /^200.*1 to skip/);
 
   const admin = await openPage(t, await vizor.link());
   await go(admin, "view=keys");
@@ -290,7 +300,7 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   await press(page, "Preview");
   await see(page, /1 to delete, 2 to skip[^]*acquired: it has a lease[^]*released: it had a lease/, "dialog.console");
   await page.screenshot({ path: join(ARTIFACTS, "cluster-revert-leases.png") });
-  await press(page, "Revert 1 keys");
+  await press(page, "Revert 1 key");
   await see(page, /Reverted 1 of 1/, "dialog.console");
   assert.deepEqual(await jobs(), ["jobs/acquired"]);
   await page.getByLabel("Also revert keys with a lease").check();
@@ -321,6 +331,60 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
   for (const member of cluster.members.slice(0, 2)) member.process.kill("SIGKILL");
   await go(page, "view=keys&key=app/249");
   await see(page, /may be stale[^]*old/);
+});
+
+test("a growing archive shows its past to the holder of the link, and the command that undoes a deletion", { skip }, async (t) => {
+  const cluster = await EtcdCluster.start(t, 1);
+  const endpoints = { ETCDCTL_ENDPOINTS: cluster.members[0].url };
+  const shell = (command) => promisify(execFile)("bash", ["-c", command],
+    { cwd: cluster.cwd, env: { PATH: `${dirname(PROGRAM)}:${process.env.PATH}`, ...endpoints } });
+  const archived = (key) => until(`archive ${key}`, () => shell(`graftd client history -from archive ${key}`).catch(() => false));
+  cluster.spawn(["archive", "run", "-interval", "100ms", "archive"], endpoints);
+  await until("save a base", () => shell("graftd archive status archive").catch(() => false));
+  await cluster.put("/registry/namespaces/shop", kubernetesObject("Namespace", "", "shop", {}));
+  await fillLikeKubernetes(cluster);
+  await cluster.put("/registry/namespaces/shop", kubernetesObject("Namespace", "", "shop", {}, true));
+  await cluster.send("DELETE", "/v1/kv?prefix=/registry/");
+  await cluster.put("end", "");
+  await archived("end");
+  await cluster.send("POST", "/v1/compact");
+
+  const vizor = await cluster.attach(["-archive", "archive"], endpoints);
+  const stranger = await openPage(t, vizor.url);
+  await see(stranger, /Open the link that vizor printed/);
+  for (const target of ["/vizor/archive", "/v1/history?prefix=&at_revision=5", "/v1/kv?at_revision=5"]) {
+    assert.match(await storeRequest(vizor.url, { method: "GET", target }), /^403/);
+  }
+  const page = await openPage(t, await vizor.link());
+  await page.getByLabel("Only deleted keys").check();
+  await go(page, "view=keys&key=/registry/secrets/shop/db");
+  await see(page, /Deleted at .* by 127.0.0.1[^]*Secret shop\/db/);
+  assert.doesNotMatch(await page.content(), /hunter2/);
+  await go(page, "view=keys&key=/registry/namespaces/shop");
+  await page.click(".versions summary >> nth=1");
+  await see(page, /\+ {2}deletionTimestamp/);
+  await page.screenshot({ path: join(ARTIFACTS, "archive.png") });
+  await press(page, "Restore with its objects");
+  await page.screenshot({ path: join(ARTIFACTS, "archive-command.png") });
+  assert.match((await shell(`${await page.innerText("dialog.console pre")} -yes`)).stdout, /Reverted 46 of 46/);
+  await press(page, "Close");
+
+  await cluster.put("later", "");
+  await archived("later");
+  await go(page, "view=keys");
+  await press(page, "Refresh");
+  await see(page, /later/, ".tree");
+  await page.getByLabel("Show the keys at").fill("5");
+  await press(page, "Go");
+  await see(page, /registry\/\s+4\s/, ".tree");
+  assert.doesNotMatch(await page.innerText("#console"), /later/);
+  await go(page, "view=space");
+  await see(page, /Revision 5[^]*pods\//);
+  assert.deepEqual(await axeViolations(page), []);
+  await page.getByLabel("Show the keys at").fill("3d");
+  await press(page, "Go");
+  await see(page, /does not have/);
+  assert.doesNotMatch(await page.innerText("#console"), /pods/);
 });
 
 test("a recording has no store, the lessons have one, and a wrong address is explained", { skip }, async (t) => {

@@ -102,9 +102,10 @@ function field(number, ...parts) {
 }
 
 /** Returns an object as the API server stores it, with `data` as the map in field 2. */
-export function kubernetesObject(kind, namespace, name, data) {
+export function kubernetesObject(kind, namespace, name, data, isBeingDeleted = false) {
   const entries = (number, map) => Object.entries(map).map(([k, v]) => field(number, field(1, k), field(2, v)));
-  const metadata = field(1, field(1, name), field(3, namespace), ...entries(11, { app: "shop" }));
+  const metadata = field(1, field(1, name), field(3, namespace), ...entries(11, { app: "shop" }),
+    isBeingDeleted ? field(9, [8, 0x80, 0xd0, 0xd7, 0xd9, 6]) : []);
   return Buffer.concat([Buffer.from("k8s\0"), field(1, field(1, "v1"), field(2, kind)),
     field(2, metadata, ...entries(2, data))]);
 }

@@ -47,11 +47,12 @@ function showCommand(scope, { revision, generation }) {
   const { path = "", hasGaps, generation: current } = session.moment ?? {};
   const deleted = checkbox("Only bring back deleted keys");
   const command = el("pre", { tabindex: 0 });
-  const draw = () => command.replaceChildren(el("div", {}, ["graftd client revert -from",
+  const draw = () => command.replaceChildren(el("div", {}, ...["graftd client revert -from",
     quote(hasGaps ? `${path}/${generation ?? current}` : path), `-to ${revision}`,
     scope.exact && "-exact", deleted.box.checked && "-deleted",
     scope.namespace && `-namespace=${quote(scope.namespace)}`,
-    scope.operand.startsWith("-") && "--", quote(scope.operand)].filter(Boolean).join(" ")));
+    scope.operand.startsWith("-") && "--", quote(scope.operand)].filter(Boolean)
+    .flatMap((word, i) => [i > 0 && " ", el("span", { class: "word" }, word)])));
   deleted.box.addEventListener("change", draw);
   draw();
   const confirm = openForm(`Revert to revision ${revision}`, [scopeTitle(scope),

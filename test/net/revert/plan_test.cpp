@@ -1,0 +1,114 @@
+#include "net/revert/plan.hpp"
+
+#include "test/net/legible/objects.hpp"
+
+#include <doctest/doctest.h>
+
+namespace graftd::revert {
+namespace {
+
+using namespace test;
+using Keys = std::map<std::string, std::string>;
+using Lines = std::vector<std::string>;
+
+// Returns the steps as "ACTION KEY", in the order of writing.
+Lines plan(const Scope& scope, const Keys& past, const Keys& present) {
+  Planner planner(scope);
+  for (const auto& [key, value] : past) {
+    scope.covers(key) ? planner.add_past(key, {value}) : void();
+  }
+  for (const auto& [key, value] : present) {
+    scope.covers(key) ? planner.add_present(key, {value, 0, 9}) : void();
+  }
+  const Questions questions{
+      [](std::uint64_t) { return false; },
+      [&](const std::string& prefix, const std::function<bool(std::string_view)>& visit) {
+        for (auto key = present.lower_bound(prefix);
+             key != present.end() && key->first.starts_with(prefix) && visit(key->second);
+             ++key) {
+        }
+      }};
+  Lines lines;
+  for (const Step& step : planner.finish(questions).steps) {
+    lines.push_back(std::string(step.action()) + " " + step.key);
+  }
+  return lines;
+}
+
+TEST_CASE("a scope selects prefixes, single keys, patterns or deleted keys") {
+  const Keys past = {{"a", "1"}, {"a/b/c", "1"}, {"ab", "1"}};
+  const Keys present = {{"a", "2"}, {"ac", "1"}};
+  CHECK(plan({{"a"}}, past, present) ==
+        Lines{"change a", "restore a/b/c", "restore ab", "delete ac"});
+  CHECK(plan({{"a"}, Scope::Match::exact}, past, present) == Lines{"change a"});
+  CHECK(plan({{"a*c"}, Scope::Match::glob}, past, present) == Lines{"restore a/b/c", "delete ac"});
+  CHECK(plan({.operands = {"a"}, .only_deleted = true}, past, present) ==
+        Lines{"restore a/b/c", "restore ab"});
+  CHECK_THROWS_AS(plan({{"a", "typo"}}, past, present), PlanError);
+}
+
+TEST_CASE("the ranges of a scope are disjoint and contain all its keys") {
+  CHECK(Scope{{"ab*", "a?", "b"}, Scope::Match::glob}.ranges() ==
+        std::vector{kv::prefix_range("a"), kv::prefix_range("b")});
+  CHECK(Scope{{"ab", "a", "a"}, Scope::Match::exact}.ranges() ==
+        std::vector{kv::single_key_range("a"), kv::single_key_range("ab")});
+}
+
+TEST_CASE("a namespace returns before its objects, and owners before their dependents") {
+  const Keys past = {
+      {"/r/a.io/apps/shop/app",
+       R"({"kind":"App","apiVersion":"v1","metadata":{"namespace":"shop","uid":"app"}})"},
+      {"/r/a.io/shop/scoped", kubernetes_object("Shop", "", "scoped")},
+      {"/r/deployments/shop/d", kubernetes_object("Deployment", "shop", "d", owned_by("app"))},
+      {"/r/namespaces/shop", kubernetes_object("Namespace", "", "shop")},
+      {"/r/namespaces/shop2", kubernetes_object("Namespace", "", "shop2")},
+      {"/r/pods/other/shop", kubernetes_object("Pod", "other", "shop")},
+      {"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p", owned_by("r"))},
+      {"/r/replicasets/shop/r", kubernetes_object("ReplicaSet", "shop", "r", owned_by("d"))}};
+  CHECK(plan({.operands = {"/r/"}, .name_space = "shop"},
+             past,
+             {{"/r/b/shop/n", kubernetes_object("Pod", "shop", "n")}}) ==
+        Lines{"restore /r/namespaces/shop",
+              "restore /r/a.io/apps/shop/app",
+              "restore /r/deployments/shop/d",
+              "restore /r/replicasets/shop/r",
+              "restore /r/pods/shop/p",
+              "delete /r/b/shop/n"});
+  CHECK(plan({{""}},
+             {{"a", kubernetes_object("A", "", "a", owned_by("b"))},
+              {"b", kubernetes_object("B", "", "b", owned_by("a"))}},
+             {})
+            .size() == 2);
+}
+
+TEST_CASE("an object that was being deleted is skipped, and such a namespace is refused") {
+  const Keys pod = {
+      {"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p", deletion_timestamp())}};
+  CHECK(plan({{"/"}}, pod, {}) == Lines{"skip /r/pods/shop/p"});
+  CHECK(plan({.operands = {"/"}, .is_forced = true}, pod, {}) == Lines{"restore /r/pods/shop/p"});
+  CHECK_THROWS_AS(plan({{"/"}},
+                       {{"/r/namespaces/shop",
+                         kubernetes_object("Namespace", "", "shop", deletion_timestamp())}},
+                       {}),
+                  PlanError);
+}
+
+TEST_CASE("a Secret is skipped unless a present Secret is stored in the same way") {
+  const std::string old_key = "k8s:enc:aescbc:v1:old:x";
+  const std::string new_key = "k8s:enc:aescbc:v1:new:x";
+  const std::string plain = kubernetes_object("Secret", "shop", "db");
+  const auto action = [](const std::string& value, const Keys& present) {
+    return plan({{"/r/secrets/shop/"}}, {{"/r/secrets/shop/db", value}}, present)
+        .at(0)
+        .substr(0, 4);
+  };
+  CHECK(action(old_key, {{"/r/secrets/a/a", new_key}, {"/r/secrets/z/z", old_key}}) == "rest");
+  CHECK(action(old_key, {{"/r/secrets/a/a", new_key}, {"/r/configmaps/z/z", old_key}}) == "skip");
+  CHECK(action(old_key, {}) == "skip");
+  CHECK(action(plain, {{"/r/secrets/a/a", new_key}}) == "skip");
+  CHECK(action(plain, {{"/r/secrets/a/a", plain}}) == "rest");
+  CHECK(action(plain, {}) == "rest");
+}
+
+}  // namespace
+}  // namespace graftd::revert
