@@ -12,11 +12,13 @@ inline Instant instant_now() {
       std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
 }
 
-// Reads the monotonic clock and the wall clock.
-inline Timestamps timestamps_now() {
-  using std::chrono::duration_cast, std::chrono::system_clock;
-  return {instant_now(),
-          WallInstant(duration_cast<Duration>(system_clock::now().time_since_epoch()))};
+// Reads the wall clock.
+inline WallInstant wall_now() {
+  return WallInstant(
+      std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()));
 }
+
+// Reads the monotonic clock and the wall clock.
+inline Timestamps timestamps_now() { return {instant_now(), wall_now()}; }
 
 }  // namespace graftd::net

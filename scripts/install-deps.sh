@@ -10,7 +10,7 @@
 #   coverage   scripts/coverage.sh
 #   static     shellcheck and flake8
 #   machines   tests in Docker, qemu and fresh Debian systems
-#   programs   Patroni, Prometheus, hashicorp/raft and etcd client libraries
+#   programs   Patroni, Prometheus, hashicorp/raft, rclone and etcd client libraries
 #   manifests  tests of kubeadm and the Helm chart
 #   package    scripts/package.sh and scripts/release.sh
 #   site       scripts/site.sh
@@ -54,7 +54,7 @@ for group in "$@"; do
     programs)
       required+=(prometheus:promtool)
       optional+=(patroni python3-etcd postgresql python3-etcd3gw python3-etcd3 jq:jq nodejs:node npm:npm
-        golang-go:go golang-github-hashicorp-raft-dev)
+        golang-go:go golang-github-hashicorp-raft-dev rclone:rclone)
       ;;
     manifests) required+=(python3-yaml:yaml.py) ;;
     package) required+=(debhelper:dh) ;;

@@ -229,6 +229,8 @@ SUITES = [
           targets=E2E_PROGRAMS),
     Suite("kubernetes", "compatibility", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
           compat_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
+    Suite("archive-k8s", "compatibility", "an archive of Kubernetes on etcd: undo, and a restore from S3",
+          compat_jobs("archive-k8s", "test/compat/archive_kubernetes.py"), ("e2e", "programs")),
     Suite("kubeadm", "compatibility",
           "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
           kubeadm_jobs, ("e2e", "manifests")),
@@ -273,6 +275,8 @@ SUITES = [
           targets=SIMULATORS),
     Suite("large-store", "manual", "3 GiB on three nodes through faults and a restore, and 8 GiB on one node",
           command("large-store", "test/bench/large_store.py"), ("e2e",)),
+    Suite("large-archive", "manual", "an archive of seven million changes, and an archiver under 5,000 per second",
+          command("large-archive", "test/bench/large_archive.py"), ("e2e",)),
     Suite("soak", "manual", "an hour of load and faults on real processes",
           command("soak", "test/soak/soak.py", timeout_s=7200), ("e2e",)),
 ]

@@ -3,13 +3,14 @@
 #include "cmd/archive/base_job.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
-#include "cmd/cli/past.hpp"
+#include "net/clock.hpp"
 #include "net/etcdclient/watch.hpp"
 #include "store/archive/follower.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <thread>
 #include <utility>
@@ -19,10 +20,13 @@ namespace {
 
 namespace pb = etcdserverpb;
 using Clock = std::chrono::steady_clock;
+using LeaseStatus = pb::LeaseTimeToLiveResponse;
 using store::archive::ArchiveFile;
 using store::archive::Change;
+using store::archive::Follower;
 using store::archive::HistoryBreak;
 
+constexpr const char* lease_method = "Lease/LeaseTimeToLive";
 constexpr Duration tick = std::chrono::milliseconds(50);
 constexpr Duration read_interval = std::chrono::seconds(1);
 // etcd sends nothing while it collects a large response.
@@ -78,24 +82,27 @@ struct Shared {
   Measurements& measurements;
   const std::atomic<bool>& is_stopping;
   store::archive::Writer writer{settings.directory, settings.retention};
-  std::string break_reason{};  // If not empty, the next connection begins a generation.
+  std::optional<HistoryBreak> history_break{};  // If set, the next connection begins a generation.
   // graftd limits the size of a response, and etcd is slow with fragments.
   bool needs_fragments = false;
+  bool is_base_damaged = false;
   Clock::time_point next_base_attempt{};
   Duration base_retry = std::chrono::seconds(1);
   std::optional<std::size_t> newest_base{};  // Its position in the files, if the last span has one.
 
   // Call it after each change to the files.
   void survey() {
-    for (const store::archive::Span& span : find_spans(writer.files())) {
-      newest_base.reset();
-      if (!span.bases.empty()) {
-        newest_base = span.bases.back() - writer.files().data();
-        measurements.restorable_until_us = span.back().time.time_since_epoch().count();
-        measurements.base_time_us = span.bases.back()->time.time_since_epoch().count();
-        measurements.revision = span.back().to.value;
-      }
+    const std::vector<store::archive::Span> spans = find_spans(writer.files());
+    const auto span =
+        std::find_if(spans.rbegin(), spans.rend(), [](auto& one) { return !one.bases.empty(); });
+    const bool has_base = span != spans.rend();
+    newest_base.reset();
+    if (has_base && span == spans.rbegin()) {
+      newest_base = span->bases.back() - writer.files().data();
     }
+    measurements.restorable_until_us = has_base ? span->back().time.time_since_epoch().count() : 0;
+    measurements.base_time_us = has_base ? span->bases.back()->time.time_since_epoch().count() : 0;
+    measurements.revision = has_base ? span->back().to.value : 0;
     measurements.bytes = writer.bytes();
   }
 
@@ -135,6 +142,7 @@ class Session {
       if (Clock::now() >= next_read_ || Clock::now() >= next_segment_) {
         read_source();
       }
+      check_files();
       if (follower_->is_verified()) {
         if (!std::exchange(has_followed_, true)) {
           logging::log_info("following the source",
@@ -152,12 +160,30 @@ class Session {
 
   // Publishes what has been received, unless that has already failed.
   void finish() {
-    if (follower_) {
-      publish();
+    if (!follower_) {
+      return;
     }
+    try {
+      for (etcdclient::Client other(settings_.source); !unknown_leases_.empty();) {
+        record_ttl(other.call<LeaseStatus>(lease_method, lease_request(0)));
+      }
+    } catch (const std::runtime_error&) {  // The changes matter more than their TTLs.
+    }
+    publish();
   }
 
  private:
+  // The times of a generation must be in order, so a step of the clock ends it.
+  WallInstant wall_now() {
+    const WallInstant now = net::wall_now();
+    const Duration offset = now.time_since_epoch() - net::instant_now().time_since_epoch();
+    if (std::chrono::abs(offset - clock_offset_.value_or(offset)) > Follower::delay_max) {
+      throw HistoryBreak("the archiver's clock was changed");
+    }
+    clock_offset_ = offset;
+    return now;
+  }
+
   pb::ResponseHeader read_revision() {
     pb::RangeRequest request;
     request.set_key("graftd-archive");
@@ -185,27 +211,39 @@ class Session {
                       writer_.path(),
                       archived));
     }
-    shared_.break_reason = fmt::format("cluster {:x} replaced cluster {:x}", cluster_id, archived);
+    shared_.history_break.emplace(
+        fmt::format("cluster {:x} replaced cluster {:x}", cluster_id, archived));
   }
 
   void begin() {
-    const WallInstant time = cli::wall_now();
+    const WallInstant time = wall_now();
     const pb::ResponseHeader header = read_revision();
     const Revision revision = to_revision(header.revision());
     writer_.reload();
     check_cluster(header.cluster_id());
-    if (writer_.files().empty() || !shared_.break_reason.empty()) {
-      writer_.begin_generation(header.cluster_id(), shared_.break_reason, revision, time);
-      shared_.break_reason.clear();
-      shared_.next_base_attempt = {};
-      follower_.emplace(revision, time);
-    } else {
-      follower_.emplace(read_tail(), revision);
-    }
-    shared_.survey();
+    const bool is_new = writer_.files().empty() || shared_.history_break;
+    is_new ? follower_.emplace(revision, time) : follower_.emplace(read_tail(), revision);
     published_ = follower_->revision();
     published_time_ = follower_->time();
+    follower_->on_read(revision, time);
     open_watch();
+    // A watch that is always refused must not begin a generation at each attempt.
+    const auto first = watch_->next(Clock::now() + settings_.source.timeout);
+    if (!first || !std::holds_alternative<pb::WatchResponse>(*first)) {
+      throw std::runtime_error("the source has not confirmed the watch");
+    }
+    on_response(std::get<pb::WatchResponse>(*first));
+    if (is_new) {
+      const HistoryBreak cause = shared_.history_break.value_or(HistoryBreak(""));
+      writer_.begin_generation({.cluster_id = header.cluster_id(),
+                                .reason = cause.what(),
+                                .refutes_previous = cause.refutes_previous},
+                               revision,
+                               time);
+      shared_.history_break.reset();
+      shared_.next_base_attempt = {};
+    }
+    shared_.survey();
   }
 
   store::archive::Tail read_tail() {
@@ -244,7 +282,7 @@ class Session {
           unknown_leases_.push_back(lease);
         }
         const std::string_view value = event->kv().value();
-        follower_->on_change(change, value.substr(0, change.version.value_bytes), cli::wall_now());
+        follower_->on_change(change, value.substr(0, change.version.value_bytes), wall_now());
       } else {
         on_response(std::get<pb::WatchResponse>(*item));
       }
@@ -272,32 +310,45 @@ class Session {
   void look_up_leases() {
     constexpr std::size_t calls_max = 64;
     while (!unknown_leases_.empty()) {
-      std::map<LeaseId, grpc::Client::StreamId> calls;
-      for (; !unknown_leases_.empty() && calls.size() < calls_max; unknown_leases_.pop_back()) {
-        pb::LeaseTimeToLiveRequest request;
-        request.set_id(static_cast<std::int64_t>(unknown_leases_.back().value));
-        calls[unknown_leases_.back()] = connection_.start("Lease/LeaseTimeToLive", request);
+      // Only the first call of a round renews the token.
+      record_ttl(connection_.call<LeaseStatus>(lease_method, lease_request(0)));
+      std::vector<grpc::Client::StreamId> calls;
+      while (calls.size() < std::min(calls_max, unknown_leases_.size())) {
+        calls.push_back(connection_.start(lease_method, lease_request(calls.size())));
       }
-      for (const auto& [lease, call] : calls) {
-        try {
-          const std::int64_t ttl_s =
-              connection_.finish<pb::LeaseTimeToLiveResponse>(call).grantedttl();
-          lease_ttls_[lease] = static_cast<std::uint64_t>(std::max<std::int64_t>(ttl_s, 0));
-        } catch (const grpc::CallError& error) {
-          if (error.code != grpc::StatusCode::not_found) {
-            unknown_leases_.push_back(lease);
-            if (!connection_.renew_token_after(error)) {
-              throw;
-            }
-          }
-        }
+      for (const grpc::Client::StreamId call : calls) {
+        record_ttl(connection_.finish<LeaseStatus>(call));
+      }
+    }
+  }
+
+  pb::LeaseTimeToLiveRequest lease_request(std::size_t position) const {
+    pb::LeaseTimeToLiveRequest request;
+    request.set_id(static_cast<std::int64_t>(unknown_leases_[position].value));
+    return request;
+  }
+
+  // A lease that has ended has no TTL.
+  void record_ttl(const LeaseStatus& status) {
+    lease_ttls_[unknown_leases_.front()] =
+        static_cast<std::uint64_t>(std::max<std::int64_t>(status.grantedttl(), 0));
+    unknown_leases_.pop_front();
+  }
+
+  // The next connection notices what is missing, and saves a base if necessary.
+  void check_files() {
+    constexpr int segments_per_listing = 6;
+    if (Clock::now() >= next_listing_) {
+      next_listing_ = Clock::now() + segments_per_listing * settings_.interval;
+      if (store::archive::list_files(writer_.path()).size() != writer_.files().size()) {
+        throw std::runtime_error("another program has added or removed files of the archive");
       }
     }
   }
 
   void read_source() {
     next_read_ = Clock::now() + read_interval;
-    const WallInstant time = cli::wall_now();
+    const WallInstant time = wall_now();
     follower_->on_read(to_revision(read_revision().revision()), time);
   }
 
@@ -315,12 +366,12 @@ class Session {
     }
   }
 
-  bool is_base_due(std::uint64_t users_version) const {
+  bool is_base_due(std::uint64_t users_version) {
     const std::optional<std::size_t> position = shared_.newest_base;
-    if (!position) {
+    if (!position || shared_.is_base_damaged) {
       return true;
     }
-    const Duration age = std::chrono::abs(cli::wall_now() - writer_.files()[*position].time);
+    const Duration age = std::chrono::abs(wall_now() - writer_.files()[*position].time);
     const std::uint64_t later_bytes = writer_.bytes(*position + 1);
     const std::uint64_t base_bytes = writer_.bytes(*position) - later_bytes;
     // Only a later base lets segments expire.
@@ -335,6 +386,7 @@ class Session {
     try {
       if (base_job_ && base_job_->advance(writer_, published_, base_users_version_)) {
         base_job_.reset();
+        shared_.is_base_damaged = false;
         shared_.base_retry = std::chrono::seconds(1);
         shared_.survey();
         logging::log_info("saved a base",
@@ -370,6 +422,7 @@ class Session {
       }
     }
     older_ttls_ = std::exchange(lease_ttls_, {});
+    const std::uint64_t oldest = writer_.files().front().number;
     try {
       writer_.add_segment(batch, follower_->time());
     } catch (const std::runtime_error&) {
@@ -379,6 +432,9 @@ class Session {
     published_ = follower_->revision();
     published_time_ = follower_->time();
     shared_.survey();
+    if (const auto& first = writer_.files().front(); first.number != oldest) {
+      logging::log_info("removed expired files", {{"oldest_file", first.name()}});
+    }
   }
 
   Shared& shared_;
@@ -386,16 +442,18 @@ class Session {
   store::archive::Writer& writer_;
   HostPort endpoint_;
   etcdclient::Connection connection_;
-  std::optional<store::archive::Follower> follower_;
+  std::optional<Follower> follower_;
   std::optional<etcdclient::Watch> watch_;
   std::optional<BaseJob> base_job_;
   std::uint64_t base_users_version_ = 0;         // As it was before the job began.
   std::map<LeaseId, std::uint64_t> lease_ttls_;  // Of the leases seen since the last segment.
   std::map<LeaseId, std::uint64_t> older_ttls_;
-  std::vector<LeaseId> unknown_leases_;
+  std::deque<LeaseId> unknown_leases_;
   Revision published_;
   WallInstant published_time_;
   bool has_followed_ = false;
+  std::optional<Duration> clock_offset_;
+  Clock::time_point next_listing_ = Clock::now();
   Clock::time_point next_read_ = Clock::now();
   Clock::time_point next_segment_ = Clock::now() + settings_.interval;
   Clock::time_point last_progress_ = Clock::now();
@@ -410,6 +468,8 @@ void run_archiver(const Settings& settings,
   const std::vector<HostPort>& endpoints = settings.source.endpoints;
   Shared shared{settings, measurements, is_stopping};
   shared.survey();
+  shared.is_base_damaged =
+      shared.newest_base && !shared.writer.is_intact(shared.writer.files()[*shared.newest_base]);
   std::size_t attempts = 0;  // Since the archiver last followed the source.
   for (std::size_t next = 0; !is_stopping; ++next) {
     const HostPort& endpoint = endpoints[next % endpoints.size()];
@@ -418,7 +478,7 @@ void run_archiver(const Settings& settings,
       try {
         action();
       } catch (const HistoryBreak& reason) {
-        shared.break_reason = reason.what();
+        shared.history_break = reason;
         ++measurements.gaps;
         logging::log_warning("beginning a new generation", {{"reason", reason.what()}});
       } catch (const std::runtime_error& error) {

@@ -1,6 +1,6 @@
 #include "cmd/archive/base_job.hpp"
 
-#include "cmd/cli/past.hpp"
+#include "net/clock.hpp"
 #include "store/archive/follower.hpp"
 #include "store/archive/state.hpp"
 #include "store/etcd/snapshot_file.hpp"
@@ -35,7 +35,7 @@ void BaseJob::download(const etcdclient::Options& source,
       const auto message =
           connection.transport().receive(stream, Clock::now() + std::chrono::milliseconds(100));
       if (etcdserverpb::SnapshotResponse response; message && response.ParseFromString(*message)) {
-        base_.time = base_.time == WallInstant{} ? cli::wall_now() : base_.time;
+        base_.time = base_.time == WallInstant{} ? net::wall_now() : base_.time;
         file_->write(response.blob());
         deadline = Clock::now() + silence_max;
       }
@@ -77,11 +77,14 @@ void BaseJob::compare(const std::string& directory) {
   } catch (const store::archive::ArchiveError& error) {
     throw store::archive::HistoryBreak(error.what());
   }
-  throw store::archive::HistoryBreak(fmt::format(
-      "the source's keys at revision {} differed from the archived ones; do not rely on the "
-      "revisions after {}, and check the source's members with `etcdctl endpoint hashkv --cluster`",
-      base_.to.value,
-      span.bases.back()->to.value));
+  throw store::archive::HistoryBreak(
+      fmt::format("the source's keys at revision {} differed from the archived ones, so it was "
+                  "replaced or a member is damaged; the changes after revision {} may mix two "
+                  "histories, and can be read only by giving the directory {} itself",
+                  base_.to.value,
+                  span.bases.back()->to.value,
+                  span.back().generation),
+      true);
 }
 
 bool BaseJob::advance(store::archive::Writer& writer,

@@ -9,6 +9,7 @@
 #include "cmd/subcommands.hpp"
 #include "core/time_format.hpp"
 #include "net/archive/reader.hpp"
+#include "net/clock.hpp"
 #include "net/http/server.hpp"
 #include "net/json_text.hpp"
 #include "net/metrics/process.hpp"
@@ -55,6 +56,8 @@ struct RunFlags {
   Settings settings;
   std::string endpoints;
   cli::CredentialFlags credentials;
+  Duration dial_timeout{};
+  Duration command_timeout{};
   std::string metrics_address;
   logging::Format log_format = logging::Format::text;
 };
@@ -99,6 +102,14 @@ int run(RunFlags flags, const cli::Invocation& invocation) {
       .password = credentials.password.empty() && !credentials.user.empty()
                       ? cli::read_password(invocation.streams, credentials.user)
                       : credentials.password};
+  if (!credentials.user.empty() && settings.source.password.empty()) {
+    throw cli::UsageError("-user needs a password; set ETCDCTL_PASSWORD");
+  }
+  if (const Duration timeout = std::max(flags.dial_timeout, flags.command_timeout);
+      timeout != Duration{}) {
+    settings.source.timeout = timeout;
+  }
+  settings.retention.step_max = 2 * settings.interval + std::chrono::seconds(1);
   logging::initialize("archive", logging::Level::info, flags.log_format);
 
   Measurements measurements;
@@ -150,6 +161,10 @@ void declare_run_flags(cli::Command& command, RunFlags& flags) {
       .placeholder("HOST:PORT,...");
   cli::declare_etcdctl_flags(command, flags.credentials);
   cli::declare_credential_flags(command, flags.credentials);
+  declare_duration(
+      "dial-timeout", flags.dial_timeout, "time limit of a connection or a call (default 5s)");
+  declare_duration(
+      "command-timeout", flags.command_timeout, "the same; the longer of the two applies");
   declare_duration("keep", settings.retention.age, "keep this much history (default 168h)");
   command
       .option(
@@ -234,8 +249,8 @@ int print_report(const cli::Streams& streams,
 int status(const StatusFlags& flags, const cli::Invocation& invocation) {
   store::archive::Archive archive(directory_operand(invocation));
   const Span& last = archive.spans().back();
-  const Duration lag = cli::wall_now() - last.back().time;
-  std::vector<std::string> problems = find_missing_files(archive);
+  const Duration lag = net::wall_now() - last.back().time;
+  std::vector<std::string> problems;
   if (last.bases.empty()) {
     problems.emplace_back(
         "the newest changes have no base yet; if that lasts, see the archiver's log");
@@ -316,7 +331,7 @@ void add_archive_command(cli::Command& graftd) {
       {.name = "status",
        .operands = "DIR",
        .summary = "show what can be restored, the gaps and the lag",
-       .description = "The exit code is 1 if the archive is stale, or lacks a base or other files.",
+       .description = "The exit code is 1 if the archive is stale, or lacks a base.",
        .examples = "graftd archive status archive"});
   StatusFlags& flags = status_command.make_state<StatusFlags>();
   status_command

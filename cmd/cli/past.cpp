@@ -2,6 +2,7 @@
 
 #include "cmd/cli/flag_values.hpp"
 #include "core/timestamp.hpp"
+#include "net/clock.hpp"
 
 #include <fmt/core.h>
 
@@ -13,7 +14,7 @@ store::archive::When parse_when(const std::string& flag, const std::string& text
     return {.revision = Revision{parse_count(flag, text, json_safe_limit)}};
   }
   if (const auto ago = parse_duration(text); std::holds_alternative<nanoseconds>(ago)) {
-    return {.time = wall_now() - duration_cast<Duration>(std::get<nanoseconds>(ago))};
+    return {.time = net::wall_now() - duration_cast<Duration>(std::get<nanoseconds>(ago))};
   }
   if (const std::optional<std::int64_t> time_ns = parse_timestamp(text)) {
     return {.time = WallInstant(duration_cast<Duration>(nanoseconds(*time_ns)))};
@@ -23,11 +24,6 @@ store::archive::When parse_when(const std::string& flag, const std::string& text
                   "2026-12-29T14:05:00Z, or an age such as 10m or 26h",
                   flag,
                   text));
-}
-
-WallInstant wall_now() {
-  return WallInstant(
-      std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()));
 }
 
 void Progress::update(std::size_t done, std::size_t total) {

@@ -15,9 +15,6 @@ namespace graftd::cli {
 // it was. Throws UsageError.
 store::archive::When parse_when(const std::string& flag, const std::string& text);
 
-// Returns the current time of the system clock.
-WallInstant wall_now();
-
 // Shows on a terminal how far a step has come, once the command has run for a second.
 class Progress {
  public:

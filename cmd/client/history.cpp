@@ -2,7 +2,6 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
-#include "core/time_format.hpp"
 #include "core/timestamp.hpp"
 #include "net/archive/reader.hpp"
 #include "net/json_value.hpp"
@@ -22,6 +21,8 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr std::uint64_t short_page = 1000;
+
 class History {
  public:
   explicit History(Context& context)
@@ -37,13 +38,17 @@ class History {
       }
       has_more = print_page(objects_in(page, "changes")) && page["next"].is_object() &&
                  (options_.limit == 0 || count_ < options_.limit);
+      for (const json::value& note :
+           page["notes"].is_array() ? page["notes"].get_array() : json::array()) {
+        context_.streams.err << "graftd client: " << net::scalar_to_string(&note) << "\n";
+      }
       position.clear();
       for (const auto& [name, value] : has_more ? page["next"].get_object() : json::object()) {
         position += fmt::format("&{}={}", std::string(name), net::scalar_to_string(&value));
       }
     }
-    if (options_.limit == 0 || count_ < options_.limit) {
-      context_.archive != nullptr ? print_gaps() : print_compaction();
+    if (context_.archive == nullptr && (options_.limit == 0 || count_ < options_.limit)) {
+      print_compaction();
     }
     if (count_ == 0) {
       context_.streams.err << fmt::format(
@@ -60,11 +65,19 @@ class History {
  private:
   bool is_json() const { return options_.output == OutputFormat::json; }
 
+  // A value from an archive costs the decompression of its segment, so the table of one key shows
+  // only the newest ones.
+  bool needs_values() const {
+    return is_json() || options_.shows_diffs ||
+           (!options_.prefix && (context_.archive == nullptr || count_ < short_page));
+  }
+
   // Each page of an archive may have to read a base again.
   std::uint64_t page_limit() const {
-    const std::uint64_t usual = context_.archive == nullptr ? 1000
-                                : options_.shows_diffs      ? 5000
-                                                            : 100'000;
+    const std::uint64_t usual = context_.archive == nullptr    ? short_page
+                                : options_.shows_diffs         ? 5000
+                                : needs_values() && !is_json() ? short_page
+                                                               : 100'000;
     return options_.limit == 0 ? usual : std::min(usual, options_.limit - count_);
   }
 
@@ -79,20 +92,18 @@ class History {
                            options_.prefix ? "prefix" : "key",
                            http::percent_encode(key_),
                            limit,
-                           options_.prefix && !is_json() && !options_.shows_diffs ? "&keys" : "",
+                           needs_values() ? "" : "&keys",
                            options_.shows_diffs && context_.archive != nullptr ? "&previous" : "",
                            position));
   }
 
-  // The changes in a base of etcd have no time, and may be from a gap within the period.
+  // An archive applies -since itself.
   bool is_too_old(const json::object& change) const {
     const store::archive::When& since = options_.since;
-    if (!since.time) {
-      return number_field(change, "revision") < since.revision.value_or(Revision{}).value;
-    }
-    const std::optional<std::int64_t> time_ns = parse_timestamp(bytes_field(change, "time"));
-    return time_ns ? WallInstant(Duration(*time_ns / 1000)) < *since.time
-                   : context_.archive == nullptr;
+    const auto time_ns = parse_timestamp(bytes_field(change, "time")).value_or(0);
+    return context_.archive == nullptr &&
+           (WallInstant(Duration(time_ns / 1000)) < since.time ||
+            Revision{number_field(change, "revision")} < since.revision);
   }
 
   // Returns false if the page reaches the beginning of the period.
@@ -131,7 +142,8 @@ class History {
                                              : "-",
             cli::field_text(change, "type"),
             change.contains("size") ? cli::format_bytes(number_field(change, "size")) : "-",
-            options_.prefix || options_.shows_diffs ? bytes_field(change, "key")
+            options_.prefix || options_.shows_diffs      ? bytes_field(change, "key")
+            : !needs_values() && change.contains("size") ? "(-until shows it)"
             : !legible::is_plain_text(value)
                 ? "(binary; -diff decodes it)"
                 : std::string(preview) + (preview.size() < value.size() ? "..." : "")};
@@ -177,29 +189,6 @@ class History {
       context_.streams.out << "    " << escape_controls(line) << "\n";
     }
     context_.streams.out << "\n";
-  }
-
-  void print_gaps() {
-    store::archive::Archive& archive = context_.archive->archive();
-    const std::vector<store::archive::Span>& spans = archive.spans();
-    const store::archive::When& since = options_.since;
-    const auto* span = options_.at.is_latest() ? &spans.back() : context_.archive->moment().span;
-    const auto begins_in_period = [&] {
-      return since.time ? *since.time < span->front().time
-                        : since.revision.value_or(Revision{}) <= span->changes_after();
-    };
-    for (; span != spans.data() && begins_in_period(); --span) {
-      context_.streams.err << fmt::format(
-          "graftd client: changes may be missing or repeated from {} to {}, because {}\n",
-          format_rfc3339_us((span - 1)->back().time),
-          format_rfc3339_us(span->front().time),
-          archive.describe_gap_before(*span));
-    }
-    if (!since.is_latest() && begins_in_period() && span->changes_after() > Revision{1}) {
-      context_.streams.err << fmt::format("graftd client: {} begins only at revision {}\n",
-                                          archive.path(),
-                                          span->changes_after().value);
-    }
   }
 
   void print_compaction() {

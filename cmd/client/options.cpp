@@ -167,7 +167,11 @@ void declare_revert_flags(cli::Command& command, Flags& flags) {
   command
       .option("namespace",
               scope.name_space,
-              "revert only this Kubernetes namespace and its objects (default PREFIX: /registry/)")
+              "revert only this Kubernetes namespace and its objects (default PREFIX: /registry/)",
+              [](const std::string& flag, const std::string& name) {
+                return name.empty() ? throw cli::UsageError(flag + ": the name is empty") : name;
+              })
+      .without_env_var()
       .placeholder("NAME");
   command.flag("deleted", scope.only_deleted, "only bring back deleted keys, and change no other");
   command.flag("leased",

@@ -9,6 +9,7 @@
 #include "core/time_format.hpp"
 #include "net/archive/reader.hpp"
 #include "net/base64.hpp"
+#include "net/clock.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -49,11 +50,10 @@ class Revert {
       if (plan_.steps.size() > revert::batch_keys_max && context_.archive == nullptr) {
         messages() << backup_advice;
       }
-      if (plan_.steps.empty() || !is_confirmed()) {
-        return plan_.steps.empty() ? 0 : exit_failure;
+      if (!plan_.steps.empty() && is_confirmed()) {
+        write();
       }
-      write();
-      return written_ == plan_.steps.size() ? 0 : exit_failure;
+      return written_ == plan_.steps.size() && !plan_.is_incomplete ? 0 : exit_failure;
     } catch (const etcdclient::Unavailable& error) {
       print_failure(error.what());
       return exit_unavailable;
@@ -84,6 +84,28 @@ class Revert {
       planner.add_present(key, stored);
     });
     plan_ = planner.finish(revert::ask(client_));
+    if (context_.archive != nullptr && !context_.archive->archive().is_backup()) {
+      check_origin(context_.archive->archive(), context_.archive->moment());
+    }
+  }
+
+  // Both cases are normal after a restore, so they are not errors.
+  void check_origin(store::archive::Archive& archive, const store::archive::Moment& moment) {
+    etcdserverpb::RangeRequest request;
+    request.set_key(plan_.steps.empty() ? "" : plan_.steps.front().key);
+    const std::uint64_t archived = archive.first_header(*moment.span).cluster_id;
+    if (!request.key().empty() && archived != 0 &&
+        client_.call<etcdserverpb::RangeResponse>("KV/Range", request).header().cluster_id() !=
+            archived) {
+      plan_.notes.insert(fmt::format(
+          "WARNING: That moment is from another cluster ({:x}); check -from and -endpoints.",
+          archived));
+    }
+    if (moment.span != &archive.spans().back()) {
+      plan_.notes.insert(fmt::format("That revision is from about {}, before a gap: {}.",
+                                     format_rfc3339_us(moment.time),
+                                     archive.describe_gap_before(*(moment.span + 1))));
+    }
   }
 
   // Only graftd's own API knows the times of revisions.
@@ -237,9 +259,10 @@ int run_revert(Context& context) {
   if (scope.operands.empty() ||
       (options.at.is_latest() &&
        (context.archive == nullptr || !context.archive->archive().is_backup()))) {
-    throw cli::UsageError("revert takes one or more prefixes, and -to: revert app/ -to 10m");
+    throw cli::UsageError(
+        "revert takes one or more prefixes, and -to unless -from is a backup: revert app/ -to 10m");
   }
-  if (options.at.time > cli::wall_now() + std::chrono::minutes(1)) {
+  if (options.at.time > net::wall_now() + std::chrono::minutes(1)) {
     throw cli::UsageError(fmt::format("-to: {} is in the future; check the date and the time zone",
                                       format_rfc3339_us(*options.at.time)));
   }

@@ -212,22 +212,22 @@ cli::CommandSpec history_spec() {
 }
 
 cli::CommandSpec revert_spec() {
-  return {
-      .name = "revert",
-      .operands = "PREFIX...",
-      .summary = "put the keys with a prefix back as they were, on graftd or etcd",
-      .description =
-          "Shows what would change and asks first. Deleted keys return, changed keys get their "
-          "old values, and newer keys are deleted, "
-          "all in new revisions that watchers see. The preview lists the keys that are unsafe "
-          "to write as skipped. A key is also skipped if it changes after the preview, and then "
-          "the exit code is 1. An interrupted revert can be run again.",
-      .examples =
-          "graftd client revert app/ jobs/ -to 10m\n"
-          "graftd client revert -exact app/color -to 4711\n"
-          "graftd client revert -deleted -glob 'users/*/email' -from store.backup\n"
-          "graftd client revert -namespace shop -from archive -to 26h",
-      .operands_are_data = true};
+  return {.name = "revert",
+          .operands = "PREFIX...",
+          .summary = "put the keys with a prefix back as they were, on graftd or etcd",
+          .description =
+              "Shows what would change and asks first. Deleted keys return, changed keys get their "
+              "old values, and newer keys are deleted, "
+              "all in new revisions that watchers see. The preview lists the keys that are unsafe "
+              "to write as skipped. A key is also skipped if it changes after the preview. The "
+              "exit code is 1 then, or if a Secret or a namespace is skipped. An interrupted "
+              "revert can be run again.",
+          .examples =
+              "graftd client revert app/ jobs/ -to 10m\n"
+              "graftd client revert -exact app/color -to 4711\n"
+              "graftd client revert -deleted -glob 'users/*/email' -from store.backup\n"
+              "graftd client revert -namespace shop -from archive -to 26h",
+          .operands_are_data = true};
 }
 
 cli::CommandSpec du_spec() {

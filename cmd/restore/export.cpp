@@ -207,11 +207,19 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
   const std::uint64_t bump = highest.value - moment.revision.value + bump_margin;
   const std::string time = format_rfc3339_us(moment.time);
   std::cerr << (moment.caveat.empty() ? "" : "graftd export: " + moment.caveat + "\n");
+  if (flags.at.is_latest() && archive.spans().size() > 1) {
+    std::cerr << fmt::format(
+        "graftd export: This state follows a gap, because {}. For the state before that, add -at "
+        "{}\n",
+        archive.describe_gap_before(*moment.span),
+        format_rfc3339_us((moment.span - 1)->back().time));
+  }
   if (flags.json) {
     std::cout << boost::json::object{{"revision", moment.revision.value},
                                      {"time", time},
                                      {"keys", keys},
-                                     {"bump_revision", bump}}
+                                     {"bump_revision", bump},
+                                     {"caveat", moment.caveat}}
               << "\n";
     return 0;
   }

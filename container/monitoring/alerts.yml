@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. They expect the scrape job to be called "graftd". Each `runbook`
-# annotation links to the alert's section in docs/operations/monitoring.md.
+# Alert rules for Prometheus. They expect the scrape job to be called "graftd", and that of an archiver
+# "graftd-archive". Each `runbook` annotation links to the alert's section in docs/operations/monitoring.md.
 groups:
   - name: graftd
     rules:
@@ -124,3 +124,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has needed a repair ({{ $labels.fault }}); {{ $labels.exposure }}'
           runbook: docs/operations/monitoring.md#graftdrepairneeded
+
+      # last_over_time() keeps the alert firing if the archiver's target disappears, as that of a pending pod does.
+      - alert: GraftdArchiveStale
+        expr: >-
+          time() - max by (instance) (last_over_time(graftd_archive_restorable_timestamp_seconds[1d])) > 60
+          or time() - max by (instance) (graftd_archive_base_timestamp_seconds) > 2 * 86400
+          or max by (instance) (up{job="graftd-archive"}) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the archive of {{ $labels.instance }} lacks the latest changes or a recent base'
+          runbook: docs/operations/monitoring.md#graftdarchivestale

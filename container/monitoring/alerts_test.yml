@@ -124,3 +124,51 @@ tests:
             exp_annotations:
               summary: 'clients of a keep failing: conflict'
               runbook: docs/operations/monitoring.md#graftdclientsfail
+
+  - name: an archive is stale if it stops, disappears or has no recent base, but not if its pod is replaced
+    interval: 1m
+    input_series:
+      - series: graftd_archive_restorable_timestamp_seconds{instance="moved", pod="first"}
+        values: '0+60x5 stale'
+      - series: graftd_archive_restorable_timestamp_seconds{instance="moved", pod="second"}
+        values: '_x7 420+60x20'
+      - series: graftd_archive_base_timestamp_seconds{instance="moved", pod="second"}
+        values: '_x7 -86400x20'
+      - series: graftd_archive_restorable_timestamp_seconds{instance="stopped"}
+        values: '0+60x5 300x20'
+      - series: graftd_archive_restorable_timestamp_seconds{instance="gone"}
+        values: '0+60x5 stale'
+      - series: graftd_archive_restorable_timestamp_seconds{instance="no-base"}
+        values: '0x20'
+      - series: graftd_archive_restorable_timestamp_seconds{instance="old-base"}
+        values: '0+60x20'
+      - series: graftd_archive_base_timestamp_seconds{instance="old-base"}
+        values: '-172200x20'
+      - series: up{job="graftd-archive", instance="never-started"}
+        values: '0x20'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: GraftdArchiveStale
+      - eval_time: 20m
+        alertname: GraftdArchiveStale
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: stopped}
+            exp_annotations:
+              summary: 'the archive of stopped lacks the latest changes or a recent base'
+              runbook: docs/operations/monitoring.md#graftdarchivestale
+          - exp_labels: {severity: critical, instance: gone}
+            exp_annotations:
+              summary: 'the archive of gone lacks the latest changes or a recent base'
+              runbook: docs/operations/monitoring.md#graftdarchivestale
+          - exp_labels: {severity: critical, instance: no-base}
+            exp_annotations:
+              summary: 'the archive of no-base lacks the latest changes or a recent base'
+              runbook: docs/operations/monitoring.md#graftdarchivestale
+          - exp_labels: {severity: critical, instance: old-base}
+            exp_annotations:
+              summary: 'the archive of old-base lacks the latest changes or a recent base'
+              runbook: docs/operations/monitoring.md#graftdarchivestale
+          - exp_labels: {severity: critical, instance: never-started}
+            exp_annotations:
+              summary: 'the archive of never-started lacks the latest changes or a recent base'
+              runbook: docs/operations/monitoring.md#graftdarchivestale

@@ -67,7 +67,7 @@ void ReadViews::start_range(StepContext& ctx, PendingId pending_id, const HashKe
             state_.index(),
             hash_key};
   if (range.mode == kv::RangeMode::changes || range.mode == kv::RangeMode::deletions) {
-    view.read = kv::ChangesRead(range, revisions);
+    view.read = kv::ChangesRead(range, {revision, revisions.compacted});
   } else if (range.mode == kv::RangeMode::usage) {
     view.read =
         kv::UsageRead(range.range, revisions.current, {.limit = range.limit, .groups_names = true});

@@ -22,7 +22,11 @@ http::Response Console::open(const http::Request& request) {
   When at;
   if (request.query_value("revision")) {
     at.revision = revision_parameter(request, "revision");
-  } else if (const auto time_ns = parse_timestamp(request.query_value("time").value_or(""))) {
+  } else if (const std::optional<std::string> time = request.query_value("time")) {
+    const std::optional<std::int64_t> time_ns = parse_timestamp(*time);
+    if (!time_ns) {
+      return http::bad_request("the time must have a form such as 2026-12-29T14:05:00Z");
+    }
     at.time = WallInstant(Duration(*time_ns / 1000));
   }
   auto reader = std::make_unique<Reader>(path_, at);
@@ -56,7 +60,7 @@ http::Response Console::answer(const http::Request& request) {
       reader_ = std::move(reader);
     }
     return reader_->answer(request);
-  } catch (const store::archive::ArchiveError& error) {
+  } catch (const std::exception& error) {
     return http::json_error(404, "not_in_archive", error.what());
   }
 }

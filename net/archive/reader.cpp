@@ -3,6 +3,7 @@
 #include "core/json_writer.hpp"
 #include "core/kv/inspection.hpp"
 #include "core/time_format.hpp"
+#include "net/json_text.hpp"
 #include "net/rest/inspection.hpp"
 #include "net/rest/key_value_json.hpp"
 
@@ -72,7 +73,16 @@ Reader::Reader(const std::string& path,
                When at,
                When since,
                store::archive::Archive::Progress progress)
-    : archive_(path, std::move(progress)), at_(std::move(at)), since_(std::move(since)) {}
+    : archive_(path, std::move(progress)), at_(std::move(at)), since_(std::move(since)) {
+  const std::vector<Span>& spans = archive_.spans();
+  const Revision revision = since_.revision.value_or(Revision{});
+  oldest_span_ = &*std::find_if(spans.begin(), spans.end() - 1, [&](const Span& span) {
+    return span.back().to >= revision && span.back().time >= since_.time;
+  });
+  if (since_.revision && oldest_span_->has_state(revision)) {
+    archive_.find(since_);  // It throws if the revision is ambiguous.
+  }
+}
 
 const store::archive::Moment& Reader::moment() {
   if (!moment_) {
@@ -191,22 +201,54 @@ Reader::Page Reader::find_changes(const http::Request& request) {
     }
     if (page.changes.size() == limit || bytes >= page_bytes_max) {
       page.next = position_json(*page.span, newest, seen);
-    } else if (seen++ >= skip && (change.version.is_delete() || !only_deletes)) {
+    } else if (seen++ >= skip && (change.version.is_delete() || !only_deletes) &&
+               is_in_period(change, *page.span)) {
       page.changes.push_back(change);
+      page.skips.push_back(seen - 1);
       bytes += change.key.size() + (has_values ? change.version.value_bytes : 0);
     }
     return page.next.empty();
   };
-  for (;; newest = (--page.span)->back().to, seen = skip = 0) {
-    archive_.for_each_change(*page.span, range, newest, since_, add);
-    if (!page.next.empty() || page.span == spans.data() ||
-        (page.span - 1)->back().time + store::archive::clock_tolerance < since_.time) {
-      return page;
+  for (; page.span >= oldest_span_; newest = (--page.span)->back().to, seen = skip = 0) {
+    const When since = page.span == oldest_span_ ? since_ : When{.time = since_.time};
+    archive_.for_each_change(*page.span, range, newest, since, add);
+    if (page.next.empty()) {
+      note_beginning(page);
+    }
+    if (!page.next.empty() || page.span == oldest_span_) {
+      break;
     }
     if (!page.changes.empty()) {
       page.next = position_json(*(page.span - 1), (page.span - 1)->back().to, 0);
-      return page;
+      break;
     }
+  }
+  return page;
+}
+
+// A change without a time is from a base, and so was made before its span began.
+bool Reader::is_in_period(const Change& change, const Span& span) const {
+  if (since_.revision) {
+    return &span != oldest_span_ || change.version.revision >= *since_.revision;
+  }
+  return change.stamp.is_known() ? change.stamp.time >= since_.time
+                                 : since_.time < span.front().time || archive_.is_backup();
+}
+
+void Reader::note_beginning(Page& page) {
+  const Span& span = *page.span;
+  if (&span == oldest_span_ && (since_.revision ? *since_.revision > span.changes_after()
+                                                : since_.time >= span.front().time)) {
+    return;
+  }
+  if (&span != archive_.spans().data()) {
+    page.notes.push_back(fmt::format("changes may be missing or repeated from {} to {}, because {}",
+                                     format_rfc3339_us((&span - 1)->back().time),
+                                     format_rfc3339_us(span.front().time),
+                                     archive_.describe_gap_before(span)));
+  } else if (!since_.is_latest() && span.changes_after() > Revision{1}) {
+    page.notes.push_back(
+        fmt::format("{} begins only at revision {}", archive_.path(), span.changes_after().value));
   }
 }
 
@@ -241,12 +283,19 @@ std::vector<std::optional<Version>> Reader::find_previous(const Page& page) {
 }
 
 http::Response Reader::history(const http::Request& request) {
-  const Page page = find_changes(request);
+  Page page = find_changes(request);
   const bool keys_only = request.query_value("keys").has_value();
-  const std::size_t count = page.changes.size();
+  std::size_t count = page.changes.size();
   const auto previous = request.query_value("previous")
                             ? find_previous(page)
                             : std::vector<std::optional<Version>>(count);
+  for (std::uint64_t i = 0, bytes = 0; i < count; ++i) {
+    if (bytes >= page_bytes_max) {
+      page.next = position_json(*page.span, page.changes[i].version.revision, page.skips[i]);
+      count = i;
+    }
+    bytes += previous[i] ? previous[i]->value_bytes : 0;
+  }
   std::vector<const Version*> versions(2 * count);  // Each value is followed by the previous one.
   for (std::size_t i = 0; i < count; ++i) {
     const Version& version = page.changes[i].version;
@@ -280,8 +329,9 @@ http::Response Reader::history(const http::Request& request) {
     }
     body += '}';
   }
-  return http::json_response(200,
-                             body + (page.next.empty() ? "]}" : "],\"next\":" + page.next + "}"));
+  body += page.next.empty() ? "]" : "],\"next\":" + page.next;
+  return http::json_response(
+      200, body + ",\"notes\":" + net::to_json_text(boost::json::value_from(page.notes)) + "}");
 }
 
 }  // namespace graftd::archive

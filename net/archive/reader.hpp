@@ -25,7 +25,7 @@ boost::json::array spans_json(store::archive::Archive& archive);
 // Reads one archive at one moment. Not thread-safe.
 class Reader {
  public:
-  // The keys are those at `at`, and the history ends there. It may omit changes before `since`.
+  // The keys are those at `at`, and the history ends there. It begins at `since`, if that is set.
   // Throws store::archive::ArchiveError, as answer() does.
   Reader(const std::string& path,
          When at,
@@ -41,6 +41,7 @@ class Reader {
   //
   // A change also has its "generation", and "not_before" if the archiver received it late. With the
   // parameter `previous`, it has the value that it replaced as "previous", if the archive knows it.
+  // The "notes" of a page of the history describe the gaps at its end.
   http::Response answer(const http::Request& request);
 
   store::archive::Archive& archive() { return archive_; }
@@ -53,6 +54,8 @@ class Reader {
   struct Page {
     const store::archive::Span* span = nullptr;
     std::vector<store::archive::Change> changes{};
+    std::vector<std::uint64_t> skips{};  // For each change, those before it in its revision.
+    std::vector<std::string> notes{};
     std::string next{};  // The JSON object with the position of the next page; may be empty.
   };
 
@@ -62,11 +65,14 @@ class Reader {
   http::Response usage(const http::Request& request);
   http::Response history(const http::Request& request);
   Page find_changes(const http::Request& request);
+  bool is_in_period(const store::archive::Change& change, const store::archive::Span& span) const;
+  void note_beginning(Page& page);
   std::vector<std::optional<store::archive::Version>> find_previous(const Page& page);
 
   store::archive::Archive archive_;
   When at_;
   When since_;
+  const store::archive::Span* oldest_span_;  // The one in which the history begins.
   std::optional<store::archive::Moment> moment_;
   std::optional<kv::KeyRange> state_range_;  // The keys of state_, which serves further requests.
   store::archive::State state_;

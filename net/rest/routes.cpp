@@ -168,7 +168,7 @@ constexpr std::array routes = {
           auth::RequiredPermission::keys,
           RouteKind::history,
           parse_history,
-          "key prefix limit keys deletes revision skip level"},
+          "key prefix limit keys deletes revision at skip level"},
     Route{"GET",
           "/v1/usage",
           auth::RequiredPermission::keys,

@@ -20,6 +20,9 @@ constexpr std::size_t ordinary_stage = 1;
 constexpr std::size_t encrypted_stage = 32;
 constexpr std::size_t deletion_stage = 64;
 
+// The past value of each step, if it is a Kubernetes object.
+using Objects = std::vector<std::optional<legible::KubernetesObject>>;
+
 bool contains(std::string_view key, std::string_view part) {
   return key.find(part) != std::string_view::npos;
 }
@@ -60,30 +63,59 @@ class RetiredKeys {
   std::map<std::pair<std::string, std::string>, bool> verdicts_;
 };
 
-// Returns why writing a past value could be harmful or futile, or an empty string.
-std::string find_hazard(const Step& step,
-                        const std::optional<legible::KubernetesObject>& object,
-                        RetiredKeys& retired) {
-  if (object && object->is_being_deleted && object->kind == "Namespace") {
-    throw PlanError(fmt::format(
-        "the namespace {} was already being deleted then, so Kubernetes would delete it again; "
-        "choose an earlier moment with `graftd client history -diff {}`",
-        escape_controls(object->name),
-        escape_controls(step.key)));
+bool is_terminating_namespace(const std::optional<legible::KubernetesObject>& object) {
+  return object && object->is_being_deleted && object->kind == "Namespace";
+}
+
+const std::string& namespace_of(const legible::KubernetesObject& object) {
+  return object.kind == "Namespace" ? object.name : object.name_space;
+}
+
+// Returns the namespace in a key such as "/registry/pods/NAMESPACE/web".
+std::string_view parent_segment(std::string_view key) {
+  key = key.substr(0, key.rfind('/'));
+  return key.substr(key.rfind('/') + 1);
+}
+
+// Skips the objects that Kubernetes would delete again, or could not read.
+void skip_hazards(Plan& plan,
+                  const Objects& objects,
+                  const Questions& questions,
+                  std::set<std::string> doomed) {
+  for (const auto& object : objects) {
+    if (is_terminating_namespace(object)) {
+      doomed.insert(object->name);
+    }
   }
-  if (object && object->is_being_deleted) {
-    return "it was already being deleted";
+  RetiredKeys retired(questions);
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    Step& step = plan.steps[i];
+    const auto& object = objects[i];
+    if (!step.past || !step.skipped.empty()) {
+      continue;
+    }
+    const bool is_doomed =
+        doomed.contains(object ? namespace_of(*object) : std::string(parent_segment(step.key)));
+    if (is_doomed || (object && object->is_being_deleted)) {
+      step.skipped =
+          is_doomed ? "the namespace is or was being deleted" : "it was already being deleted";
+      plan.notes.insert(
+          "To undo a deletion, choose a moment before it began, which `history -diff` shows, and "
+          "do not pass -deleted while it is in progress.");
+      plan.is_incomplete |= is_doomed;
+    } else if (retired.includes(step.key, step.past->value, object && object->kind == "Secret")) {
+      step.skipped = object ? "it is not encrypted, unlike all present Secrets"
+                            : "no present value uses its encryption key";
+      plan.notes.insert(
+          "A value that the API server cannot decrypt breaks every list of its kind. "
+          "Use -force only if its encryption configuration still has that key.");
+      plan.is_incomplete = true;
+    }
   }
-  if (retired.includes(step.key, step.past->value, object && object->kind == "Secret")) {
-    return object ? "it is not encrypted, unlike all present Secrets"
-                  : "no present value uses its encryption key";
-  }
-  return "";
 }
 
 // Kubernetes' garbage collector deletes an object whose owner is missing.
-void place_after_owners(std::vector<Step>& steps,
-                        const std::vector<std::optional<legible::KubernetesObject>>& objects) {
+void place_after_owners(std::vector<Step>& steps, const Objects& objects) {
   std::map<std::string_view, const Step*> by_uid;
   for (std::size_t i = 0; i < steps.size(); ++i) {
     if (objects[i] && !objects[i]->uid.empty()) {
@@ -105,6 +137,11 @@ void place_after_owners(std::vector<Step>& steps,
 }
 
 std::size_t first_stage(const Step& step, const std::optional<legible::KubernetesObject>& object) {
+  // Controllers create these two as soon as they see a namespace.
+  if (step.key.ends_with("/kube-root-ca.crt") ||
+      (contains(step.key, "/serviceaccounts/") && step.key.ends_with("/default"))) {
+    return container_stage;
+  }
   if (legible::encryption_prefix(step.past->value).empty()) {
     return object && (object->kind == "Namespace" || object->kind == "CustomResourceDefinition")
                ? container_stage
@@ -138,7 +175,7 @@ std::vector<kv::KeyRange> Scope::ranges() const {
 
 bool Scope::covers(const std::string& operand, std::string_view key) const {
   if (!name_space.empty() && !key.ends_with("/namespaces/" + name_space) &&
-      !key.substr(0, key.rfind('/')).ends_with("/" + name_space)) {
+      parent_segment(key) != name_space) {
     return false;
   }
   return match == Match::prefix  ? key.starts_with(operand)
@@ -162,11 +199,12 @@ std::string Plan::summary() const {
                      count("skip"));
 }
 
-// A cluster-scoped resource can have the name of the namespace.
+// A cluster-scoped resource can have the name of the namespace. Events have leases, and would only
+// fill the preview.
 bool Planner::is_in_scope(const std::string& key, std::string_view value) {
   const auto object = scope_.name_space.empty() ? std::nullopt : legible::decode_object(value);
-  if (object &&
-      (object->kind == "Namespace" ? object->name : object->name_space) != scope_.name_space) {
+  if (object && (namespace_of(*object) != scope_.name_space ||
+                 (object->kind == "Event" && !scope_.with_leased))) {
     return false;
   }
   std::erase_if(unmatched_,
@@ -189,10 +227,14 @@ void Planner::add_present(const std::string& key, const Stored& stored) {
   step.mod_revision = stored.mod_revision;
   step.skipped = stored.lease != 0 && !scope_.with_leased ? "it has a lease" : "";
   // Deleting an object first could make its controller create it again.
-  step.stage = legible::decode_object(stored.value) ? deletion_stage : ordinary_stage;
+  const std::optional<legible::KubernetesObject> object = legible::decode_object(stored.value);
+  step.stage = object ? deletion_stage : ordinary_stage;
   if (scope_.only_deleted ||
       (step.past && step.past->value == stored.value && step.past->lease == stored.lease)) {
     steps_.erase(key);
+    if (is_terminating_namespace(object)) {
+      terminating_.insert(object->name);
+    }
   }
 }
 
@@ -204,46 +246,41 @@ Plan Planner::finish(const Questions& questions) {
             ? fmt::format("no key below \"{}\" belongs to the namespace \"{}\", then or now",
                           operand,
                           escape_controls(scope_.name_space))
-            : fmt::format("\"{}\" matches no key, then or now{}",
-                          operand,
-                          scope_.match == Scope::Match::glob ? "; a pattern must match a whole key"
-                          : contains(operand, "*")           ? "; for a pattern, add -glob"
-                                                             : ""));
+            : fmt::format(
+                  "\"{}\" matches no key, then or now{}",
+                  operand,
+                  scope_.match == Scope::Match::glob ? "; a pattern must match a whole key"
+                  : contains(operand, "*")
+                      ? "; for a pattern, add -glob"
+                      : "; correct it, or leave it out if an earlier revert has deleted its keys"));
   }
   Plan plan;
-  std::vector<std::optional<legible::KubernetesObject>> objects;
-  RetiredKeys retired(questions);
+  Objects objects;
   std::map<std::uint64_t, bool> is_gone = {{0, false}};
-  std::set<std::string> notes;
   for (auto& [key, planned] : std::exchange(steps_, {})) {
     Step& step = plan.steps.emplace_back(std::move(planned));
     step.key = key;
+    objects.push_back(step.past ? legible::decode_object(step.past->value) : std::nullopt);
+    step.stage = step.past ? first_stage(step, objects.back()) : step.stage;
     const std::uint64_t lease = step.past ? step.past->lease : 0;
-    const auto& object =
-        objects.emplace_back(step.past ? legible::decode_object(step.past->value) : std::nullopt);
     if (!step.skipped.empty() || (lease != 0 && !scope_.with_leased)) {
       step.skipped = step.skipped.empty() ? "it had a lease" : step.skipped;
-      notes.insert("-leased also reverts keys with a lease, which can give a lock two holders.");
+      plan.notes.insert(
+          "-leased also reverts keys with a lease, which can give a lock two holders.");
     } else if (is_gone.contains(lease) ? is_gone[lease]
                                        : (is_gone[lease] = questions.is_lease_gone(lease))) {
       step.skipped = "its lease is gone";
-    } else if (step.past && !scope_.is_forced &&
-               !(step.skipped = find_hazard(step, object, retired)).empty()) {
-      notes.insert(
-          object && object->is_being_deleted
-              ? "To restore objects that were being deleted, choose an earlier moment."
-              : "A value that the API server cannot decrypt breaks every list of its kind. "
-                "Use -force only if its encryption configuration still has that key.");
-    } else if (object && !object->owner_uids.empty() && step.mod_revision == 0) {
-      notes.insert(
-          "Kubernetes deletes an object whose owner is missing, and controllers may create "
-          "surplus Pods meanwhile. If you can, stop kube-controller-manager first.");
+    } else if (objects.back() && !objects.back()->owner_uids.empty() && step.mod_revision == 0) {
+      plan.notes.insert(
+          "Kubernetes deletes an object whose owner is missing, and controllers may "
+          "create surplus Pods meanwhile. If you can, stop kube-controller-manager first.");
     }
-    step.stage = step.past ? first_stage(step, object) : step.stage;
+  }
+  if (!scope_.is_forced) {
+    skip_hazards(plan, objects, questions, terminating_);
   }
   place_after_owners(plan.steps, objects);
   std::ranges::stable_sort(plan.steps, {}, &Step::stage);
-  plan.notes.assign(notes.begin(), notes.end());
   return plan;
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -53,7 +54,7 @@ struct Step {
   std::optional<Stored> past{};    // nullopt if the key did not exist.
   std::uint64_t mod_revision = 0;  // In the preview; 0 if the key did not exist.
   std::string skipped{};           // Why the key is not written; empty if it is.
-  std::size_t stage = 0;           // It is written after all steps with a lower stage.
+  std::size_t stage = 0;           // It is not written before a step with a lower stage.
 
   std::string_view action() const {
     return !skipped.empty() ? "skip" : !past ? "delete" : mod_revision == 0 ? "restore" : "change";
@@ -62,8 +63,9 @@ struct Step {
 
 // What a revert would do.
 struct Plan {
-  std::vector<Step> steps{};         // In the order of writing.
-  std::vector<std::string> notes{};  // Sentences for the operator.
+  std::vector<Step> steps{};      // In the order of writing.
+  std::set<std::string> notes{};  // Sentences for the operator.
+  bool is_incomplete = false;     // A namespace or an encrypted value is skipped.
 
   // Returns a text such as "2 to restore, 0 to change, 1 to delete, 0 to skip".
   std::string summary() const;
@@ -87,7 +89,7 @@ class Planner {
   void add_past(const std::string& key, Stored stored);
   void add_present(const std::string& key, const Stored& stored);
 
-  // Call it once. Throws PlanError if an operand matches no key, or the plan would be futile.
+  // Call it once. Throws PlanError if an operand matches no key.
   Plan finish(const Questions& questions);
 
  private:
@@ -96,6 +98,8 @@ class Planner {
   Scope scope_;
   std::vector<std::string> unmatched_ = scope_.operands;
   std::map<std::string, Step> steps_;
+  std::set<std::string>
+      terminating_;  // The namespaces that stay as they are, and are being deleted.
 };
 
 }  // namespace graftd::revert

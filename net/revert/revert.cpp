@@ -96,10 +96,15 @@ std::string try_write(etcdclient::Client& client, std::span<Step* const> batch) 
         (batch.size() == 1 && is_reverted(client, *batch.front()));
     return is_written ? "" : "it has changed since the preview";
   } catch (const grpc::CallError& error) {
-    const bool is_too_large = error.code == resource_exhausted &&
-                              std::string_view(error.what()).find("larger") != std::string::npos;
+    // The comparison needs some bytes, so a value that a plain put could just write does not fit.
+    if (const std::string_view message = error.what();
+        message.ends_with("request is too large") ||
+        (error.code == resource_exhausted && message.find("larger") != std::string::npos)) {
+      return "it is too large for a transaction; raise the servers' --max-request-bytes, or "
+             "-request-bytes-max of `graftd node`";
+    }
     if (error.code != not_found && error.code != permission_denied &&
-        error.code != invalid_argument && !is_too_large) {
+        error.code != invalid_argument) {
       throw;
     }
     return error.code == not_found ? "its lease is gone" : error.what();
@@ -174,8 +179,7 @@ void write_steps(etcdclient::Client& client,
   std::vector<Step*> batch;
   std::size_t bytes = 0;
   for (Step& step : steps) {
-    if (!batch.empty() && (batch.size() == batch_keys_max || bytes >= batch_bytes_max ||
-                           batch.back()->stage != step.stage)) {
+    if (batch.size() == batch_keys_max || bytes >= batch_bytes_max) {
       write_batch(client, std::exchange(batch, {}), on_done);
       bytes = 0;
     }

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <tuple>
 #include <utility>
 
 namespace graftd::store::archive {
@@ -90,6 +91,21 @@ Archive::Archive(std::string path, Progress progress)
     file.time = WallInstant(Duration(summary.time_us));
   }
   spans_ = find_spans(files_);
+  for (std::size_t i = 1; i < spans_.size(); ++i) {
+    if (Span& span = spans_[i - 1];
+        !span.bases.empty() && first_header(spans_[i]).refutes_previous) {
+      std::erase_if(span.segments,
+                    [&](const ArchiveFile* file) { return file > span.bases.back(); });
+    }
+  }
+}
+
+SegmentHeader Archive::first_header(const Span& span) {
+  try {
+    return span.front().is_base ? SegmentHeader{} : segment(span.front()).header();
+  } catch (const ArchiveError&) {
+    return {.reason = "of a reason whose record is damaged"};
+  }
 }
 
 std::string Archive::path_of(const ArchiveFile& file) const {
@@ -176,6 +192,10 @@ void Archive::for_each_change(const Span& span,
       }
     });
     newest = std::min(newest, file.from);
+    // Like a server, list the keys of one revision in ascending order.
+    std::ranges::stable_sort(found, [](const Change& a, const Change& b) {
+      return std::tie(a.version.revision, b.key) < std::tie(b.version.revision, a.key);
+    });
     return std::all_of(found.rbegin(), found.rend(), visit);
   };
   // A segment's own time is too early for the changes that the archiver received late.
@@ -235,7 +255,7 @@ Moment Archive::find(const When& when) {
   return *found;
 }
 
-// Times need not ascend, because clocks can be set back. The newest match wins, as in kv::Stamps.
+// Times can descend by a few seconds. The newest match wins, as in kv::Stamps.
 Moment Archive::find_time(const Span& span, WallInstant time) {
   const std::vector<const ArchiveFile*>& segments = span.segments;
   std::size_t count = segments.size();
@@ -317,7 +337,8 @@ void Archive::throw_missing(const When& when) const {
       path_,
       describe(when),
       when.is_latest() || list.empty()
-          ? "because the newest changes have no base; wait for the archiver to save one"
+          ? "because the newest changes have no base: the archiver has yet to save one, or files "
+            "are missing, which `graftd archive verify` shows"
           : "which is in a gap, or before or after the archive",
       list.empty() ? ""
                    : fmt::format(". You can choose a time or a revision from {}:{}",
@@ -330,12 +351,8 @@ std::string Archive::describe_gap_before(const Span& span) {
   if (before.archive_id() != span.front().archive_id()) {
     return "an archiver began in an empty directory";
   }
-  try {
-    const std::string reason = span.front().is_base ? "" : segment(span.front()).header().reason;
-    return reason.empty() ? "files are missing" : escape_controls(reason);
-  } catch (const ArchiveError&) {
-    return "of a reason whose record is damaged";
-  }
+  const std::string reason = first_header(span).reason;
+  return reason.empty() ? "files are missing" : escape_controls(reason);
 }
 
 }  // namespace graftd::store::archive

@@ -85,7 +85,8 @@ class Archive {
   // Returns false if path() is the directory of one generation.
   bool has_all_generations() const { return root_ == path_; }
 
-  // Both lists have the oldest element first, and are not empty.
+  // Both lists have the oldest element first, and are not empty. The spans leave out the changes
+  // that the source has contradicted.
   const std::vector<ArchiveFile>& files() const { return files_; }
 
   const std::vector<Span>& spans() const { return spans_; }
@@ -95,6 +96,10 @@ class Archive {
   // Returns the state that `when` names. A time selects the last revision with a time up to it.
   // Throws if the archive does not have that state, or has several that differ.
   Moment find(const When& when);
+
+  // Returns the header of the span's first segment, or one without a cluster if it has no intact
+  // one.
+  SegmentHeader first_header(const Span& span);
 
   // Returns why the history is interrupted between `span` and the one before it.
   std::string describe_gap_before(const Span& span);

@@ -48,7 +48,8 @@ Tail read_tail(Archive& archive) {
 Follower::Follower(Revision revision, WallInstant time)
     : tail_{revision, time}, ignored_(revision), next_(revision.next()), read_time_(time) {}
 
-Follower::Follower(Tail tail, Revision revision) : tail_(std::move(tail)), read_time_(tail_.time) {
+Follower::Follower(Tail tail, Revision revision)
+    : tail_(std::move(tail)), late_(revision), read_time_(tail_.time) {
   if (revision < tail_.revision) {
     throw_lower_revision(revision, tail_.revision);
   }
@@ -93,7 +94,8 @@ void Follower::on_change(Change change, std::string_view value, WallInstant now)
     change.not_before = partial_.front().first.not_before;
   } else if (stamped < read_time_ - clock_tolerance || stamped > now + clock_tolerance) {
     change.stamp.time = now;
-    change.not_before = now - read_time_ > delay_max ? read_time_ : WallInstant{};
+    change.not_before =
+        revision <= late_ || now - read_time_ > delay_max ? read_time_ : WallInstant{};
   }
   partial_.emplace_back(std::move(change), value);
 }
@@ -107,7 +109,7 @@ void Follower::end_revision() {
   if (is_verified()) {
     const Change& first = partial_.front().first;
     if (first.stamp.time - read_time_ <= delay_max && first.not_before == WallInstant{}) {
-      advance_time(first.stamp.time);
+      tail_.time = std::max(tail_.time, first.stamp.time);
     }
     for (auto& [change, value] : partial_) {
       batch_bytes_ += sizeof(Change) + change.key.size() + value.size();
@@ -138,6 +140,9 @@ void Follower::on_read(Revision revision, WallInstant time) {
   if (revision < tail_.revision) {
     throw_lower_revision(revision, tail_.revision);
   }
+  if (time < tail_.time - delay_max) {
+    throw HistoryBreak("the archiver's clock was set back");
+  }
   if (reads_.size() == waiting_reads_max) {
     reads_.pop_back();
   }
@@ -148,18 +153,13 @@ void Follower::on_read(Revision revision, WallInstant time) {
 void Follower::settle_reads() {
   for (; is_verified() && !reads_.empty() && reads_.front().first <= tail_.revision;
        reads_.pop_front()) {
-    advance_time(read_time_ = reads_.front().second);
+    read_time_ = reads_.front().second;
+    tail_.time = std::max(tail_.time, read_time_);
   }
-}
-
-// Each batch starts afresh, so that the time follows a clock that was set back.
-void Follower::advance_time(WallInstant time) {
-  tail_.time = std::exchange(has_new_time_, true) ? std::max(tail_.time, time) : time;
 }
 
 Batch Follower::take() {
   batch_bytes_ = 0;
-  has_new_time_ = false;
   return std::exchange(batch_, {});
 }
 

@@ -14,7 +14,10 @@ namespace graftd::store::archive {
 // Thrown when the source does not provably continue the archived history, so that a new generation
 // must begin. what() is the reason, as a clause for the operator.
 struct HistoryBreak : std::runtime_error {
-  using std::runtime_error::runtime_error;
+  explicit HistoryBreak(const std::string& reason, bool refutes = false)
+      : std::runtime_error(reason), refutes_previous(refutes) {}
+
+  bool refutes_previous;  // See SegmentHeader.
 };
 
 // The end of a generation.
@@ -87,15 +90,14 @@ class Follower {
  private:
   void end_revision();
   void settle_reads();
-  void advance_time(WallInstant time);
 
   Tail tail_;         // Its digests are those that the watch has yet to repeat.
   Revision ignored_;  // The first revision of the watch.
+  Revision late_;     // The revisions up to this one were made before the connection.
   Revision next_;     // The revision that the watch is delivering, or must deliver next.
   std::vector<std::pair<Change, std::string>> partial_;  // The changes of next_, with their values.
   std::deque<std::pair<Revision, WallInstant>> reads_;   // Those that are ahead of the watch.
   WallInstant read_time_;  // The revisions after revision() were made after this time.
-  bool has_new_time_ = false;
   Batch batch_;
   std::size_t batch_bytes_ = 0;
 };

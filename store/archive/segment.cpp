@@ -96,6 +96,7 @@ std::string encode_segment(const SegmentHeader& header, const Batch& batch) {
   out.varint(header.users_version);
   out.varint(header.oldest_number);
   out.text(header.reason);
+  out.boolean(header.refutes_previous);
   out.varint(batch.values.size());
   out.varint(values.size());
   out.text(sha256_of(values));
@@ -122,7 +123,8 @@ Segment::Segment(std::string_view bytes, const ArchiveFile& file) : file_(file) 
              .cluster_id = in.varint(),
              .users_version = in.varint(),
              .oldest_number = in.varint(),
-             .reason = std::string(in.text())};
+             .reason = std::string(in.text()),
+             .refutes_previous = in.boolean()};
   values_bytes_ = in.varint();
   const std::uint64_t compressed_values_bytes = in.varint();
   values_hash_ = in.text();

@@ -66,6 +66,8 @@ struct SegmentHeader {
   std::uint64_t users_version = 0;  // Identifies the users and roles of the newest base.
   std::uint64_t oldest_number = 0;  // Retention has removed the files with lower numbers.
   std::string reason{};             // In the first segment of a generation, why that has begun.
+  // Also there: the source contradicted what the previous generation has after its last base.
+  bool refutes_previous = false;
 };
 
 // Returns the 32 bytes of the SHA-256 of `bytes`.

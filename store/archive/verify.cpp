@@ -22,8 +22,6 @@ std::uint64_t read_oldest_number(Archive& archive) {
   return 1;
 }
 
-}  // namespace
-
 std::vector<std::string> find_missing_files(Archive& archive) {
   std::vector<std::string> problems;
   const std::uint64_t oldest_number = read_oldest_number(archive);
@@ -54,6 +52,8 @@ std::vector<std::string> find_missing_files(Archive& archive) {
   }
   return problems;
 }
+
+}  // namespace
 
 std::vector<std::string> verify(Archive& archive) {
   std::vector<std::string> problems = find_missing_files(archive);

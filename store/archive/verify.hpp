@@ -7,12 +7,9 @@
 
 namespace graftd::store::archive {
 
-// Returns a message for each run of file numbers that is missing, unless retention has removed it.
-// The loss of the newest files cannot be told from an archiver that has stopped earlier.
-std::vector<std::string> find_missing_files(Archive& archive);
-
 // Reads all files, replays each base and its segments, and compares the result with the next base.
-// Returns a message for each file that is missing, damaged or inconsistent.
+// Returns a message for each file that is missing, damaged or inconsistent. The loss of the newest
+// files cannot be told from an archiver that has stopped earlier.
 std::vector<std::string> verify(Archive& archive);
 
 }  // namespace graftd::store::archive

@@ -24,23 +24,27 @@ std::size_t first_needed(std::span<const ArchiveFile> files, std::size_t positio
   return position;  // The first base needs its whole generation, which is older than the base.
 }
 
-bool is_intact_base(const std::string& path) {
-  constexpr std::size_t checksum_bytes = 32;
-  try {
-    const InputFile input(path);
-    const std::string_view bytes = input.bytes();
-    return bytes.ends_with(sha256_of(bytes.substr(0, bytes.size() - checksum_bytes)));
-  } catch (const StoreError&) {
-    return false;
+// Returns the age of each file. A base has that of the segment after it.
+std::vector<Duration> ages_of(std::span<const ArchiveFile> files, Duration step_max) {
+  std::vector<Duration> ages(files.size());
+  Duration age{};
+  const ArchiveFile* later = nullptr;
+  for (std::size_t i = files.size(); i-- > 0;) {
+    if (!files[i].is_base) {
+      age += later ? std::clamp(later->time - files[i].time, Duration{}, step_max) : Duration{};
+      later = &files[i];
+    }
+    ages[i] = age;
   }
+  return ages;
 }
 
 }  // namespace
 
 Cut find_cut(std::span<const ArchiveFile> files,
              std::span<const std::uint64_t> sizes,
-             const Retention& retention,
-             WallInstant now) {
+             const Retention& retention) {
+  const std::vector<Duration> ages = ages_of(files, retention.step_max);
   Cut cut;
   std::uint64_t bytes = std::reduce(sizes.begin(), sizes.end());
   for (std::size_t position = 0; position < files.size(); ++position) {
@@ -49,13 +53,15 @@ Cut find_cut(std::span<const ArchiveFile> files,
     if (needed <= cut.expired) {
       continue;
     }
-    const ArchiveFile& before = files[needed - 1];
-    const WallInstant end = before.generation == base.generation ? base.time : before.time;
-    if (now - end <= retention.age && bytes <= retention.bytes_max) {
+    const bool ends_generation = files[needed - 1].generation != base.generation;
+    const std::span removed = sizes.subspan(cut.expired, needed - cut.expired);
+    const std::uint64_t rest = bytes - std::reduce(removed.begin(), removed.end());
+    const bool needs_room =
+        bytes > retention.bytes_max && (!ends_generation || rest >= retention.bytes_max / 2);
+    if (ages[ends_generation ? needed : position] <= retention.age && !needs_room) {
       break;
     }
-    const std::span removed = sizes.subspan(cut.expired, needed - cut.expired);
-    bytes -= std::reduce(removed.begin(), removed.end());
+    bytes = rest;
     cut = {needed, &base};
   }
   return cut;
@@ -108,16 +114,12 @@ std::uint64_t Writer::bytes(std::size_t first) const {
   return std::reduce(sizes_.begin() + static_cast<std::ptrdiff_t>(first), sizes_.end());
 }
 
-void Writer::begin_generation(std::uint64_t cluster_id,
-                              const std::string& reason,
-                              Revision revision,
-                              WallInstant time) {
+void Writer::begin_generation(SegmentHeader header, Revision revision, WallInstant time) {
   const std::string generation =
       next_generation(files_.empty() ? "" : files_.back().generation, random_);
   const DataDirectory created(directory_.path_of(generation));
-  publish({.generation = generation, .from = revision, .to = revision, .time = time},
-          {.cluster_id = cluster_id, .oldest_number = header_.oldest_number, .reason = reason},
-          {});
+  header.oldest_number = header_.oldest_number;
+  publish({.generation = generation, .from = revision, .to = revision, .time = time}, header, {});
 }
 
 // The segment announces the removal, so that `verify` can tell it from a loss after a crash.
@@ -129,9 +131,10 @@ void Writer::add_segment(const Batch& batch, WallInstant time) {
       .from = last.to,
       .to = batch.changes.empty() ? last.to : batch.changes.back().version.revision,
       .time = time};
-  const std::size_t expired = count_expired(time);
+  const std::size_t expired = count_expired();
   header_.oldest_number = expired > 0 ? files_[expired].number : header_.oldest_number;
   header_.reason.clear();
+  header_.refutes_previous = false;
   try {
     publish(file, header_, batch);
   } catch (const std::runtime_error&) {
@@ -173,14 +176,25 @@ void Writer::add_base(PrivateFileWriter& file, ArchiveFile base, std::uint64_t u
   header_.users_version = users_version;
 }
 
+bool Writer::is_intact(const ArchiveFile& base) const {
+  constexpr std::size_t checksum_bytes = 32;
+  try {
+    const InputFile input(directory_.path_of(base.name()));
+    const std::string_view bytes = input.bytes();
+    return bytes.ends_with(sha256_of(bytes.substr(0, bytes.size() - checksum_bytes)));
+  } catch (const StoreError&) {
+    return false;
+  }
+}
+
 // A base may have been damaged since it was saved. The older files then stay until a later base
 // lets them expire.
-std::size_t Writer::count_expired(WallInstant now) {
-  const Cut cut = find_cut(files_, sizes_, retention_, now);
+std::size_t Writer::count_expired() {
+  const Cut cut = find_cut(files_, sizes_, retention_);
   if (cut.base == nullptr || cut.base->number == damaged_base_) {
     return 0;
   }
-  if (!is_intact_base(directory_.path_of(cut.base->name()))) {
+  if (!is_intact(*cut.base)) {
     damaged_base_ = cut.base->number;
     return 0;
   }

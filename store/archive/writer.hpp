@@ -12,10 +12,12 @@
 
 namespace graftd::store::archive {
 
-// How much an archive keeps.
+// How much an archive keeps. Age counts only the time that the segments have recorded, so that
+// neither an outage nor a wrong clock lets anything expire.
 struct Retention {
-  Duration age = std::chrono::hours(168);  // Every moment that is younger can be restored.
-  std::uint64_t bytes_max = UINT64_MAX;    // It takes precedence over `age`.
+  Duration age = std::chrono::hours(168);        // Every moment that is younger can be restored.
+  std::uint64_t bytes_max = UINT64_MAX;          // It takes precedence over `age`.
+  Duration step_max = std::chrono::seconds(21);  // The most age that one segment adds.
 };
 
 // Where retention cuts an archive.
@@ -24,12 +26,13 @@ struct Cut {
   const ArchiveFile* base = nullptr;  // The oldest base that remains, if any file has expired.
 };
 
-// Decides which of `files`, whose `sizes` are in bytes, have expired at `now`. Only a later base
-// lets files expire, so the newest base and its segments always remain.
+// Decides which of `files`, whose `sizes` are in bytes, have expired. Only a later base
+// lets files expire, so the newest base and its segments always remain. The last base of a
+// generation may be all that is left of a wiped source, so the size limit removes it only once the
+// later files take half of that limit.
 Cut find_cut(std::span<const ArchiveFile> files,
              std::span<const std::uint64_t> sizes,
-             const Retention& retention,
-             WallInstant now);
+             const Retention& retention);
 
 // The only writer of an archive. It keeps about 100 bytes for each file. The methods throw
 // std::runtime_error if the disk fails or is full, and may be called again. Not thread-safe.
@@ -48,17 +51,18 @@ class Writer {
   // Returns the size in bytes of the files from the position `first` on.
   std::uint64_t bytes(std::size_t first = 0) const;
 
+  // Returns true if `base` matches its checksum. Reads the whole file.
+  bool is_intact(const ArchiveFile& base) const;
+
   // Returns the header of the newest intact segment, or an empty one.
   const SegmentHeader& header() const { return header_; }
 
-  // Publishes an empty segment that begins a generation at `revision` and `time`.
-  void begin_generation(std::uint64_t cluster_id,
-                        const std::string& reason,
-                        Revision revision,
-                        WallInstant time);
+  // Publishes an empty segment that begins a generation at `revision` and `time`. `header` has the
+  // cluster and the reason.
+  void begin_generation(SegmentHeader header, Revision revision, WallInstant time);
 
   // Publishes the revisions after the last segment, with which the archive is complete up to
-  // `time`. Also removes the files that have expired at `time`, even if the segment finds no room.
+  // `time`. Also removes the files that have expired, even if the segment finds no room.
   // Requires: the archive has a segment.
   void add_segment(const Batch& batch, WallInstant time);
 
@@ -71,7 +75,7 @@ class Writer {
  private:
   void publish(ArchiveFile file, SegmentHeader header, const Batch& batch);
   void commit(PrivateFileWriter& output, ArchiveFile file);
-  std::size_t count_expired(WallInstant now);
+  std::size_t count_expired();
   void remove_oldest(std::size_t count);
 
   DataDirectory directory_;

@@ -8,6 +8,7 @@ Usage: test/compat/with-tools.sh test/compat/helm.py
 Needs root, and exits with 77 (skipped) without it. Uses the graftd binary in $GRAFTD or build/release.
 """
 
+import datetime
 import json
 import os
 import re
@@ -25,10 +26,11 @@ from harness import Cluster, wait_until  # noqa: E402
 
 CHART = REPOSITORY / "container/helm/graftd"
 GUIDE = REPOSITORY / "docs/operations/helm.md"
-OPTIONAL_PARTS = "vizor.enabled=true,serviceMonitor.enabled=true,backup.enabled=true"
+OPTIONAL_PARTS = "vizor.enabled=true,serviceMonitor.enabled=true,archive.enabled=true"
 VARIANTS = ("", OPTIONAL_PARTS, OPTIONAL_PARTS + ",tls.enabled=true",
             OPTIONAL_PARTS + ",replicas=1,antiAffinity.mode=preferred,persistence.storageClass=fast,"
-            "backup.persistence.existingClaim=mine,image.pullSecrets[0].name=registry,nodeSelector.disk=ssd,"
+            "archive.persistence.existingClaim=mine,archive.maxSize=,archive.extraArgs={-interval=1s},"
+            "image.pullSecrets[0].name=registry,nodeSelector.disk=ssd,"
             "tolerations[0].operator=Exists,priorityClassName=high,podAnnotations.team=storage,"
             "networkPolicy.clients[0].podSelector.matchLabels.team=storage,"
             "serviceMonitor.labels.release=prometheus,extraArgs={-log-format=json},vizor.extraArgs={-host=a.example}")
@@ -57,10 +59,13 @@ def render(values):
 def check_lint():
     for values in VARIANTS:
         run("helm", "lint", "--strict", CHART, "--set", values)
-    for values in ("backup.keep=0", "replicas=0", "tls.enable=true", "antiAffinity.mode=hard",
-                   "networkPolicy.enable=false"):
+    for values in ("archive.keep=24", "archive.enable=true", "replicas=0", "tls.enable=true",
+                   "antiAffinity.mode=hard", "networkPolicy.enable=false"):
         result = subprocess.run(["helm", "template", CHART, "--set", values], capture_output=True, check=False)
         assert result.returncode != 0 and b"schema" in result.stderr, result
+    result = subprocess.run(["helm", "template", CHART, "--set", "backup.enabled=true,backup.keep=24"],
+                            capture_output=True, check=False)
+    assert result.returncode != 0 and b"set archive.enabled=true" in result.stderr, result
     chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
     assert chart["version"] == chart["appVersion"] == run("graftd", "version").split()[1], chart
 
@@ -91,7 +96,7 @@ class Pod(Host):
     """A pod with one container, whose volumes are mounted but whose process has not been started."""
 
     def __init__(self, release, name, owner):
-        """`owner` is the spec of the StatefulSet, Deployment or Job."""
+        """`owner` is the spec of the StatefulSet or Deployment."""
         super().__init__(release.directory, name)
         self.metadata, self.spec = owner["template"]["metadata"], owner["template"]["spec"]
         self.subdomain = owner.get("serviceName")
@@ -160,13 +165,13 @@ class Release:
 
     def configure(self, values):
         self.objects = list(yaml.safe_load_all(render(
-            f"{OPTIONAL_PARTS},backup.keep=2,tls.enabled={json.dumps(self.tls)},{values}")))
+            f"{OPTIONAL_PARTS},archive.extraArgs[0]=-interval=200ms,tls.enabled={json.dumps(self.tls)},{values}")))
 
     def all(self, kind):
         return [item for item in self.objects if item["kind"] == kind]
 
-    def spec(self, kind):
-        (item,) = self.all(kind)
+    def spec(self, kind, name="graftd"):
+        (item,) = (item for item in self.all(kind) if item["metadata"]["name"] == name)
         return item["spec"]
 
     def secret(self, name):
@@ -186,15 +191,16 @@ class Release:
                     lines.append(f"{pod.address} {pod.name}.{name}.default.svc.cluster.local\n")
         self.hosts_file.write_text("".join(lines))
 
-    def launch(self, name, kind="StatefulSet"):
-        self.pods[name] = Pod(self, name, self.spec(kind))
+    def launch(self, name):
+        owner = self.spec("StatefulSet") if name[-1].isdigit() else self.spec("Deployment", name)
+        self.pods[name] = Pod(self, name, owner)
         self.publish_names()
         self.pods[name].start_container()
 
-    def start(self, *names, kind="StatefulSet"):
+    def start(self, *names):
         """Starts the pods in order, each at a new address, and waits until all are ready."""
         for name in names:
-            self.launch(name, kind)
+            self.launch(name)
         for name in names:
             wait_until(f"the readiness of {name}", self.pods[name].is_ready, DEADLINE_S, 0.2)
 
@@ -215,14 +221,14 @@ class Release:
         wait_until(f"a cluster of {count} voters", lambda: ["voter"] * count == [
             member["role"] for member in json.loads(self.client("-o=json", "members"))["members"]], DEADLINE_S, 0.2)
 
-    def run_backup_job(self):
-        """Returns the job's exit code and the backups on the volume, oldest first."""
-        pod = Pod(self, "graftd-backup", self.spec("CronJob")["jobTemplate"]["spec"])
-        pod.start_container()
-        return pod.process.wait(DEADLINE_S), sorted(self.directory.glob("graftd-backup/graftd/*.backup"))
+    def wait_for_archive(self, color):
+        """Waits until the archive has `color` as the latest value of that key."""
+        command = ["graftd", "client", "get", "-from", self.directory / "graftd-archive/graftd", "color"]
+        wait_until(f"{color} in the archive", lambda: color == subprocess.run(
+            command, capture_output=True, text=True, check=False).stdout.strip(), DEADLINE_S, 0.2)
 
     def check_bootstrap(self):
-        self.start("graftd-vizor", kind="Deployment")
+        self.start("graftd-vizor", "graftd-archive")
         self.start("graftd-2", "graftd-1", "graftd-0")
         self.wait_for_voters(3)
         self.client("put", "color", "blue")
@@ -246,7 +252,13 @@ class Release:
         members = {pod.name for pod in self.selected_pods(policy["podSelector"]["matchLabels"])}
         ports = {port["name"]: port["containerPort"] for port in self.pods["graftd-0"].container["ports"]}
         assert admitted(ports["peer"]) == members == {"graftd-0", "graftd-1", "graftd-2"}, policy
-        assert admitted(ports["client"]) == {*members, "graftd-vizor", None}, policy
+        assert admitted(ports["client"]) == {*members, "graftd-archive", "graftd-vizor", None}, policy
+        self.configure("networkPolicy.clients[0].podSelector.matchLabels.team=storage")
+        policy = self.spec("NetworkPolicy")
+        assert admitted(ports["client"]) == {*members, "graftd-archive"}, policy
+        self.configure("replicas=3")
+        policy = self.spec("NetworkPolicy", "graftd-archive")
+        assert None in admitted(self.pods["graftd-archive"].container["ports"][0]["containerPort"]), policy
         assert "NetworkPolicy" not in render("networkPolicy.enabled=false")
 
     def check_vizor(self):
@@ -257,8 +269,9 @@ class Release:
         wait_until("three nodes in vizor", lambda: 3 == len(
             json.loads(self.workstation.run("curl", "-fsS", *request))["state"].get("nodes") or ()), DEADLINE_S, 0.2)
 
-    def check_service_monitor(self):
-        monitor = self.spec("ServiceMonitor")
+    def scrape(self, name):
+        """Returns the pages that Prometheus would get for the ServiceMonitor `name`."""
+        monitor = self.spec("ServiceMonitor", name)
         (endpoint,) = monitor["endpoints"]
         (service,) = (item["spec"] for item in self.all("Service")
                       if selects(monitor["selector"]["matchLabels"], item["metadata"]))
@@ -268,18 +281,19 @@ class Release:
             for flag, key in (("--cacert", tls["ca"]["secret"]), ("--cert", tls["cert"]["secret"]),
                               ("--key", tls["keySecret"])):
                 flags += [flag, self.secret(key["name"]) / key["key"]]
-        pages = [run("curl", "-fsS", *flags, "--connect-to", f"::{pod.address}:",
-                     f"{endpoint['scheme']}://{tls.get('serverName', pod.address)}:{port}{endpoint['path']}")
-                 for pod in self.selected_pods(service["selector"])]
-        assert sum("\ngraftd_" in page for page in pages) == 3, pages
+        return [run("curl", "-fsS", *flags, "--connect-to", f"::{pod.address}:",
+                    f"{endpoint['scheme']}://{tls.get('serverName', pod.address)}:{port}{endpoint['path']}")
+                for pod in self.selected_pods(service["selector"])]
 
-    def check_backup_retention(self):
-        created = []
-        for _ in range(4):
-            exit_code, backups = self.run_backup_job()
-            assert exit_code == 0 and backups[-1] not in created, (exit_code, backups)
-            created.append(backups[-1])
-            assert backups == created[-2:], (backups, created)
+    def check_service_monitors(self):
+        assert ["\ngraftd_has_leader" in page for page in self.scrape("graftd")] == [True] * 3
+        assert ["\ngraftd_archive_revision" in page for page in self.scrape("graftd-archive")] == [True]
+
+    def check_restart_of_the_archiver(self):
+        self.wait_for_archive("blue")
+        self.stop("graftd-archive")
+        self.client("put", "while", "stopped")
+        self.start("graftd-archive")
 
     def check_restart_at_new_addresses(self):
         self.stop("graftd-0", "graftd-1")
@@ -310,23 +324,33 @@ class Release:
         self.stop("graftd-3")
         self.wait_for_voters(3)
 
-    def check_failed_backup_and_restore(self):
+    def check_restore_from_the_archive(self):
+        archive, backup = self.directory / "graftd-archive/graftd", self.directory / "graftd-archive/old.db"
         self.client("put", "color", "green")
-        _, backups = self.run_backup_job()
+        moment = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+        self.client("put", "color", "red")
+        self.wait_for_archive("red")
+        assert len(json.loads(run("graftd", "archive", "verify", "-json", archive))["spans"]) == 1
         self.stop(*self.pods)
-        self.configure("backup.timeoutSeconds=1,backup.keep=1")
-        exit_code, remaining = self.run_backup_job()
-        assert exit_code != 0 and remaining == backups, (exit_code, remaining)
         for volume in self.directory.glob("data-graftd-*/data"):
             shutil.rmtree(volume)
-        run("setpriv", "--reuid=10001", "--regid=10001", "--clear-groups",
-            "graftd", "restore", "-id=graftd-0", backups[-1], self.directory / "data-graftd-0/data")
+        as_user = ("setpriv", "--reuid=10001", "--regid=10001", "--clear-groups", "graftd")
+        run(*as_user, "export", "-at", moment, archive, backup)
+        run(*as_user, "restore", "-id=graftd-0", backup, self.directory / "data-graftd-0/data")
+        self.configure("replicas=3")
         self.launch("graftd-0")
         log = self.pods["graftd-0"].directory / "container.log"
         wait_until("the start of the restored member", lambda: "waiting for" in log.read_text(), DEADLINE_S, 0.2)
         self.start("graftd-2", "graftd-1")
         self.wait_for_voters(3)
         assert self.client("get", "color") == "green"
+        self.launch("graftd-archive")
+        refused = self.pods.pop("graftd-archive")
+        assert refused.process.wait(DEADLINE_S) != 0
+        cluster = re.search(r"add -accept-cluster (\w+)", (refused.directory / "container.log").read_text())[1]
+        self.configure(f"archive.extraArgs[1]=-accept-cluster={cluster}")
+        self.start("graftd-archive")
+        self.wait_for_archive("green")
         self.stop(*self.pods)
 
 

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Runs a test of this directory after installing into build/tools what Debian does not package:
-# Kubernetes and helm from conda-forge, if micromamba is available, and the npm package etcd3. If an
-# installation is impossible, the test reports that it was skipped.
+# Kubernetes, helm and SeaweedFS from conda-forge, if micromamba is available, and the npm package etcd3.
+# If an installation is impossible, the test reports that it was skipped.
 # Usage: test/compat/with-tools.sh TEST [ARGUMENT...]
 set -eu
 tools=$(cd "$(dirname "$0")/../.." && pwd)/build/tools
 mkdir -p "$tools"
-export PATH=$tools/kubernetes/bin:$PATH NODE_PATH=$tools/node_modules
+export PATH=$tools/kubernetes/bin:$tools/seaweedfs/bin:$PATH NODE_PATH=$tools/node_modules
 
 # Several tests may start at once.
 exec 9>"$tools/lock"
@@ -17,6 +17,12 @@ case $1 in
       echo 'Installing Kubernetes and helm'
       micromamba create -q -y -p "$tools/kubernetes" -c conda-forge 'kubernetes-server=1.34' \
         'kubernetes-client=1.34' 'kubernetes-helm=4' || true
+    fi
+    ;;&
+  *archive_kubernetes.py)
+    if ! hash weed 2>/dev/null && command -v micromamba >/dev/null; then
+      echo 'Installing SeaweedFS'
+      micromamba create -q -y -p "$tools/seaweedfs" -c conda-forge 'seaweedfs=4.18' || true
     fi
     ;;
   *libraries.py | *examples.py)

@@ -38,7 +38,7 @@ std::string head_for(const ArchiveFile& file, std::string_view index, const std:
   std::string head;
   ByteWriter out(head);
   out.text(file.name());
-  head.append(5, '\0');  // The other fields of the header.
+  head.append(6, '\0');  // The other fields of the header.
   out.varint(100);
   out.varint(values.size());
   out.text(sha256_of(values));

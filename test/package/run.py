@@ -121,6 +121,7 @@ def step_04_three_members_on_one_machine(_):
         wait_until("three nodes in vizor", lambda: vizor_node_count(machine) == 3)
         assert completions(machine, endpoints, "graftd client members remove ") == {
             "node0", "node1", "node2"}
+        check_archive(machine)
         check_services(machine)
         check_reinstall_and_remove(machine, endpoints)
 
@@ -135,9 +136,32 @@ _graftd graftd
 printf '%s\\n' "${{COMPREPLY[@]}}" """).split())
 
 
+def check_archive(machine):
+    """Archives a node with a key that only root can read, as the comment in the unit describes."""
+    # Credentials need shared mounts, which systemd sets up only outside a container.
+    machine.sh("""
+mount --make-shared /run
+pki=/etc/kubernetes/pki/etcd drop_in=/etc/systemd/system/graftd-archive.service.d
+graftd cert new /root/certs secure=127.0.0.1 -client admin
+install -D -m 600 /root/certs/admin/ca.crt $pki/ca.crt
+install -m 600 /root/certs/admin/tls.crt $pki/healthcheck-client.crt
+install -m 600 /root/certs/admin/tls.key $pki/healthcheck-client.key
+systemd-run --unit=source graftd node -id secure -certs /root/certs/secure -haddr 127.0.0.1:2379 \
+  -raddr 127.0.0.1:2380 /root/secure
+mkdir $drop_in
+sed -n 's/^#   //p' /lib/systemd/system/graftd-archive.service >$drop_in/override.conf
+printf '%s\\n' ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 GRAFTD_INTERVAL=1s >/etc/default/graftd-archive
+systemctl daemon-reload
+systemctl enable --now graftd-archive
+graftd client -endpoints 127.0.0.1:2379 -certs /root/certs/admin -timeout 30s put color red""")
+    wait_until("the key in the archive", lambda: "red\n" == machine.sh(
+        "graftd client get -from /var/lib/graftd-archive color || true"))
+    machine.sh("systemctl stop source")
+
+
 def check_services(machine):
     """Checks the user, file limit, restart count and sandboxing of the systemd units."""
-    for unit in ("graftd@node1", "graftd-vizor"):
+    for unit in ("graftd@node1", "graftd-archive", "graftd-vizor"):
         output = machine.sh(f"systemctl show -p NRestarts,User,LimitNOFILE {unit}; "
                             f"systemd-analyze security --no-pager {unit} | tail -n 1")
         assert {"NRestarts=0", "User=graftd", "LimitNOFILE=65536"} <= set(output.split()), output
@@ -147,15 +171,16 @@ def check_services(machine):
 
 
 def check_reinstall_and_remove(machine, endpoints):
-    """Checks that reinstalling restarts the nodes, and that removal keeps data and configuration."""
-    pid = "systemctl show -p MainPID --value graftd@node1"
-    before = machine.sh(pid)
+    """Checks that reinstalling restarts the services, and that removal keeps data and configuration."""
+    pid = "systemctl show -p MainPID --value graftd@node1 graftd-archive"
+    before = machine.sh(pid).split()
     machine.sh("apt install --reinstall ./graftd_*.deb")
-    assert machine.sh(pid) not in (before, "0\n")
+    assert not set(machine.sh(pid).split()) & {*before, "0"}
     assert machine.sh(endpoints + "graftd client get color") == "green\n"
     machine.sh("apt remove -y graftd")
     assert "graftd" not in machine.sh("ps -e -o comm= 2>/dev/null || cat /proc/[0-9]*/comm")
     machine.sh("test -s /var/lib/graftd/node1/member/raft.db && test -s /etc/graftd/node1.conf")
+    machine.sh("ls /var/lib/graftd-archive/*/*")
 
 
 def step_05_three_machines(_):

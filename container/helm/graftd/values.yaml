@@ -51,14 +51,14 @@ clusterDomain: cluster.local
 tls:
   # Without TLS, every pod that can reach the members can read and write all data. With TLS, each
   # identity needs a Secret with ca.crt, tls.crt and tls.key. For the release "graftd", the names are
-  # graftd-0-tls and so on, plus graftd-vizor-tls, graftd-metrics-tls and graftd-backup-tls if enabled.
+  # graftd-0-tls and so on, plus graftd-vizor-tls, graftd-metrics-tls and graftd-archive-tls if enabled.
   enabled: false
 
 # A NetworkPolicy that admits only the members to the peer port, and others only to the client port.
 networkPolicy:
   enabled: true
-  # The `from` list of the client port, such as [{podSelector: {}}]. It must cover vizor, the backup job
-  # and Prometheus. An empty list admits everyone, even in a namespace that denies by default.
+  # The `from` list of the client port and of the archiver's metrics, such as [{podSelector: {}}]. It must
+  # cover vizor and Prometheus. An empty list admits everyone, even in a namespace that denies by default.
   clients: []
 
 # The web UI.
@@ -76,17 +76,19 @@ serviceMonitor:
   # The labels by which your Prometheus selects ServiceMonitors.
   labels: {}
 
-# A CronJob that saves backups to a volume.
-backup:
+# An archiver, which keeps the history on a volume as a continuous backup; see docs/guides/archive.md.
+archive:
   enabled: false
-  schedule: "0 * * * *"
-  # The number of backups to keep. Older ones are deleted after a new one has been verified.
-  keep: 24
-  timeoutSeconds: 1800
-  # The volume must hold keep + 1 backups. The chart creates a claim unless existingClaim names one.
+  keep: 168h
+  # The oldest history is removed beyond this size, and "" means no limit. Change it together with the
+  # volume, which also needs room for one new base and one export.
+  maxSize: 14GiB
+  # Additional flags of `graftd archive run`.
+  extraArgs: []
+  # The chart creates a claim unless existingClaim names one.
   persistence:
     existingClaim: ""
     size: 20Gi
     storageClass: ""
   resources:
-    requests: {cpu: 100m, memory: 64Mi}
+    requests: {cpu: 100m, memory: 256Mi}

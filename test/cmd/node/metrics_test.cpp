@@ -101,7 +101,7 @@ TEST_CASE("monitoring.md lists exactly the metrics that a node exports") {
   std::ifstream file(source_directory() / "docs/operations/monitoring.md");
   const std::string document(std::istreambuf_iterator<char>(file), {});
   const auto documented =
-      all_matches(document, R"(\| `((?:graftd_(?!vizor_)|process_|etcd_|grpc_)[a-z_]+)`)");
+      all_matches(document, R"(\| `((?:graftd_(?!vizor_|archive_)|process_|etcd_|grpc_)[a-z_]+)`)");
   const auto exported = all_matches(leader_metrics(), "# TYPE ([a-z_]+) ");
   CHECK(documented.size() > 40);
   for (const std::string& name : exported) {

@@ -61,6 +61,8 @@ TEST_CASE("a namespace returns before its objects, and owners before their depen
       {"/r/a.io/shop/scoped", kubernetes_object("Shop", "", "scoped")},
       {"/r/deployments/shop/d", kubernetes_object("Deployment", "shop", "d", owned_by("app"))},
       {"/r/namespaces/shop", kubernetes_object("Namespace", "", "shop")},
+      {"/r/events/shop/e", kubernetes_object("Event", "shop", "e")},
+      {"/r/serviceaccounts/shop/default", kubernetes_object("ServiceAccount", "shop", "default")},
       {"/r/namespaces/shop2", kubernetes_object("Namespace", "", "shop2")},
       {"/r/pods/other/shop", kubernetes_object("Pod", "other", "shop")},
       {"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p", owned_by("r"))},
@@ -69,6 +71,7 @@ TEST_CASE("a namespace returns before its objects, and owners before their depen
              past,
              {{"/r/b/shop/n", kubernetes_object("Pod", "shop", "n")}}) ==
         Lines{"restore /r/namespaces/shop",
+              "restore /r/serviceaccounts/shop/default",
               "restore /r/a.io/apps/shop/app",
               "restore /r/deployments/shop/d",
               "restore /r/replicasets/shop/r",
@@ -81,16 +84,17 @@ TEST_CASE("a namespace returns before its objects, and owners before their depen
             .size() == 2);
 }
 
-TEST_CASE("an object that was being deleted is skipped, and such a namespace is refused") {
+TEST_CASE("an object that was being deleted is skipped, and so is everything in such a namespace") {
   const Keys pod = {
       {"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p", deletion_timestamp())}};
   CHECK(plan({{"/"}}, pod, {}) == Lines{"skip /r/pods/shop/p"});
   CHECK(plan({.operands = {"/"}, .is_forced = true}, pod, {}) == Lines{"restore /r/pods/shop/p"});
-  CHECK_THROWS_AS(plan({{"/"}},
-                       {{"/r/namespaces/shop",
-                         kubernetes_object("Namespace", "", "shop", deletion_timestamp())}},
-                       {}),
-                  PlanError);
+  const Keys doomed = {
+      {"/r/namespaces/shop", kubernetes_object("Namespace", "", "shop", deletion_timestamp())},
+      {"/r/pods/other/p", kubernetes_object("Pod", "other", "p")},
+      {"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p")}};
+  CHECK(plan({{"/"}}, doomed, {}) ==
+        Lines{"skip /r/namespaces/shop", "restore /r/pods/other/p", "skip /r/pods/shop/p"});
 }
 
 TEST_CASE("a Secret is skipped unless a present Secret is stored in the same way") {

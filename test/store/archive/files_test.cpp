@@ -21,13 +21,18 @@ struct Files {
     return *this;
   }
 
+  // Returns the number of expired files once a further segment has recorded the time `now`.
   std::size_t expired(std::int64_t now, std::uint64_t bytes_max = UINT64_MAX) const {
-    const std::vector<std::uint64_t> sizes(all.size(), 10);
-    return find_cut(all, sizes, {std::chrono::hours(100), bytes_max}, hour(now)).expired;
+    const std::vector files =
+        Files(*this).segment(all.back().to.value, all.back().to.value, now).all;
+    std::vector<std::uint64_t> sizes(files.size(), 10);
+    sizes.back() = 0;
+    return find_cut(files, sizes, {std::chrono::hours(100), bytes_max, step_max}).expired;
   }
 
+  Duration step_max = std::chrono::hours(10'000);
   std::string generation = next_generation("", 0);
-  std::vector<ArchiveFile> all;
+  std::vector<ArchiveFile> all{};
 };
 
 TEST_CASE("only the exact name of a file is recognized") {
@@ -58,11 +63,10 @@ TEST_CASE("retention keeps every moment within its age, and the segments that a 
   Files files;
   files.segment(5, 5, 0).base(5, 0).segment(5, 9, 20).segment(9, 15, 25).base(12, 24);
   files.segment(15, 20, 40).base(20, 48).segment(20, 20, 50);
-  CHECK(files.expired(124) == 0);
-  CHECK(files.expired(125) == 3);
-  CHECK(files.expired(149) == 6);
+  CHECK(files.expired(140) == 0);
+  CHECK(files.expired(141) == 3);
+  CHECK(files.expired(151) == 6);
   CHECK(files.expired(1'000'000) == 6);
-  CHECK(files.expired(-1'000'000) == 0);
   CHECK(files.expired(50, 80) == 0);
   CHECK(files.expired(50, 79) == 3);
   CHECK(files.expired(50, 1) == 6);
@@ -72,9 +76,18 @@ TEST_CASE("a new generation evicts nothing early, and nothing at all without a b
   Files files;
   files.segment(5, 5, 0).base(5, 0).segment(5, 9, 20).next().segment(1, 1, 30);
   CHECK(files.expired(1000, 1) == 0);
-  files.base(1, 30).base(1, 31).base(1, 32);
-  CHECK(files.expired(120) == 0);
-  CHECK(files.expired(121) == 3);
+  files.base(1, 30);
+  CHECK(files.expired(130) == 0);
+  CHECK(files.expired(131) == 3);
+  CHECK(files.expired(40, 45) == 0);
+  CHECK(files.expired(40, 40) == 3);
+}
+
+TEST_CASE("an outage or a wrong clock lets nothing expire") {
+  Files files{.step_max = std::chrono::hours(2)};
+  files.segment(5, 5, 0).base(5, 0).segment(5, 9, 1).base(9, 1).segment(9, 9, 2);
+  CHECK(files.expired(1'000'000) == 0);
+  CHECK(files.expired(-1'000'000) == 0);
 }
 
 TEST_CASE("a segment returns what was written, and any damage is noticed") {

@@ -59,7 +59,7 @@ TEST_CASE("a source continues the archive only if it repeats its last revisions"
   for (std::uint64_t different = 7; different <= 11; ++different) {
     Follower follower(tail_of(8, 10), {11});
     CHECK(follower.watch_start() == Revision{7});
-    follower.on_read({10}, second(5));
+    follower.on_read({11}, second(5));
     const auto repeat = [&] {
       for (std::uint64_t revision = 7; revision <= 11; ++revision) {
         deliver(follower, revision, second(6), revision == different ? "new" : "old");
@@ -67,8 +67,8 @@ TEST_CASE("a source continues the archive only if it repeats its last revisions"
     };
     if (different == 7 || different == 11) {
       repeat();
-      CHECK(follower.take().changes.size() == 1);
-      CHECK(follower.time() == second(6));
+      CHECK(follower.take().changes.at(0).not_before == second(0));
+      CHECK(follower.time() == second(5));
     } else {
       CHECK_THROWS_AS(repeat(), HistoryBreak);
       CHECK(follower.take().changes.empty());
@@ -101,9 +101,8 @@ TEST_CASE("the archive is complete only up to a read that the watch has reached"
   const Batch batch = follower.take();
   CHECK(batch.changes[1].not_before == second(0));
   CHECK(batch.changes[2].not_before == WallInstant{});
-  follower.on_read({8}, second(-3600));
-  CHECK(follower.time() == second(-3600));
-  CHECK_THROWS_AS(follower.on_read({7}, second(0)), HistoryBreak);
+  CHECK_THROWS_AS(follower.on_read({8}, second(50)), HistoryBreak);
+  CHECK_THROWS_AS(follower.on_read({7}, second(70)), HistoryBreak);
 }
 
 TEST_CASE("graftd's time is kept unless its clock contradicts the archiver's") {

@@ -366,7 +366,7 @@ test("a growing archive shows its past to the holder of the link, and the comman
   await page.screenshot({ path: join(ARTIFACTS, "archive.png") });
   await press(page, "Restore with its objects");
   await page.screenshot({ path: join(ARTIFACTS, "archive-command.png") });
-  assert.match((await shell(`${await page.innerText("dialog.console pre")} -yes`)).stdout, /Reverted 46 of 46/);
+  assert.match((await shell(`${await page.innerText("dialog.console pre")} -yes`)).stdout, /Reverted 42 of 42/);
   await press(page, "Close");
 
   await cluster.put("later", "");

@@ -1,8 +1,8 @@
-{{/* The prefix of all object names. A CronJob's name, including "-backup", may have 52 characters. */}}
+{{/* The prefix of all object names. A StatefulSet's name may have 52 characters. */}}
 {{- define "graftd.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-graftd" .Release.Name) (contains "graftd" .Release.Name) -}}
-{{- if gt (len $name) 45 -}}
-{{- fail (printf "the name %s is longer than 45 characters; choose a shorter release name" $name) -}}
+{{- if gt (len $name) 52 -}}
+{{- fail (printf "the name %s is longer than 52 characters; choose a shorter release name" $name) -}}
 {{- end -}}
 {{- $name -}}
 {{- end }}

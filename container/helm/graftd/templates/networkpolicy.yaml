@@ -16,4 +16,24 @@ spec:
       {{- with .Values.networkPolicy.clients }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- if .Values.archive.enabled }}
+{{- $archiver := include "graftd.selector" (list . "archive") }}
+    - ports: [{port: 11000}]
+      from:
+        - podSelector:
+            matchLabels: {{- $archiver | nindent 14 }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "graftd.metadata" (list . "-archive" "archive") | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels: {{- $archiver | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 2382}]
+      {{- with .Values.networkPolicy.clients }}
+      from: {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}
 {{- end }}

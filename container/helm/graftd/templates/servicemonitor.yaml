@@ -25,4 +25,25 @@ spec:
           secret: {name: {{ $name }}-metrics-tls, key: tls.crt}
         keySecret: {name: {{ $name }}-metrics-tls, key: tls.key}
       {{- end }}
+{{- if .Values.archive.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata: {{- include "graftd.metadata" (list . "-archive" "metrics") | nindent 2 }}
+    {{- with .Values.serviceMonitor.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  selector:
+    matchLabels: {{- include "graftd.selector" (list . "archive") | nindent 6 }}
+  endpoints:
+    - port: metrics
+      path: /metrics
+      scheme: http
+      interval: {{ .Values.serviceMonitor.interval }}
+      # The alert GraftdArchiveStale expects this job, and an instance that outlasts the pod.
+      relabelings:
+        - {targetLabel: job, replacement: graftd-archive}
+        - {targetLabel: instance, replacement: {{ $name }}-archive.{{ .Release.Namespace }}}
+{{- end }}
 {{- end }}
