@@ -16,6 +16,7 @@ from pages import Finding
 # The page that must document all flags of each subcommand.
 REFERENCE_PAGES = {"etcd": "docs/guides/replacing-etcd.md",
                    "node": "docs/reference/configuration.md", "client": "docs/guides/command-line-client.md",
+                   "archive": "docs/guides/archive.md",
                    "vizor": "docs/guides/web-ui.md", "chaos": "docs/guides/fault-injection.md"}
 INVARIANTS = "docs/reference/invariants.md"
 LIMITS = "docs/reference/limits.md"

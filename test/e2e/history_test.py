@@ -143,7 +143,7 @@ class Revert(unittest.TestCase):
                          200)
         node.request("POST", "/key", json.dumps({f"app/{number:04}": "old" for number in range(300)}))
         node.request("PUT", "/v1/kv/app/%FF", bytes(range(256)))
-        node.request("PUT", "/v1/kv/app/large", os.urandom((3 << 19) - len("app/large")))
+        node.request("PUT", "/v1/kv/app/large", os.urandom((3 << 19) - 64))
         output(node, "put", "-lease", lease, "jobs/held", "x")
         output(node, "put", "other", "old")
         before, good = state(node), revision(node)
@@ -162,6 +162,19 @@ class Revert(unittest.TestCase):
             self.assertEqual(state(node), {**before, "other": ("new", None)})
             self.assertGreater(changes(node, "app/0002")[0]["revision"], int(damaged))
             self.assertIn("Nothing differs", output(node, "revert", "app/", "jobs/", *source))
+
+    def test_a_value_at_the_size_limit_is_reported_and_returns_with_a_higher_limit(self):
+        node = self.node
+        node.request("PUT", "/v1/kv/app/large", os.urandom((3 << 19) - len("app/large")))
+        output(node, "put", "app/small", "old")
+        before, good = state(node), revision(node)
+        output(node, "del", "-prefix", "app/")
+        result = node.client("revert", "app/", "-to", good, "-yes")
+        self.assertEqual((result.returncode, list(state(node))), (1, ["app/small"]))
+        flag = re.search(r"app/large \(it is too large.* (\S+) of `graftd node`", result.stdout.decode())[1]
+        node.kill()
+        output(node.start(flag, "2MiB"), "revert", "app/", "-to", good, "-yes")
+        self.assertEqual(state(node), before)
 
     def test_a_key_is_skipped_if_its_lease_is_gone_or_it_changes_after_the_preview(self):
         node = self.node

@@ -5,9 +5,10 @@ import os
 import re
 import subprocess
 import tempfile
+import time
 import unittest
 
-from harness import Cluster, REPOSITORY, Vizor, request, run_client, serial
+from harness import Cluster, Ports, REPOSITORY, Vizor, request, run_client, serial, start_graftd, wait_until
 
 MONITORING = os.path.join(REPOSITORY, "container", "monitoring")
 MONITORING_DOC = os.path.join(REPOSITORY, "docs", "operations", "monitoring.md")
@@ -52,7 +53,7 @@ def histogram_median(text, name):
 
 
 class Metrics(unittest.TestCase):
-    """Tests the /metrics endpoints of nodes and vizor."""
+    """Tests the /metrics endpoints of nodes, vizor and the archiver."""
 
     @serial
     def test_the_write_duration_histogram_matches_the_latency_that_clients_measure(self):
@@ -115,6 +116,30 @@ class Metrics(unittest.TestCase):
                                                          "graftd_vizor_store_lost_total"})
                 self.assertEqual(exported - documented, set())
 
+    def test_an_archiver_exports_the_documented_metrics(self):
+        port = Ports.allocate()
+
+        def metrics_with_a_base():
+            try:
+                text = request(port, "GET", "/metrics").body.decode()
+            except OSError:
+                return None
+            return samples(text, "graftd_archive_base_timestamp_seconds")[""] > 0 and text
+
+        with Cluster(1) as cluster:
+            cluster.start()
+            with start_graftd("archive", "run", "-endpoints", cluster.endpoints(), "-metrics-addr", f"127.0.0.1:{port}",
+                              os.path.join(cluster.directory, "archive")) as archiver:
+                try:
+                    text = wait_until("the first base", metrics_with_a_base)
+                finally:
+                    archiver.kill()
+        check_with_promtool("check", "metrics", stdin=text)
+        self.assertEqual(re.findall(r"^# TYPE (graftd_\w+) ", text, re.MULTILINE),
+                         re.findall(r"^\| `(graftd_archive_\w+)`", read(MONITORING_DOC), re.MULTILINE))
+        for name in ("base", "restorable"):
+            self.assertAlmostEqual(samples(text, f"graftd_archive_{name}_timestamp_seconds")[""], time.time(), delta=60)
+
 
 class MonitoringFiles(unittest.TestCase):
     """Tests the Prometheus and Grafana files in container/monitoring."""
@@ -123,7 +148,7 @@ class MonitoringFiles(unittest.TestCase):
         rules = os.path.join(MONITORING, "alerts.yml")
         text, document = read(rules), read(MONITORING_DOC)
         alerts = re.findall(r"- alert: (\w+)", text)
-        self.assertEqual(len(alerts), 15)
+        self.assertEqual(len(alerts), 16)
         self.assertEqual(re.findall(r"^### (Graftd\w+)$", document, re.MULTILINE), alerts)
         self.assertEqual(re.findall(r"runbook: docs/operations/monitoring\.md#(\w+)", text),
                          [alert.lower() for alert in alerts])

@@ -90,6 +90,8 @@ COMMANDS = [
 SUBCOMMANDS = {
     "node": "a_single_node_bootstraps_a_cluster_and_persists_writes",
     "etcd": "a_link_named_etcd_runs_from_a_yaml_file_and_notifies_systemd",
+    **dict.fromkeys(("archive run", "archive status", "archive verify"),
+                    "an_archive_brings_back_a_deleted_key_after_a_compaction"),
     "client watch": "a_command_runs_for_each_change",
     "client leader transfer": "leadership_is_transferred_to_the_requested_node",
     "client members promote": "a_learner_follows_until_it_is_promoted",

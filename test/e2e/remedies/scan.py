@@ -10,7 +10,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 from harness import REPOSITORY  # noqa: E402
-from remedies.table import NOT_REMEDIES, REMEDIES  # noqa: E402
+from remedies.table import ARCHIVE_REMEDIES, NOT_REMEDIES, REMEDIES  # noqa: E402
 
 # Words in capitals are SQL or HTTP.
 ADVICE = re.compile(r"\b(?-i:(?![A-Z]{2}))(force|move|delete|remove|restore|export|replace|salvage|wipe|abandon)\b"
@@ -42,7 +42,12 @@ def find_problems(texts):
         untested -= found
         if len({text for _, text in found}) != 1:
             yield f"one message must say {words!r}, but these do: {sorted(place for place, _ in found)}"
-    for entries in NOT_REMEDIES.values():
+    tests = "".join(path.read_text(encoding="utf-8")
+                    for path in pathlib.Path(REPOSITORY, "test", "e2e", "archive").glob("*_test.py"))
+    for name in ARCHIVE_REMEDIES.values():
+        if f"def test_{name}(" not in tests:
+            yield f"test/e2e/archive has no test {name}"
+    for entries in (ARCHIVE_REMEDIES, *NOT_REMEDIES.values()):
         for entry in entries:
             path, _, words = entry.partition(": ")
             found = {(place, text) for place, text in untested if place.startswith(path) and words in text}

@@ -187,14 +187,24 @@ REMEDIES = [
         only=DROP_IN),
 ]
 
+# Advice about an archive or a revert, which discards later writes on purpose. Each key is an entry as in NOT_REMEDIES,
+# and its value names the test in test/e2e/archive that follows the message.
+ARCHIVE_REMEDIES = {
+    "cmd/restore: Stop all members, and restore it on each":
+        "the_printed_command_restores_graftd_beyond_every_archived_revision",
+    "store/archive: Replace it from a copy": "a_damaged_file_can_be_replaced_from_a_copy_or_moved_away",
+    "net/revert: Use -force only if": "a_secret_with_a_retired_encryption_key_is_skipped_unless_forced",
+}
+
 # Literals that have the words of advice but are none, by reason. An entry is the start of a path, or "PATH: WORDS".
 NOT_REMEDIES = {
     "Help and usage errors describe a command, and no trouble.": [
         "cmd/client/bench/options.cpp", "cmd/client/login.cpp", "cmd/client/subcommands.cpp", "cmd/client/users.cpp",
         "cmd/etcd/flags.cpp", "cmd/node/options/flags.cpp", "net/rest/openapi.cpp", "net/rest/transaction.cpp",
         "cmd/client: members takes list", "cmd/client: pass -to 1", "cmd/restore: inspect or restore a backup",
-        "cmd/restore: store.backup", "cmd/restore: Applies the node's whole log", "cmd/restore: choose another file",
-        "store/etcd: see `graftd export --help`"],
+        "cmd/restore: store.backup", "cmd/restore: applies the node's whole log", "cmd/restore: choose another file",
+        "store/etcd: see `graftd export --help`", "cmd/archive: the oldest history beyond this size",
+        "cmd/archive: An archive is a directory", "cmd/restore: -salvage applies only"],
     "The advice is about a setting, a header or a certificate, and touches no data, directory or member.": [
         "cmd/cert/", "net/tls/", "cmd/node/options/certificates.cpp", "cmd/etcd/config_file.cpp",
         "cmd/etcd/settings.cpp", "cmd/etcd: remove these flags", "cmd/etcd: remove the variable",
@@ -207,12 +217,13 @@ NOT_REMEDIES = {
     "The text concerns only Consul, Nomad, Vault or etcd.": [
         "viz/explain/catalog.cpp: |", "viz/explain: If it was reinstalled"],
     "The word is part of a statement or a name, and not of an instruction.": [
-        "cmd/client: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
+        "net/revert: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
         "cmd/node: has replaced th", "cmd/node: names this member, so", "cmd/node: the day of the move",
         "cmd/node: the force flag", "cmd/node: this node will replace member", "cmd/node/log: member rejoined",
         "cmd/restore: an export needs room", "cmd/restore: graftd restore: warning:",
         "core/formation: on a partial restore", "core/kv: remove member", "core/kv: since a restore",
         "core/replica: a put or a delete", "net/service: does not move", "store/etcd: cannot replace",
         "store/log: delete it)", "store/state: check after the restore", "viz/explain: restarted with an empty",
-        "viz/explain: the restore ends", "viz/explain: took long to restore"],
+        "viz/explain: the restore ends", "viz/explain: took long to restore",
+        "cmd/restore: graftd export: ", "store/archive: an archiver began", "store/archive: to rule out a restore"],
 }

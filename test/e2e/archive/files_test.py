@@ -1,0 +1,301 @@
+"""Tests crashes, a full disk, damaged files and retention (tests 5 and 7), none of which depend on the source."""
+
+import datetime
+import glob
+import os
+import pathlib
+import re
+import shutil
+import signal
+import stat
+import subprocess
+import unittest
+
+from archive.archive_case import Archive, ArchiveCase, Relay, now, revision_of, run, values_of
+from dropin.etcd_cluster import require_program
+from harness import DEADLINE_S, SmallDisk, clean_environment, graftd, wait_until
+
+CHURN = ("-base-interval", "100ms", "-keep", "100ms")  # Files are published and removed all the time.
+
+
+def strace(archive, calls, fault, *flags):
+    """Returns the wrapper that injects `fault`. strace counts the calls of each thread and name separately."""
+    if subprocess.run([require_program("strace"), "true"], capture_output=True, check=False).returncode != 0:
+        raise unittest.SkipTest("needs permission to trace a process")
+    calls = ",".join("?" + call for call in calls.split(","))  # An architecture may lack some.
+    return ["strace", "-D", "-f", "-qq", "-o", f"{archive.path}.trace", f"--trace={calls}",
+            f"--inject={calls}:{fault}", *flags]
+
+
+def flip(path, fraction):
+    content = bytearray(path.read_bytes())
+    content[int((len(content) - 1) * fraction)] ^= 1
+    path.write_bytes(content)
+
+
+class Crashes(ArchiveCase):
+    def crash_at_each(self, calls, count):
+        """Kills a new archiver at each of its first `count` calls, and asserts that its successor loses nothing."""
+        source, _ = self.start_source()
+        for step in range(1, count + 1):
+            archive = self.archive = self.new_archive(self.cluster, f"archive{step}")
+            archive.start(*CHURN, wrapper=strace(archive, calls, f"signal=KILL:when={step}"))
+            wait_until(f"call {step}", lambda: source.put(b"key%d" % step, now().encode()) and not archive.alive(),
+                       interval_s=0.03)
+            self.assertEqual(archive.process.returncode, -signal.SIGKILL, archive.log())
+            published = archive.bases()
+            if published:
+                archive.verify()
+            source.put(b"after", b"%d" % step)
+            archive.start().catch_up().stop().verify()
+            self.assertEqual(archive.values(), values_of(source))
+            if published:
+                self.assertEqual({file.path.parent for file in archive.files()}, {published[0].path.parent})
+            self.assertEqual(list(archive.path.rglob("*.tmp")), [])
+
+    def test_a_crash_at_a_new_directory_loses_nothing(self):
+        self.crash_at_each("mkdir,mkdirat", 2)
+
+    def test_a_crash_at_a_write_loses_nothing(self):
+        self.crash_at_each("write", 8)
+
+    def test_a_crash_before_or_after_a_rename_loses_nothing(self):
+        self.crash_at_each("fsync", 14)  # Each rename is between two of them.
+
+    def test_a_crash_during_retention_loses_nothing(self):
+        self.crash_at_each("unlink,unlinkat", 5)
+
+    def test_the_archiver_outlasts_errors_of_the_disk(self):
+        source, archive = self.start_source()
+        source.put(b"first")
+        archive.start().catch_up().stop()
+        for calls in ("fsync", "rename,renameat,renameat2", "unlink,unlinkat"):
+            errors = archive.log().count("Input/output error")
+            archive.start(*CHURN, wrapper=strace(archive, calls, "error=EIO:when=3..4"))
+            archive.wait("an error", lambda: source.put(b"key", now().encode()) and
+                         archive.log().count("Input/output error") > errors)
+            archive.wait_base(revision_of(source))
+            archive.catch_up().kill()  # LeakSanitizer fails at the exit of a traced process.
+            archive.start()
+            self.assert_complete()
+
+    def test_a_full_disk_makes_the_archive_stale_until_there_is_room(self):
+        source, archive = self.start_source()
+        disk = self.enterContext(SmallDisk(str(archive.path), 8 << 20))
+        self.addCleanup(archive.kill)
+        source.put(b"key", b"before")
+        archive.start("-base-interval", "500ms").catch_up()
+        disk.fill()
+        archive.wait_log("enlarge the disk")
+        source.put(b"key", os.urandom(100_000).hex().encode())
+        archive.wait("a stale archive", lambda: archive.status("-max-lag", "1s").returncode == 1)
+        self.assertEqual(archive.values(), {"key": "before"})
+        disk.free()
+        self.assert_complete()
+
+    def test_a_second_archiver_is_refused_and_only_the_owner_can_read_the_files(self):
+        source, archive = self.start_source()
+        archive.start().catch_up()
+        second = run("archive", "run", "-endpoints", archive.endpoints, archive.path)
+        self.assertEqual(second.returncode, 1)
+        self.assertRegex(second.stderr, "in use|another")
+        source.put(b"key")
+        self.assert_complete()
+        for path in (archive.path, *archive.path.rglob("*")):
+            self.assertEqual(stat.S_IMODE(path.stat().st_mode), 0o700 if path.is_dir() else 0o600, path)
+        inner = run("archive", "run", "-endpoints", archive.endpoints, archive.files()[0].path.parent)
+        self.assertIn("give the directory above it", inner.stderr)
+
+
+class Damage(ArchiveCase):
+    def setUp(self):
+        """Writes two bases, each followed by segments with changes."""
+        source, archive = self.start_source()
+        self.expected = {}
+        for flags in ((), ("-base-interval", "100ms"), ()):
+            archive.start(*flags)
+            archive.wait_base() if flags else archive.catch_up()
+            revision = source.put(b"key", b"%d" % len(self.expected))
+            self.expected[revision] = values_of(source)
+            archive.catch_up().stop()
+        self.latest = max(self.expected)
+
+    def assert_exact_or_refused(self, revision):
+        result = run("export", *(("-at", revision) if revision else ()), self.archive.path, f"{self.archive.path}.db")
+        if result.returncode == 0:
+            exported = int(re.search(r"at revision (\d+)", result.stdout)[1])
+            self.assertEqual(exported, revision or self.latest)
+            self.assertEqual(run("client", "get", "-from", f"{self.archive.path}.db", "key").stdout,
+                             self.expected[exported]["key"] + "\n")
+        else:
+            self.assertEqual(result.returncode, 1, result.stderr)
+
+    def test_verify_names_each_damaged_or_missing_file_and_no_export_is_wrong(self):
+        archive = self.archive
+        archive.start().catch_up().stop()  # Nothing can show that the last file is missing, so it has no changes.
+        damages = {"flip the first byte": lambda path: flip(path, 0), "flip the middle": lambda path: flip(path, 0.5),
+                   "flip the last byte": lambda path: flip(path, 1), "empty": lambda path: os.truncate(path, 0),
+                   "truncate": lambda path: os.truncate(path, path.stat().st_size - 1), "remove": os.remove}
+        files = archive.files()
+        idle = [file for file in files[1:-1] if not file.is_base and file.first == file.last]
+        for file in sorted(set(files) - set(idle[1:])):
+            content = file.path.read_bytes()
+            for name, damage in damages.items():
+                with self.subTest(file=file.path.name, damage=name):
+                    damage(file.path)
+                    result = run("archive", "verify", archive.path)
+                    if name != "remove" or file != files[-1]:
+                        self.assertEqual(result.returncode, 1, result.stdout)
+                        self.assertIn(f"{file.number:010} is missing" if name == "remove" else str(file.path),
+                                      result.stdout)
+                    for revision in (min(self.expected), self.latest, None):
+                        self.assert_exact_or_refused(revision)
+                file.path.write_bytes(content)
+        archive.verify()
+
+    def test_an_archive_that_has_lost_its_end_says_where_it_ends(self):
+        for file in self.archive.files():
+            if file.last == self.latest:
+                file.path.unlink()
+        self.assertIn("does not have", self.archive.refusal(self.latest))
+        self.assertIn("The archive ends there", run("export", self.archive.path, f"{self.archive.path}.db").stdout)
+
+    def test_a_damaged_file_can_be_replaced_from_a_copy_or_moved_away(self):
+        archive = self.archive
+        copy = Archive(shutil.copytree(archive.path, f"{archive.path}-copy"))
+        copy.verify()
+        flip(next(file.path for file in archive.files() if file.last == self.latest), 1)
+        named = pathlib.Path(re.search(r"(\S+) is damaged.*Replace it from a copy, or move it away",
+                                       archive.refusal())[1])
+        shutil.copy(copy.path / named.relative_to(archive.path), named)
+        archive.verify()
+        self.assertEqual(archive.values(), self.expected[self.latest])
+
+        flip(named, 1)
+        named.rename(f"{archive.path}.damaged")
+        restorable = [span["last_revision"] for span in archive.spans() if span["bases"]]
+        self.assertEqual(restorable, [self.latest - 1])
+        self.assertEqual(archive.values(self.latest - 1), self.expected[self.latest - 1])
+        self.source.put(b"later")
+        archive.start().catch_up().stop()
+        self.assertEqual(archive.values(), values_of(self.source))
+
+    def test_the_archiver_begins_a_generation_if_its_last_base_or_changes_are_damaged(self):
+        archive = self.archive
+        for generations, is_base in ((2, False), (3, True)):
+            flip(next(file.path for file in reversed(archive.files())
+                      if file.is_base == is_base and file.first < file.last), 1)
+            self.source.put(b"key", b"%d" % generations)
+            archive.start("-base-interval", "100ms").wait("a generation", lambda: len(archive.spans()) == generations)
+            archive.catch_up().stop()
+            self.assertIn("is damaged", archive.spans()[-1]["gap_reason"])
+            self.assertEqual(archive.values(), values_of(self.source))
+
+
+class Retention(ArchiveCase):
+    def shifted_clock(self, offset):
+        """Returns a wrapper that shifts the wall clock."""
+        libraries = glob.glob("/usr/lib/*/faketime/libfaketime.so.1") or self.skipTest("needs faketime")
+        return ["env", f"LD_PRELOAD={libraries[0]}", f"FAKETIME={offset}", "FAKETIME_DONT_FAKE_MONOTONIC=1",
+                f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"]
+
+    def wait_segments(self, count=5):
+        """Waits for more segments, with each of which retention runs."""
+        goal = self.archive.files()[-1].number + count
+        self.archive.wait(f"{count} more files", lambda: self.archive.files()[-1].number >= goal)
+
+    def test_old_files_expire_and_the_period_to_keep_stays_restorable(self):
+        source, archive = self.start_source()
+        archive.start("-base-interval", "200ms", "-keep", "1s").catch_up()
+        first = archive.bases()[0]
+        archive.wait("the removal of a base", lambda: source.put(b"key", now().encode()) and not first.path.exists())
+        self.assert_complete()
+        span = archive.spans()[0]
+        self.assertGreaterEqual((datetime.datetime.fromisoformat(span["to"]) -
+                                 datetime.datetime.fromisoformat(span["from"])).total_seconds(), 1)
+        archive.export(span["from"])
+
+    def test_the_size_limit_removes_old_history_but_never_the_newest_base(self):
+        source, archive = self.start_source()
+        archive.start("-max-size", "1MiB").catch_up()
+        for number in range(4):
+            revision = source.put(b"key%d" % number, os.urandom(400_000).hex().encode())
+            archive.catch_up()
+        archive.wait("the removal of all but one base", lambda: len(bases := archive.bases()) == 1 and
+                     bases[0].last > 1)
+        self.assert_complete()
+        self.assertEqual(len(archive.values(revision)), 4)
+
+    def test_an_export_whose_files_expire_fails_and_can_be_tried_again(self):
+        source, archive = self.start_source()
+        archive.start().catch_up()
+        source.put(b"key")
+        archive.catch_up().stop()
+        base, snapshot = archive.bases()[0].path, pathlib.Path(f"{archive.path}.slow")
+        with subprocess.Popen([*strace(archive, "open,openat", "signal=STOP:when=1", "-P", base), graftd(), "export",
+                               archive.path, snapshot], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
+                              env=clean_environment()) as export:
+            self.addCleanup(export.kill)
+            trace, old = pathlib.Path(f"{archive.path}.trace"), archive.files()
+            try:
+                wait_until("the export's pause", lambda: trace.exists() and "stopped by SIGSTOP" in trace.read_text())
+                archive.start(*CHURN).wait("the expiry", lambda: not any(file.path.exists() for file in old))
+            finally:
+                export.send_signal(signal.SIGCONT)
+            self.assertIn("may have just expired, so try again", export.communicate(timeout=DEADLINE_S)[1])
+        self.assertEqual((export.returncode, snapshot.exists()), (1, False))
+        self.assert_complete()
+
+    def test_the_last_good_base_survives_a_clock_jump_while_bases_fail(self):
+        source, archive = self.start_source()
+        relay = self.start_relay()
+        old = source.put(b"key", b"x" * 100_000)
+        archive.start().catch_up().stop()
+        before = archive.files()
+        relay.disturb_bases(Relay.CUT)
+        archive.start(wrapper=self.shifted_clock("+30d")).wait_log("cannot save a base")
+        source.put(b"key", b"future")
+        self.wait_segments()
+        self.assertEqual(archive.files()[:len(before)], before)
+        self.assertIn("in the future; check the clocks", archive.status().stdout)
+        relay.heal()
+        archive.wait("a base", lambda: len(archive.bases()) == 2)
+        self.wait_segments()
+        archive.stop().start()
+        source.put(b"key", b"present")
+        archive.wait("a healthy status", lambda: archive.status().returncode == 0)
+        self.assert_complete(generations=2)
+        self.assertIn("clock was set back", archive.status().stdout)
+        self.assertEqual(archive.values(old), {"key": "x" * 100_000})
+
+    def test_a_damaged_base_lets_nothing_before_it_expire(self):
+        source, archive = self.start_source()
+        relay = self.start_relay()
+        good = source.put(b"key")
+        archive.start("-base-interval", "100ms").wait("two bases", lambda: len(archive.bases()) > 1)
+        archive.stop()
+        flip(archive.bases()[-1].path, 0.5)
+        before = archive.files()
+        relay.disturb_bases(Relay.CUT)  # Otherwise a new base would take its place.
+        archive.start("-keep", "100ms").wait_log("cannot save a base")
+        self.wait_segments()
+        archive.stop()
+        self.assertEqual(archive.files()[:len(before)], before)
+        archive.bases()[-1].path.rename(f"{archive.path}.damaged")
+        self.assertEqual(archive.values(good), {"key": "value"})
+
+    def test_a_wiped_source_evicts_nothing_early(self):
+        source, archive = self.start_source()
+        source.put(b"key", b"precious")
+        flags = ("-base-interval", "100ms", "-max-size", "100MiB")
+        archive.start(*flags).catch_up()
+        moment = now()
+        before = archive.catch_up().files()
+        self.cluster.stop()
+        shutil.rmtree(source.directory)
+        self.cluster.run(self.program)
+        archive.accept_cluster(*flags)
+        archive.wait("three empty bases", lambda: sum(base.last == 1 for base in archive.bases()) > 2)
+        self.assert_complete(generations=2)
+        self.assertEqual(archive.files()[:len(before)], before)
+        self.assertEqual(archive.values(moment), {"key": "precious"})

@@ -1,0 +1,74 @@
+"""Tests that large revisions and backlogs are archived whole, in bounded memory (test 6)."""
+
+import pathlib
+import re
+import sys
+
+from archive.archive_case import ArchiveCase, Relay, delete, json_lines, output
+from harness import REPOSITORY, is_sanitized
+from migration.swap_cluster import ETCD
+
+sys.path.append(str(pathlib.Path(REPOSITORY, "test", "bench")))
+from grpc_client import TXN, Connection, field, header_revision  # noqa: E402
+
+MEMORY_MAX = 150 << 20
+
+
+def put_all(connection, keys, value=b""):
+    """Writes the keys in one revision and returns it. The JSON gateway would be several times slower."""
+    puts = (field(2, field(2, field(1, key) + field(2, value))) for key in keys)
+    return header_revision(connection.call(TXN, b"".join(puts)))
+
+
+class LargeOnGraftd(ArchiveCase):
+    def cut_once(self, after_bytes):
+        """Returns a Relay that cuts the first connection on which the source sends that many bytes."""
+        relay = self.start_relay()
+        relay.rule = lambda _, size: Relay.CUT if size > after_bytes and not relay.has_acted.is_set() else Relay.PASS
+        return relay
+
+    def catch_up_in_bounded_memory(self):
+        status = pathlib.Path(f"/proc/{self.archive.catch_up(deadline_s=120).process.pid}/status").read_text()
+        if not is_sanitized():
+            self.assertLess(int(re.search(r"VmHWM:\s+(\d+)", status)[1]) << 10, MEMORY_MAX)
+        self.archive.stop().verify()
+        self.assertEqual(len(self.archive.spans()), 1)
+
+    def test_a_delete_of_100000_keys_is_archived_whole_although_the_connection_is_cut(self):
+        source, archive = self.start_source("--max-txn-ops=1000")
+        source.put(b"kept")
+        archive.start().catch_up()
+        with Connection(source.client_port) as connection:
+            for batch in range(100):
+                put_all(connection, (b"doomed/%02d/%03d" % (batch, number) for number in range(1000)))
+            for _ in range(101):  # The next watch repeats these revisions instead of the large ones.
+                put_all(connection, [b"kept"])
+        archive.catch_up().stop()
+        relay = self.cut_once(1 << 20)
+        archive.start().catch_up()
+        revision = delete(source, b"doomed/", range_end=b"doomed0")
+        self.catch_up_in_bounded_memory()
+        self.assertTrue(relay.has_acted.is_set())
+        self.assertEqual([json_lines("client", "du", "-from", archive.path, "-at", at)[0]["keys"]
+                          for at in (revision - 1, revision)], [100_001, 1])
+        listed = output("client", "history", "-from", archive.path, "-prefix", "-since", revision, "doomed/")
+        self.assertEqual(len(set(re.findall(r"delete .* (doomed/\S+)", listed))), 100_000)
+
+    def test_a_backlog_of_300_megabytes_is_archived_although_the_connection_is_cut(self):
+        source, archive = self.start_source()
+        source.put(b"first")
+        archive.start().catch_up().stop()
+        with Connection(source.client_port) as connection:
+            parts = {put_all(connection, (b"left", b"right"), part.encode() * 50_000): part
+                     for part in (f"{number:09} " for number in range(300))}
+        relay = self.cut_once(150_750_000)
+        archive.start()
+        self.catch_up_in_bounded_memory()
+        self.assertTrue(relay.has_acted.is_set())
+        for revision in {file.last for file in archive.files()} & parts.keys() | {max(parts)}:
+            listed = json_lines("client", "get", "-from", archive.path, "-at", revision, "-prefix", "")
+            self.assertTrue([entry["value"] for entry in listed][1:] == [parts[revision] * 50_000] * 2, revision)
+
+
+class LargeOnEtcd(LargeOnGraftd):
+    program = ETCD

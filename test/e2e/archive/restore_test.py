@@ -1,0 +1,194 @@
+"""Tests that a moment of an archive is restored exactly, on both stores (tests 1 and 8)."""
+
+import os
+import random
+import re
+import shlex
+import shutil
+import threading
+
+from archive.archive_case import (BUMPS, ArchiveCase, compact, delete, keys_at, now, output, restore, revision_of,
+                                  values_of)
+from dropin.etcd_cluster import real_etcdutl
+from harness import wait_until
+from migration.swap_cluster import ETCD, GRAFTD, Client, Rejected
+
+
+class RandomWriter(threading.Thread):
+    """A context manager that sends random writes to a member, also while the member is down."""
+
+    def __init__(self, member, seed):
+        super().__init__(daemon=True)
+        self.client, self.random = Client(member), random.Random(seed)
+        self.is_done = threading.Event()
+        self.writes = 0
+
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.is_done.set()
+        self.join()
+
+    def operation(self, key):
+        if self.random.random() < 0.3:
+            return {"request_delete_range": {"key": key, "range_end": key + b"\xff"}}
+        put = {"key": key + self.random.choice((b"", b"/\0", b"/\xfe")),
+               "value": self.random.randbytes(self.random.choice((0, 10, 1000)))}
+        if self.random.random() < 0.15:
+            put["lease"] = self.client.attempt("lease/grant", TTL=self.random.choice((1, 3600)))["ID"]
+        return {"request_put": put}
+
+    def run(self):
+        while not self.is_done.wait(0.002):
+            try:
+                keys = self.random.sample([b"key%02d" % number for number in range(30)], self.random.randint(1, 4))
+                self.client.attempt("kv/txn", success=[self.operation(key) for key in keys])
+                self.writes += 1
+            except (Rejected, OSError):
+                self.is_done.wait(0.02)
+
+    def wait_progress(self, writes):
+        goal = self.writes + writes
+        wait_until(f"{writes} more writes", lambda: self.writes >= goal)
+
+
+class RestoreFromGraftd(ArchiveCase):
+    def restored(self, program, at=None):
+        """Returns a new member that runs `program` on an export."""
+        return restore(self.new_cluster().members[0], program, self.archive.export(at))
+
+    def change_a_key_twice(self):
+        """etcd rejects two changes to one key in a transaction, except in this order and nesting."""
+        operations = ({"request_put": {"key": b"twice"}}, {"request_delete_range": {"key": b"twice"}})
+        self.source.put(b"twice")
+        response = self.source.call("kv/txn", success=[{"request_txn": {"success": [one]}} for one in operations])
+        return int(response["header"]["revision"])
+
+    def test_random_revisions_are_exact_on_both_stores_although_both_sides_are_killed(self):
+        seed = int(os.environ.get("GRAFTD_ARCHIVE_SEED", "1"))
+        choice = random.Random(seed)
+        source, archive = self.start_source()
+        archive.start("-base-interval", "700ms").catch_up()
+        twice = self.change_a_key_twice()
+        expected = {twice: keys_at(source, twice)}
+        source.put(b"expires", lease=source.call("lease/grant", TTL=1)["ID"])
+        archive.catch_up()
+        compacted = 1
+        with RandomWriter(source, seed) as writer:
+            for victims in ("archiver", "source", "archiver and source", "archiver"):
+                writer.wait_progress(choice.randint(10, 40))
+                if "archiver" in victims:
+                    archive.kill()
+                    writer.wait_progress(choice.randint(1, 20))
+                if "source" in victims:
+                    source.kill()
+                    self.cluster.run(self.program)
+                if "archiver" in victims:
+                    archive.start("-base-interval", "700ms")
+                writer.wait_progress(10)
+                archived = revision_of(source)
+                archive.catch_up()
+                revision = choice.randint(compacted, archived)
+                expected[revision] = keys_at(source, revision)
+                compact(source, compacted := choice.randint(compacted + 1, archived - 5))
+            wait_until("the expiry", lambda: "kvs" not in source.call("kv/range", key=b"expires"))
+        latest = revision_of(source)
+        expected[latest] = keys_at(source, latest)
+        archive.catch_up().stop().verify()
+        self.assertEqual(len(archive.spans()), 1, archive.log())
+        self.assertEqual([change["type"] for change in archive.history("twice")], ["delete", "put", "put"])
+        self.assertEqual([change["type"] for change in archive.history("expires")], ["delete", "put"])
+        for revision, keys in expected.items():
+            for program in (GRAFTD, ETCD):
+                with self.subTest(revision=revision, program=program):
+                    member = self.restored(program, revision)
+                    self.assertEqual(keys_at(member, revision + BUMPS[program]), keys)
+                    member.kill()
+
+    def test_a_time_selects_the_last_revision_before_it(self):
+        source, archive = self.start_source()
+        too_early = now()
+        archive.start().catch_up()
+        times = {}
+        for value in ("one", "two", "three"):
+            source.put(b"key", value.encode())
+            archive.catch_up()
+            times[value] = now()
+        archive.catch_up().stop()
+        for value, time in times.items():
+            self.assertEqual(archive.values(time), {"key": value})
+        for moment in (too_early, now(), revision_of(source) + 1):
+            first, last = re.search(r"choose a time or a revision from these:\n +(\S+) to (\S+),",
+                                    archive.refusal(moment)).groups()
+        self.assertEqual((archive.values(first), archive.values(last)), ({}, {"key": "three"}))
+
+    def test_a_restored_lock_expires_and_keeps_its_granted_ttl(self):
+        source, archive = self.start_source()
+        archive.start().catch_up()  # Both leases are newer than the base.
+        source.call("lease/grant", ID=7, TTL=3600)
+        source.put(b"session", lease=7)
+        source.call("lease/grant", ID=8, TTL=3)
+        held = int(source.call("lock/lock", name=b"lock", lease=8)["header"]["revision"])
+        archive.catch_up().stop()
+        for program, member in [(program, self.restored(program, held)) for program in (GRAFTD, ETCD)]:
+            self.assertEqual([entry["lease"] for entry in keys_at(member, held + BUMPS[program])], ["8", "7"])
+            self.assertEqual(member.call("lease/timetolive", ID=7)["grantedTTL"], "3600")
+            wait_until("the lock's expiry", lambda: list(values_of(member)) == ["session"], interval_s=0.1)
+
+    def test_a_user_deleted_before_the_last_base_stays_deleted(self):
+        source, archive = self.start_source()
+        for name in ("gone", "kept"):
+            source.add_user(name, "password", b"app/")
+        source.enable_auth()
+        try:
+            Client(source, self.cluster.login).attempt("auth/status")
+            flags = ()
+        except Rejected:  # etcd 3.4 cannot report that the users have changed.
+            flags = ("-base-interval", "300ms")
+        archive.start("-user", ":".join(self.cluster.login), *flags).catch_up()
+        source.call("auth/user/delete", name="gone")
+        if flags:
+            archive.wait_base(source.put(b"after the deletion"))
+        else:
+            archive.wait("a base because of the deletion", lambda: len(archive.bases()) > 1)
+        archive.catch_up().stop()
+        for program in (GRAFTD, ETCD):
+            cluster = self.new_cluster()
+            cluster.login = self.cluster.login
+            member = restore(cluster.members[0], program, archive.export())
+            self.assertEqual(member.call("auth/user/list")["users"], ["kept", "root"])
+            Client(member, ("kept", "password")).attempt("kv/put", key=b"app/key")
+            for login in (("gone", "password"), None):
+                self.assertRaises(Rejected, Client(member, login).attempt, "kv/put", key=b"app/key")
+
+    def follow_printed_command(self, tool, program, execute):
+        source, archive = self.start_source()
+        archive.start().catch_up()
+        good = source.put(b"key")
+        expected = source.keys()
+        highest = delete(source, b"key")
+        archive.catch_up().stop()
+        printed = output("export", "-at", good, archive.path, os.path.join(self.cluster.directory, "old state.db"))
+        command = re.search(rf"(?m)^  {tool} (.*)", printed.replace("\\\n", ""))[1]
+        self.cluster.stop()
+        shutil.rmtree(source.directory)
+        blanks = {"NAME": source.name, "DIR": source.directory, "URL": source.peer_url,
+                  "NAME=URL,...": self.cluster.initial_cluster()}
+        execute(*(blanks.get(word, word) for word in shlex.split(command)))
+        self.assertEqual(self.cluster.run(program).keys(), expected)
+        self.assertGreater(revision_of(source), highest)
+        self.assertGreater(source.history(good)[0], highest, "a client's watch must be canceled")
+
+    def test_the_printed_command_restores_graftd_beyond_every_archived_revision(self):
+        self.follow_printed_command("graftd", GRAFTD, output)
+
+    def test_the_printed_command_restores_etcd_beyond_every_archived_revision(self):
+        if "--bump-revision" not in real_etcdutl("snapshot", "restore", "--help").stdout:
+            self.skipTest("needs an etcdutl with --bump-revision; set ETCD")
+        self.follow_printed_command("etcdutl", ETCD, lambda *words: real_etcdutl(*words).check_returncode())
+
+
+class RestoreFromEtcd(RestoreFromGraftd):
+    program = ETCD
