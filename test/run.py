@@ -479,7 +479,7 @@ def main():
     options = parser.parse_args()
     if options.list:
         for suite in SUITES:
-            print(f"{suite.name:12}{suite.tier:15}{suite.description}")
+            print(f"{suite.name:15}{suite.tier:15}{suite.description}")
         return 0
     suites = choose_suites(parser, options)
     begin = time.monotonic()

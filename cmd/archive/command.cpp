@@ -137,6 +137,7 @@ int run(RunFlags flags, const cli::Invocation& invocation) {
   loop.run();
   archiver.join();
   result.get();
+  logging::log_info("stopped", {{"revision", measurements.revision.load()}});
   return 0;
 }
 

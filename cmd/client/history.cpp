@@ -2,6 +2,7 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
+#include "core/time_format.hpp"
 #include "core/timestamp.hpp"
 #include "net/archive/reader.hpp"
 #include "net/json_value.hpp"
@@ -49,6 +50,13 @@ class History {
     }
     if (context_.archive == nullptr && (options_.limit == 0 || count_ < options_.limit)) {
       print_compaction();
+    }
+    if (context_.archive != nullptr && options_.at.is_latest() &&
+        !context_.archive->archive().is_backup()) {
+      const store::archive::ArchiveFile& end = context_.archive->archive().spans().back().back();
+      context_.streams.err << fmt::format("graftd client: the archive ends at {}, revision {}\n",
+                                          format_rfc3339_us(end.time),
+                                          end.to.value);
     }
     if (count_ == 0) {
       context_.streams.err << fmt::format(
@@ -184,7 +192,9 @@ class History {
     } else if (diff.lines.empty()) {
       diff.lines = {"(no visible difference)"};
     }
-    context_.streams.out << cli::format_table({to_row(change)});
+    cli::Row heading = to_row(change);
+    std::erase(heading, "-");
+    context_.streams.out << cli::format_table({heading});
     for (const std::string& line : diff.lines) {
       context_.streams.out << "    " << escape_controls(line) << "\n";
     }

@@ -230,7 +230,8 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
       "      --name NAME --data-dir DIR --initial-cluster NAME=URL,... "
       "--initial-advertise-peer-urls URL\n"
       "or, for graftd:\n"
-      "  graftd restore -id NAME -bump-revision {5} -initial-cluster NAME=URL,... {3} DIR\n",
+      "  graftd restore -id NAME -bump-revision {5} -initial-cluster NAME=URL,... {3} DIR\n"
+      "Then start the members. The bump of the revision makes all clients read their keys again.\n",
       keys,
       keys == 1 ? "key" : "keys",
       moment.revision.value,

@@ -34,7 +34,7 @@ Cut find_cut(std::span<const ArchiveFile> files,
              std::span<const std::uint64_t> sizes,
              const Retention& retention);
 
-// The only writer of an archive. It keeps about 100 bytes for each file. The methods throw
+// The only writer of an archive. It keeps the name and size of each file. The methods throw
 // std::runtime_error if the disk fails or is full, and may be called again. Not thread-safe.
 class Writer {
  public:

@@ -299,3 +299,34 @@ class Retention(ArchiveCase):
         self.assert_complete(generations=2)
         self.assertEqual(archive.files()[:len(before)], before)
         self.assertEqual(archive.values(moment), {"key": "precious"})
+
+    def test_the_size_limit_spares_the_last_base_of_a_wiped_source(self):
+        source, archive = self.start_source()
+        for key in (b"a", b"b"):
+            source.put(key, b"x" * 600_000)
+        archive.start("-max-size", "1MiB").catch_up()
+        self.cluster.stop()
+        shutil.rmtree(source.directory)
+        self.cluster.run(self.program)
+        archive.accept_cluster("-max-size", "1MiB").catch_up()
+        self.wait_segments()
+        self.assert_complete(generations=2)
+        before = re.search(r"before that, add -at (\S+)", run("export", archive.path, f"{archive.path}.db").stderr)[1]
+        self.assertEqual(list(archive.values(before)), ["a", "b"])
+
+    def test_a_wrong_clock_lets_nothing_expire(self):
+        source, archive = self.start_source()
+        archive.start("-base-interval", "100ms").wait("three bases", lambda: len(archive.bases()) > 2)
+        before = archive.stop().files()
+        archive.start(wrapper=self.shifted_clock("+30d")).wait_base()
+        self.wait_segments()
+        self.assertEqual(archive.files()[:len(before)], before)
+
+    def test_a_base_that_is_lost_or_damaged_is_saved_again(self):
+        source, archive = self.start_source()
+        source.put(b"key")
+        archive.start().catch_up().bases()[0].path.unlink()
+        archive.wait("another base", archive.bases)
+        flip(archive.stop().bases()[0].path, 0.5)
+        archive.start().wait("another base", lambda: len(archive.bases()) == 2)
+        self.assertEqual(archive.catch_up().values(), {"key": "value"})

@@ -3,7 +3,7 @@
 import re
 import shutil
 
-from archive.archive_case import Archive, ArchiveCase, now, restore, values_of
+from archive.archive_case import Archive, ArchiveCase, compact, now, restore, run, values_of
 from harness import DEADLINE_S, file_hashes
 from migration.swap_cluster import ETCD, GRAFTD
 
@@ -64,6 +64,27 @@ class GenerationsOfGraftd(ReplacedSource):
         self.assert_two_histories("revision 5 differs")
         self.assertIn("ambiguous", self.archive.refusal(7))
 
+    def test_changes_that_the_next_base_contradicts_are_read_only_on_request(self):
+        archive = self.archive
+        self.roll_back()
+        self.write("a=old", "b=new", "c=old", "last=same", "mixed=yes")
+        compact(self.source, 6)  # The only revision that remains to compare is the same in both histories.
+        archive.start("-base-interval", "100ms").wait_log("differed from the archived ones")
+        self.assert_complete(generations=2)
+        self.assertIn("in a gap", archive.refusal(self.old_time))
+        self.assertEqual(archive.values(8), values_of(self.source))
+        generation = re.search(r"by giving the directory (\S+) itself", archive.status().stdout)[1]
+        self.assertEqual(Archive(archive.path / generation).values(self.old_time), self.old_values)
+
+    def test_a_history_since_a_revision_has_the_later_generation_and_names_the_gap(self):
+        self.roll_back()
+        self.write("a=new")
+        self.assert_two_histories("went back")
+        listed = run("client", "history", "-from", self.archive.path, "-since", 6, "-limit", 4, "-prefix", "")
+        self.assertEqual([row.split()[0] for row in listed.stdout.splitlines()[1:]], ["4", "3", "2", "7"])
+        self.assertIn("changes may be missing", listed.stderr)
+        self.assertIn("ambiguous", run("client", "history", "-from", self.archive.path, "-since", 4, "a").stderr)
+
     def test_a_bumped_restore_leaves_a_gap(self):
         self.restore_source(restore(self.new_cluster().members[0], GRAFTD, self.backup).save())  # graftd bumps.
         self.write("a=new")
@@ -86,6 +107,8 @@ class GenerationsOfGraftd(ReplacedSource):
         for flags in ((), ("-accept-cluster", "1234")):
             self.assertEqual(archive.start(*flags).process.wait(DEADLINE_S), 1)
         self.assertEqual(file_hashes(archive.path), before)
+        preview = run("client", "-endpoints", archive.endpoints, "revert", "-from", archive.path, "-to", 7, "a")
+        self.assertIn("from another cluster", preview.stdout)
         archive.accept_cluster().catch_up().stop()
         archive.start()  # The flag is needed only once.
         self.assert_complete(generations=2)

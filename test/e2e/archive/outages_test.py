@@ -57,6 +57,13 @@ class OutagesOfGraftd(ArchiveCase):
         self.cluster.run(self.program, *others).put(b"after")
         self.assert_complete()
 
+    def test_a_watch_that_is_refused_begins_no_generation(self):
+        source, archive = self.start_source()
+        source.add_user("ann", "password", b"g")
+        source.enable_auth()
+        archive.start("-user", "ann:password").wait_log("canceled the watch")
+        self.assertEqual(archive.stop().files(), [])
+
     def test_an_expired_or_revoked_token_is_renewed(self):
         self.cluster = self.new_cluster()
         key, public = (os.path.join(self.cluster.directory, name) for name in ("jwt.key", "jwt.pub"))

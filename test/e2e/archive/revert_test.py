@@ -92,6 +92,7 @@ class RevertGraftd(ArchiveCase):
         self.assertEqual(self.revisions(), {})
         listed = output("client", *command.split(), "-from", archive.path, namespace)
         marked = int(re.search(r"(?m)^(\d+) .* put .*\n(?: .*\n)*? +\+ +deletionTimestamp", listed)[1])
+        self.assertIn("name is empty", self.revert("-namespace", "", "/", *past, late, exit_code=2))
         self.revert(pod, *past, late, "-force")
         self.assertEqual(list(self.revisions()), [pod])
         self.assertIn("Reverted 2 of 2", self.revert("-namespace", "shop", *past, marked - 1))

@@ -89,6 +89,11 @@ TEST_CASE("an object that was being deleted is skipped, and so is everything in 
       {"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p", deletion_timestamp())}};
   CHECK(plan({{"/"}}, pod, {}) == Lines{"skip /r/pods/shop/p"});
   CHECK(plan({.operands = {"/"}, .is_forced = true}, pod, {}) == Lines{"restore /r/pods/shop/p"});
+  CHECK(plan({.operands = {"/"}, .only_deleted = true},
+             {{"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p")}},
+             {{"/r/namespaces/shop",
+               kubernetes_object("Namespace", "", "shop", deletion_timestamp())}}) ==
+        Lines{"skip /r/pods/shop/p"});
   const Keys doomed = {
       {"/r/namespaces/shop", kubernetes_object("Namespace", "", "shop", deletion_timestamp())},
       {"/r/pods/other/p", kubernetes_object("Pod", "other", "p")},
