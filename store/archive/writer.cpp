@@ -117,12 +117,9 @@ std::uint64_t Writer::bytes(std::size_t first) const {
 void Writer::begin_generation(SegmentHeader header, Revision revision, WallInstant time) {
   const std::string generation =
       next_generation(files_.empty() ? "" : files_.back().generation, random_);
-  const DataDirectory created(directory_.path_of(generation));
-  header.oldest_number = header_.oldest_number;
   publish({.generation = generation, .from = revision, .to = revision, .time = time}, header, {});
 }
 
-// The segment announces the removal, so that `verify` can tell it from a loss after a crash.
 void Writer::add_segment(const Batch& batch, WallInstant time) {
   const ArchiveFile& last = *std::find_if(
       files_.rbegin(), files_.rend(), [](const ArchiveFile& file) { return !file.is_base; });
@@ -131,20 +128,32 @@ void Writer::add_segment(const Batch& batch, WallInstant time) {
       .from = last.to,
       .to = batch.changes.empty() ? last.to : batch.changes.back().version.revision,
       .time = time};
+  publish(file,
+          {.previous_hash = header_.previous_hash,
+           .cluster_id = header_.cluster_id,
+           .users_version = header_.users_version},
+          batch);
+}
+
+// The segment announces the removal, so that `verify` can tell it from a loss after a crash. On a
+// full disk, the removal must come first.
+void Writer::publish(const ArchiveFile& file, SegmentHeader header, const Batch& batch) {
   const std::size_t expired = count_expired();
-  header_.oldest_number = expired > 0 ? files_[expired].number : header_.oldest_number;
-  header_.reason.clear();
-  header_.refutes_previous = false;
+  header.oldest_number = expired > 0 ? files_[expired].number : header_.oldest_number;
   try {
-    publish(file, header_, batch);
+    write_segment(file, header, batch);
   } catch (const std::runtime_error&) {
+    if (expired == 0) {
+      throw;
+    }
     remove_oldest(expired);
-    throw;
+    return write_segment(file, header, batch);
   }
   remove_oldest(expired);
 }
 
-void Writer::publish(ArchiveFile file, SegmentHeader header, const Batch& batch) {
+void Writer::write_segment(ArchiveFile file, SegmentHeader header, const Batch& batch) {
+  const DataDirectory created(directory_.path_of(file.generation));
   file.number = files_.empty() ? 1 : files_.back().number + 1;
   header.name = file.name();
   const std::string bytes = encode_segment(header, batch);

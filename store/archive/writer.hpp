@@ -34,8 +34,9 @@ Cut find_cut(std::span<const ArchiveFile> files,
              std::span<const std::uint64_t> sizes,
              const Retention& retention);
 
-// The only writer of an archive. It keeps the name and size of each file. The methods throw
-// std::runtime_error if the disk fails or is full, and may be called again. Not thread-safe.
+// The only writer of an archive. It keeps the name and size of each file. With each segment, it
+// removes the files that have expired. The methods throw std::runtime_error if the disk fails or is
+// full, and may be called again. Not thread-safe.
 class Writer {
  public:
   // Creates and locks the directory, and removes the temporary files of an earlier writer.
@@ -62,7 +63,7 @@ class Writer {
   void begin_generation(SegmentHeader header, Revision revision, WallInstant time);
 
   // Publishes the revisions after the last segment, with which the archive is complete up to
-  // `time`. Also removes the files that have expired, even if the segment finds no room.
+  // `time`.
   // Requires: the archive has a segment.
   void add_segment(const Batch& batch, WallInstant time);
 
@@ -73,7 +74,8 @@ class Writer {
   void add_base(PrivateFileWriter& file, ArchiveFile base, std::uint64_t users_version);
 
  private:
-  void publish(ArchiveFile file, SegmentHeader header, const Batch& batch);
+  void publish(const ArchiveFile& file, SegmentHeader header, const Batch& batch);
+  void write_segment(ArchiveFile file, SegmentHeader header, const Batch& batch);
   void commit(PrivateFileWriter& output, ArchiveFile file);
   std::size_t count_expired();
   void remove_oldest(std::size_t count);

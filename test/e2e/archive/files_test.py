@@ -11,7 +11,7 @@ import stat
 import subprocess
 import unittest
 
-from archive.archive_case import Archive, ArchiveCase, Relay, now, revision_of, run, values_of
+from archive.archive_case import Archive, ArchiveCase, Relay, compact, now, revision_of, run, values_of
 from dropin.etcd_cluster import require_program
 from harness import DEADLINE_S, SmallDisk, clean_environment, graftd, wait_until
 
@@ -92,6 +92,19 @@ class Crashes(ArchiveCase):
         self.assertEqual(archive.values(), {"key": "before"})
         disk.free()
         self.assert_complete()
+
+    def test_a_lower_limit_frees_a_disk_that_was_full_for_longer_than_the_history_of_the_source(self):
+        source, archive = self.start_source()
+        disk = self.enterContext(SmallDisk(str(archive.path), 8 << 20))
+        self.addCleanup(archive.kill)
+        archive.start("-base-interval", "100ms").wait("ten bases", lambda: len(archive.bases()) > 9)
+        archive.stop()
+        disk.fill()
+        source.put(b"key")
+        compact(source, source.put(b"key"))
+        archive.start().wait_log("lower -keep")
+        archive.stop().start("-keep", "100ms").catch_up().stop().verify()
+        self.assertEqual(archive.values(), {"key": "value"})
 
     def test_a_second_archiver_is_refused_and_only_the_owner_can_read_the_files(self):
         source, archive = self.start_source()
