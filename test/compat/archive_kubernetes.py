@@ -113,8 +113,8 @@ class Archive:
             return status.returncode == 0 and json.loads(status.stdout)["spans"][-1]["last_revision"] >= revision
         wait_until(f"revision {revision} in the archive", has_revision, DEADLINE_S, 0.2)
 
-    def read(self, command, *arguments):
-        return run(graftd(), "client", command, "-from", self.path, *arguments)
+    def read(self, command, *arguments, status=0):
+        return run(graftd(), "client", command, "-from", self.path, *arguments, status=status)
 
 
 def read_schema():
@@ -275,7 +275,8 @@ def check_revert(store, server, archive, before):
     sibling = inventory(server, "shop-staging")
     revision = find_last_revision_before_deletion(archive)
     assert "compacted" in store.member.etcdctl("get", "none", f"--rev={revision}").stderr
-    output = archive.read("revert", "-endpoints", store.endpoints(), "-namespace", "shop", "-to", str(revision), "-yes")
+    output = archive.read("revert", "-endpoints", store.endpoints(), "-namespace", "shop", "-to", str(revision), "-yes",
+                          status=1)  # The revert is incomplete, because it skips a Secret.
     print(output, end="")
     assert re.search(r"^skip .*/registry/secrets/shop/legacy.*encryption key", output, re.M), output
     expected = {name: state for name, state in before.items() if name != ("Secret", "legacy")}

@@ -19,10 +19,10 @@ GATEWAY = "10.77.0.1"
 UNSHARE = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
-def run(*command, stdin="", cwd=None):
-    """Runs `command` and returns its standard output. Raises AssertionError if it fails."""
+def run(*command, stdin="", cwd=None, status=0):
+    """Runs `command` and returns its standard output. Raises AssertionError if it exits with another `status`."""
     result = subprocess.run(command, input=stdin, cwd=cwd, capture_output=True, text=True, timeout=300, check=False)
-    assert result.returncode == 0, f"{command} exited with {result.returncode}:\n{result.stdout}{result.stderr}"
+    assert result.returncode == status, f"{command} exited with {result.returncode}:\n{result.stdout}{result.stderr}"
     return result.stdout
 
 

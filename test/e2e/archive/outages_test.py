@@ -176,6 +176,7 @@ class OutagesOfGraftd(ArchiveCase):
         source, archive = self.start_source()
         source.put(b"key", b"old")
         archive.start().catch_up().process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, archive.process.pid, os.WSTOPPED)  # Its threads run on until the signal is handled.
         before = now()
         source.put(b"key", b"new")
         after = now()
