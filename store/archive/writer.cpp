@@ -91,6 +91,7 @@ Writer::Writer(const std::string& path, Retention retention)
 void Writer::reload() {
   std::vector<ArchiveFile> files = list_files(path());
   std::vector<std::uint64_t> sizes;
+  sizes.reserve(files.size());
   for (const ArchiveFile& file : files) {
     sizes.push_back(std::filesystem::file_size(directory_.path_of(file.name())));
   }
@@ -117,7 +118,9 @@ std::uint64_t Writer::bytes(std::size_t first) const {
 void Writer::begin_generation(SegmentHeader header, Revision revision, WallInstant time) {
   const std::string generation =
       next_generation(files_.empty() ? "" : files_.back().generation, random_);
-  publish({.generation = generation, .from = revision, .to = revision, .time = time}, header, {});
+  publish({.generation = generation, .from = revision, .to = revision, .time = time},
+          std::move(header),
+          {});
 }
 
 void Writer::add_segment(const Batch& batch, WallInstant time) {
