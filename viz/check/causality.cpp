@@ -18,12 +18,6 @@ namespace {
 class Causality final : public Rule {
  public:
   void on_event(const Event& event, const Model& model, Report& report) override {
-    // Clients send no Raft messages, and their number is unbounded.
-    const bool is_client_event =
-        std::holds_alternative<Invoke>(event.body) || std::holds_alternative<Return>(event.body);
-    if (is_client_event && !senders_.contains(event.node)) {
-      return;
-    }
     Sender& sender = senders_[event.node];
     if (sender.incarnation != event.incarnation || event.duplicate_incarnation) {
       reset_sender(sender, !std::holds_alternative<Start>(event.body), event.incarnation);

@@ -201,15 +201,21 @@ void Checker::finish() {
 
 void Checker::process(const Event& event) {
   ++events_;
-  track_stale_storage(event);
-  model_.invalidate(event);
-  model_.record_entries(event);
+  // The model leaves out clients, because their number is unbounded and they are not members.
+  const bool is_client = is_client_event(event);
+  if (!is_client) {
+    track_stale_storage(event);
+    model_.invalidate(event);
+    model_.record_entries(event);
+  }
   for (Property& property : properties_) {
-    if (!event.is_excerpt || property.checks_excerpts) {
+    if (property.checks_clients == is_client && (!event.is_excerpt || property.checks_excerpts)) {
       property.rule->on_event(event, model_, property.report);
     }
   }
-  model_.apply(event);
+  if (!is_client) {
+    model_.apply(event);
+  }
   if (events_ % resolve_every == 0) {
     resolve_rules(false);
   }

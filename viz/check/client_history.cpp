@@ -390,11 +390,13 @@ class LinearizableKeys final : public Rule {
 }  // namespace
 
 void add_client_properties(std::vector<Property>& properties) {
-  properties.push_back({"linearizability",
-                        "Linearizability",
-                        "no client has reported operations; run graftd client with -vizor URL",
-                        std::make_unique<LinearizableKeys>(),
-                        {}});
+  properties.push_back(
+      {.name = "linearizability",
+       .title = "Linearizability",
+       .unchecked_reason = "no client has reported operations; run graftd client with -vizor URL",
+       .rule = std::make_unique<LinearizableKeys>(),
+       .report = {},
+       .checks_clients = true});
 }
 
 }  // namespace graftd::viz::check

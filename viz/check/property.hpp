@@ -114,6 +114,7 @@ struct Property {
   std::unique_ptr<Rule> rule;
   Report report;
   bool checks_excerpts = false;  // The rule can decide something from single events.
+  bool checks_clients = false;   // The rule gets the events of clients, and none of nodes.
 };
 
 // A queue of checks that cannot be decided until more events arrive. `Check` holds the data that

@@ -84,6 +84,15 @@ TEST_CASE("a second vote in one term is detected across a restart") {
   CHECK(trace.verdict("durability") == Verdict::violated);
 }
 
+TEST_CASE("a client is not modeled as a node, even if it has the name of one") {
+  EventTrace trace = write_one();
+  trace.restart("n2");
+  trace.emit("n2", "op.invoke", 0, R"("op":"1","key":"k","kind":"get")");
+  trace.restart("n2");
+  trace.start("n2", 1, R"(,"voted_for":"n1","last":0,"last_term":0,"tip":"0")");
+  CHECK(trace.verdict("durability") == Verdict::violated);
+}
+
 TEST_CASE("a leader that did not receive the votes that it claims is detected") {
   EventTrace trace;
   trace.start_three_nodes();
