@@ -22,6 +22,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t keys_per_page = 1000;
+constexpr std::size_t query_bytes_max = 4000;  // Nodes accept URLs of 4 KiB.
 
 // Call this when no key matched `prefix`. If the prefix looks like a glob pattern, as other tools
 // accept, prints a hint and returns exit_failure; otherwise returns 0. Such a prefix cannot be
@@ -55,13 +56,23 @@ int list_range(Context& context,
   return is_empty ? warn_if_wildcard(context, prefix) : 0;
 }
 
-std::string page_query(const KeyQuery& query, const std::string& after) {
-  return fmt::format("prefix={}&limit={}{}{}{}",
-                     http::percent_encode(query.prefix),
-                     keys_per_page,
-                     after.empty() ? "" : "&after=" + http::percent_encode(after),
-                     query.keys_only ? "&keys" : "",
-                     read_parameters(query.at, query.local));
+// Requests the keys that follow `after`. That key goes in the body only if it may not fit in the
+// URL, because some proxies drop the body of a GET.
+cli::CallResult read_page(cli::ClusterClient& cluster,
+                          const KeyQuery& query,
+                          const std::string& after) {
+  const std::string target = fmt::format("prefix={}&limit={}{}{}",
+                                         http::percent_encode(query.prefix),
+                                         keys_per_page,
+                                         query.keys_only ? "&keys" : "",
+                                         read_parameters(query.at, query.local));
+  const std::string with_after = target + "&after=" + http::percent_encode(after);
+  const bool uses_url = !after.empty() && with_after.size() <= query_bytes_max;
+  return cluster.call("GET",
+                      "/v1/kv",
+                      uses_url ? with_after : target,
+                      uses_url ? "" : after,
+                      cli::RequestKind::read);
 }
 
 }  // namespace
@@ -93,8 +104,7 @@ KeyListing for_each_key(cli::ClusterClient& cluster,
                         KeyQuery query,
                         const std::function<void(const json::object&)>& on_key) {
   for (std::string after;;) {
-    cli::CallResult result =
-        cluster.call("GET", "/v1/kv", page_query(query, after), "", cli::RequestKind::read);
+    cli::CallResult result = read_page(cluster, query, after);
     const auto* response = std::get_if<http::Response>(&result);
     if (response == nullptr || !is_success(*response)) {
       return result;

@@ -131,8 +131,8 @@ http::Response Reader::list(const http::Request& request) {
   const store::archive::State& keys = state(range);
   std::vector<kv::KeyValue> page;
   std::vector<const Version*> versions;
-  auto next =
-      keys.lower_bound(std::max(range.from, request.query_value("after").value_or("") + '\0'));
+  auto next = keys.lower_bound(
+      std::max(range.from, request.query_value("after").value_or(request.body) + '\0'));
   const auto has_more = [&] { return next != keys.end() && range.contains(next->first); };
   for (std::uint64_t bytes = 0; has_more() && bytes < page_bytes_max; ++next) {
     if (const Version& version = next->second.version; !version.is_delete()) {

@@ -173,8 +173,11 @@ ParseResult parse_range(const RouteRequest& input) {
   const std::string* prefix = find_parameter(input, "prefix");
   kv::RangeRequest request{.range = kv::prefix_range(prefix == nullptr ? "" : *prefix),
                            .paging = kv::Paging::truncated};
-  if (const std::string* after = find_parameter(input, "after")) {
-    request.range.from = std::max(request.range.from, *kv::single_key_range(*after).to);
+  // A key that is too long for a URL is sent as the body.
+  const std::string* parameter = find_parameter(input, "after");
+  const std::string& after = parameter != nullptr ? *parameter : input.http_request.body;
+  if (!after.empty()) {
+    request.range.from = std::max(request.range.from, *kv::single_key_range(after).to);
   }
   if (auto error = parse_read_options(input, request)) {
     return *std::move(error);

@@ -129,6 +129,18 @@ class Keys(unittest.TestCase):
         listed = self.cluster.client("ls", "k").stdout.decode().split()
         self.assertEqual(listed, [f"k{number:05}" for number in range(3000)])
 
+    def test_a_listing_continues_after_a_key_that_is_too_long_for_a_url(self):
+        # The keys differ only at their end, and together they exceed a page.
+        keys = [f"{'k' * 100_000}{number:03}" for number in range(100)]
+        for key in keys:
+            self.assertEqual(self.nodes[0].request("POST", "/key", json.dumps({key: "1"})).status, 200)
+        backup = f"{self.cluster.directory}/long-keys.db"
+        self.assertEqual(self.cluster.client("snapshot", "save", backup).returncode, 0)
+        for source in ((), ("-from", backup)):
+            result = self.cluster.client("ls", *source, "k")
+            self.assertEqual(result.returncode, 0, result.stderr)
+            self.assertTrue(result.stdout.decode().split() == keys)
+
     def test_conditional_writes_work_on_the_command_line(self):
         client = self.cluster.client
         self.assertEqual(client("put", "-if-absent", "a", "1").returncode, 0)
