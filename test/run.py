@@ -277,8 +277,8 @@ SUITES = [
           command("large-store", "test/bench/large_store.py"), ("e2e",)),
     Suite("large-archive", "manual", "an archive of seven million changes, and an archiver under 5,000 per second",
           command("large-archive", "test/bench/large_archive.py"), ("e2e",)),
-    Suite("soak", "manual", "an hour of load and faults on real processes",
-          command("soak", "test/soak/soak.py", timeout_s=7200), ("e2e",)),
+    Suite("soak", "manual", "two hours of load and faults on a secured cluster with an archiver and vizor",
+          command("soak", "test/soak/soak.py", timeout_s=10800), ("e2e",)),
 ]
 
 

@@ -7,15 +7,24 @@ than any read that ended before it began. For single-writer registers, this is l
 
 import http.client
 import json
+import queue
 import random
 import threading
 import time
 
+from harness import http_connection
+
 WRITERS = 4
 READERS = 4
-PAUSE_S = 0.004
+PAUSE_S = 0.02
+# The share of requests that close their connection. A TLS handshake for each would take most of the CPU time.
+RECONNECT_SHARE = 0.02
 RETRY_PAUSE_S = 0.05
 REQUEST_TIMEOUT_S = 4
+
+
+def now_us():
+    return time.time_ns() // 1000
 
 
 class Register:
@@ -56,12 +65,15 @@ class Register:
 class Clients:
     """A context manager that runs the writer and reader threads. `violations` collects invalid reads."""
 
-    def __init__(self, ports, keys, seed):
+    def __init__(self, ports, keys, seed, tls):
         self.ports = ports  # the HTTP port of each node
+        self.tls = tls  # a function that returns the present TLS context
+        self.idle_connections = {port: queue.SimpleQueue() for port in ports}
         self.registers = [Register(f"soak-{number}") for number in range(keys)]
         self.stop = threading.Event()
         self.violations = []
         self.counts = {"writes": 0, "reads": 0, "rejected": 0, "unknown": 0}
+        self.write_times = []  # (acknowledged, sent) of each successful attempt, by now_us(), in ascending order
         self.counts_lock = threading.Lock()
         writers = [threading.Thread(target=self.write_loop, args=(index, seed))
                    for index in range(WRITERS)]
@@ -98,11 +110,14 @@ class Clients:
             session = {"Idempotency-Key": f"{session_id.decode()}:{sequence}"}
             while not self.stop.is_set():
                 # Retry until the write succeeds. The session deduplicates the retries.
+                sent_us = now_us()
                 status = self.request(rng, "POST", f"/key?timeout={REQUEST_TIMEOUT_S - 1}s",
                                       json.dumps({register.key: str(number)}), session)[0]
                 if status == 200:
                     register.end_write(number)
                     self.count("writes")
+                    with self.counts_lock:
+                        self.write_times.append((now_us(), sent_us))
                     break
                 self.count("unknown" if status in (0, 504) else "rejected")
                 time.sleep(RETRY_PAUSE_S)
@@ -131,12 +146,18 @@ class Clients:
     def request(self, rng, method, path, body=None, headers=None, port=None):
         """Sends a request to `port` or a random node. Returns (status or 0, body, port)."""
         port = port or rng.choice(self.ports)
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=REQUEST_TIMEOUT_S)
+        try:
+            connection = self.idle_connections[port].get_nowait()
+        except queue.Empty:
+            connection = http_connection(port, REQUEST_TIMEOUT_S, self.tls())
         try:
             connection.request(method, path, body, headers or {})
             response = connection.getresponse()
-            return response.status, response.read(), port
+            result = response.status, response.read(), port
         except (OSError, http.client.HTTPException):
-            return 0, b"", port
-        finally:
+            result = 0, b"", port
+        if result[0] == 0 or rng.random() < RECONNECT_SHARE:
             connection.close()
+        else:
+            self.idle_connections[port].put(connection)
+        return result

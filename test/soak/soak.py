@@ -1,157 +1,51 @@
 #!/usr/bin/env python3
-"""Runs real nodes under load and faults, and checks for invalid reads, lost writes and resource leaks.
+"""Runs a whole deployment under load and faults, and checks for lost writes, false reports and resource leaks.
 
 Usage: scripts/soak.sh [--minutes N] [--seed N] [--only FAULT[,FAULT]]
-Each round injects and then heals one fault, chosen by the seed: kill, stop, pause, partition, wipe,
-transfer, remove or full (a full disk; needs root). After each round, writes must succeed, all nodes must
-be voters, and every node must return the acknowledged value of every register. vizor receives all events
-and must find no violated Raft invariant. Memory, file descriptors and disk use must not keep growing.
+Three members with mTLS, users, I/O threads and a memory limit below their data serve registers and a
+Kubernetes-like load with compactions. An archiver follows them, one vizor is attached, and another receives
+all events.
+
+Each round injects and then heals one fault. The faults take turns, in an order that the seed chooses: kill,
+stop, pause, partition, wipe, transfer, remove, damage (a flipped bit), rotate (a new CA) and full (a full
+disk; needs root). After each round, writes must succeed, all nodes must be voters, every node must return the
+acknowledged value of every register and enforce permissions, and no Raft invariant may be violated. Every
+outage, stop and repair that is reported must be real.
+
+At the end, every node must have every acknowledged write, and the archive must restore to the same state.
+Memory, file descriptors and disk use must have leveled off. A restart would hide a leak, so one member is
+spared from restarts after the first third of the run.
 """
 
 import argparse
+import concurrent.futures
+import contextlib
+import itertools
 import json
 import os
 import random
-import shutil
-import signal
-import statistics
 import sys
 import threading
 import time
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
-sys.path.insert(0, HERE)
-from harness import Cluster, SmallDisk, Vizor, run_graftd, wait_until  # noqa: E402
-from registers import Clients  # noqa: E402
+sys.path[:0] = [HERE, os.path.join(HERE, "..", "e2e"), os.path.join(HERE, "..", "bench")]
+import claims  # noqa: E402
+import objects  # noqa: E402
+from apiserver import ApiServer, list_all  # noqa: E402
+from archive.archive_case import Archive, output  # noqa: E402
+from deployment import NODES, RECOVERY_TIMEOUT_S, Deployment  # noqa: E402
+from gauges import Gauges, anonymous_memory, descriptors, disk, memory  # noqa: E402
+from harness import SmallDisk, Vizor, request, wait_until  # noqa: E402
+from nemesis import FAULTS, SMALL_KEY, SMALL_VALUE, Nemesis  # noqa: E402
+from registers import Clients, now_us  # noqa: E402
 
 KEYS = 200
-NODES = 3
-RECOVERY_TIMEOUT_S = 60
 # If a step takes longer than this, the status and stderr of every node are printed.
 SLOW_STEP_S = 15
-DISK_RESERVE = 8 << 20
-# The allowed growth over the second half of a run: (fraction of the mean, absolute amount), whichever
-# is larger.
-GROWTH_MAX = {"memory": (0.15, 8 << 20), "descriptors": (0.0, 12), "disk": (0.25, 32 << 20)}
-
-
-class Nemesis:
-    """Injects faults. Each fault is a method that also heals the fault before it returns."""
-
-    def __init__(self, cluster, rng, disk):
-        self.cluster = cluster
-        self.rng = rng
-        self.disk = disk  # node0's SmallDisk, or None
-
-    def random_node(self):
-        return self.rng.choice(self.cluster.nodes)
-
-    def sleep_randomly(self, min_s=0.5, max_s=4.0):
-        time.sleep(self.rng.uniform(min_s, max_s))
-
-    def restart(self, node):
-        others = [f"127.0.0.1:{other.http_port}" for other in self.cluster.nodes
-                  if other is not node]
-        node.start("-join", ",".join(others))
-
-    @staticmethod
-    def delete_data(node):
-        """Deletes the node's files but keeps its data directory, which may be a mount point."""
-        shutil.rmtree(os.path.join(node.directory, "member"))
-
-    def kill(self):
-        node = self.random_node()
-        node.kill()
-        self.sleep_randomly()
-        self.restart(node)
-
-    def stop(self):
-        node = self.random_node()
-        assert node.terminate() == 0, f"{node} did not exit cleanly:\n{node.stderr()[-1000:]}"
-        self.sleep_randomly()
-        self.restart(node)
-
-    def pause(self):
-        node = self.random_node()
-        node.process.send_signal(signal.SIGSTOP)
-        self.sleep_randomly()
-        node.process.send_signal(signal.SIGCONT)
-
-    def partition(self):
-        node = self.random_node()
-        target = ("-on", f"node:{node.id}@127.0.0.1:{node.http_port}")
-        assert run_graftd("chaos", "isolate", *target).returncode == 0
-        self.sleep_randomly()
-        assert run_graftd("chaos", "clear", *target).returncode == 0
-
-    def wipe(self):
-        node = self.random_node()
-        node.kill()
-        self.delete_data(node)
-        self.sleep_randomly()
-        self.restart(node)
-
-    def transfer(self):
-        self.cluster.client("leader", "transfer")
-
-    def remove(self):
-        """Removes a member, waits for its process to exit, and lets it rejoin as a new member."""
-        node = self.random_node()
-        removed = self.cluster.client("members", "remove", node.id)
-        if removed.returncode != 0:
-            # The removal was rejected, or its response was lost. The member list shows which.
-            print(f"soak: {node} was not removed: {removed.stderr.strip()}", flush=True)
-            members = wait_until("the member list", self.cluster.members, RECOVERY_TIMEOUT_S)
-            if any(member["id"] == node.id for member in members):
-                return
-        wait_until(f"the exit of {node} after its removal", lambda: not node.alive(), RECOVERY_TIMEOUT_S)
-        self.delete_data(node)
-        self.restart(node)
-
-    def full(self):
-        self.disk.fill()
-        self.sleep_randomly(2.0, 6.0)
-        self.disk.free()
-
-
-class Gauges:
-    """Samples the resource use once per round. Each sample is the maximum over all nodes."""
-
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.samples = {name: [] for name in GROWTH_MAX}
-
-    def sample(self):
-        usages = [self.usage(node) for node in self.cluster.nodes]
-        for name, series in self.samples.items():
-            series.append(max(node_usage[name] for node_usage in usages))
-
-    @staticmethod
-    def usage(node):
-        pid = node.process.pid
-        with open(f"/proc/{pid}/statm", encoding="ascii") as file:
-            resident = int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-        files = (os.path.join(path, name) for path, _, names in os.walk(node.directory) for name in names)
-        return {"memory": resident, "descriptors": len(os.listdir(f"/proc/{pid}/fd")),
-                "disk": sum(os.path.getsize(path) for path in files)}
-
-    def growths(self):
-        """Yields (name, mean, growth, whether the growth exceeds GROWTH_MAX) for each resource.
-
-        Uses the second half of the samples. The growth comes from a linear regression, so nothing is
-        yielded if that half has fewer than two samples.
-        """
-        for name, series in self.samples.items():
-            half = series[len(series) // 2:]
-            if len(half) < 2:
-                continue
-            mean = statistics.mean(half)
-            slope = statistics.linear_regression(range(len(half)), half).slope
-            growth = slope * (len(half) - 1)
-            fraction, absolute = GROWTH_MAX[name]
-            yield name, mean, growth, growth > max(fraction * mean, absolute)
+# The size of node0's disk, as a multiple of the data. A repair needs room for a second copy.
+DISK_FACTOR = 4
 
 
 class Soak:
@@ -159,97 +53,195 @@ class Soak:
         self.options = options
         self.rng = random.Random(options.seed)
         self.rounds = 0
+        self.gauges = Gauges()
+        self.restarts = []  # See claims.check_stops().
+        self.outages = set()  # The IDs of the incidents whose outage has been checked.
 
     def run(self):
-        with Cluster(NODES) as cluster, Vizor(cluster.directory) as vizor:
-            cluster.flags = ["-vizor", vizor.url, "-disk-reserve", str(DISK_RESERVE)]
-            try:
-                with SmallDisk(cluster.nodes[0].directory) as disk:
-                    return self.run_with(cluster, vizor, disk)
-            except unittest.SkipTest as reason:
-                print(f"soak: skipping the fault 'full': {reason}")
-                return self.run_with(cluster, vizor, None)
+        """Returns the exit code."""
+        print(f"soak: seed {self.options.seed}", flush=True)
+        with contextlib.ExitStack() as stack:
+            self.start_cluster(stack)
+            self.apiserver = stack.enter_context(ApiServer(self.cluster, self.options.data, self.options.seed))
+            self.start_followers(stack)
+            with Clients([node.http_port for node in self.cluster.nodes], KEYS, self.options.seed,
+                         lambda: self.cluster.tls("registers")) as self.load:
+                self.run_rounds()
+            self.apiserver.finish()
+            self.check_registers()
+            for node in self.cluster.nodes:
+                self.apiserver.verify(node)
+            self.check_claims()
+            assert self.outages or not self.nemesis.killed_leaders, "vizor reported no outage for a killed leader"
+            self.check_archive()
+        return self.report()
 
-    def run_with(self, cluster, vizor, disk):
-        cluster.start()
-        faults = ["kill", "stop", "pause", "partition", "wipe", "transfer", "remove"]
-        faults = [fault for fault in faults + ["full"] * (disk is not None)
-                  if not self.options.only or fault in self.options.only.split(",")]
-        nemesis, gauges = Nemesis(cluster, self.rng, disk), Gauges(cluster)
-        deadline = time.monotonic() + 60 * self.options.minutes
-        with Clients([node.http_port for node in cluster.nodes], KEYS, self.options.seed) as load:
-            while time.monotonic() < deadline or self.rounds < len(faults):
-                # Run each fault once before choosing at random.
-                fault = (faults[self.rounds] if self.rounds < len(faults)
-                         else self.rng.choice(faults))
-                self.run_round(cluster, vizor, nemesis, gauges, load, fault)
-            counts = dict(load.counts)
-        return self.report(gauges, counts)
+    def start_cluster(self, stack):
+        self.cluster = cluster = stack.enter_context(Deployment(self.options.memory))
+        checker_directory = os.path.join(cluster.directory, "checker")
+        os.mkdir(checker_directory)
+        # An attached vizor pulls too few events to check most invariants.
+        self.checker = stack.enter_context(Vizor(checker_directory))
+        cluster.flags += ["-vizor", self.checker.url]
+        try:
+            small_disk = stack.enter_context(SmallDisk(cluster.nodes[0].directory, DISK_FACTOR * self.options.data))
+        except unittest.SkipTest as reason:
+            print(f"soak: skipping the fault 'full': {reason}")
+            small_disk = None
+        self.nemesis = Nemesis(cluster, self.rng, small_disk)
+        cluster.start().add_users()
+        cluster.client("put", SMALL_KEY, SMALL_VALUE).check_returncode()
 
-    def run_round(self, cluster, vizor, nemesis, gauges, load, fault):
+    def start_followers(self, stack):
+        """Attaches vizor and starts the archiver, whose retention is short enough to level off in the first half."""
+        cluster, run_s = self.cluster, round(60 * self.options.minutes)
+        self.vizor = stack.enter_context(Vizor(cluster.directory, "serve", "-nodes", cluster.endpoints(),
+                                               *cluster.etcdctl_credentials("observer")))
+        self.archive = Archive(os.path.join(cluster.directory, "archive"), cluster.endpoints())
+        stack.callback(self.archive.kill)
+        self.archive.start(*cluster.credentials("archiver"), "-keep", f"{max(run_s // 8, 60)}s",
+                           "-base-interval", f"{max(run_s // 24, 20)}s", interval="1s")
+        self.archive.catch_up(RECOVERY_TIMEOUT_S)
+
+    def run_rounds(self):
+        """Runs the faults in turn until the time is over, and each at least once."""
+        faults = [fault for fault in self.options.only if fault != "full" or self.nemesis.disk]
+        begin, run_s = time.monotonic(), 60 * self.options.minutes
+        while time.monotonic() < begin + run_s or self.rounds < len(faults):
+            if self.rounds % len(faults) == 0:
+                self.rng.shuffle(faults)
+            if time.monotonic() > begin + run_s / 3:
+                self.nemesis.spared = self.cluster.nodes[-1]
+            self.run_round(faults[self.rounds % len(faults)])
+
+    def run_round(self, fault):
         """Injects one fault, waits for the cluster to recover, and runs the checks."""
-        begin = time.monotonic()
+        begin, begin_us = time.monotonic(), now_us()
         longest = (0.0, "")
 
         def step(description, action):
             nonlocal longest
             step_begin = time.monotonic()
-            slow = threading.Timer(SLOW_STEP_S, self.print_state, (cluster, f"{description} after {fault}"))
+            slow = threading.Timer(SLOW_STEP_S, self.print_state, (f"{description} after {fault}",))
             slow.start()
             try:
-                value = action()
+                action()
             finally:
                 slow.cancel()
             longest = max(longest, (time.monotonic() - step_begin, description))
-            return value
 
         def until(description, condition):
-            return step(description, lambda: wait_until(f"{description} after {fault}", condition, RECOVERY_TIMEOUT_S))
+            step(description, lambda: wait_until(f"{description} after {fault}", condition, RECOVERY_TIMEOUT_S, 0.1))
 
-        step("the fault", getattr(nemesis, fault))
-        written = load.counts["writes"]
-        until("writes", lambda: load.counts["writes"] > written + 10)
-        until(f"{NODES} voters", lambda: NODES == sum(
-            member["role"] == "voter" for member in cluster.members()))
-        for register in load.registers:
-            for node in cluster.nodes:
-                until(f"a read on {node}",
-                      lambda r=register, n=node: load.read(self.rng, r, n.http_port))
-        assert not load.violations, "\n".join(load.violations[:5])
-        verdict = step("vizor's invariant checks", lambda: vizor.get_json("/api/checks")["verdict"])
-        assert verdict != "violated", vizor.get_json("/api/checks")
-        gauges.sample()
+        step("the fault", lambda: self.nemesis.inject(fault))
+        written, updated = self.load.counts["writes"], self.apiserver.updates()
+        until("writes", lambda: self.load.counts["writes"] > written + 10)
+        until("updates of objects", lambda: self.apiserver.check() or self.apiserver.updates() > updated + 10)
+        until(f"{NODES} voters", lambda: NODES == sum(member["role"] == "voter" for member in self.cluster.members()))
+        step("reads of all registers", self.check_registers)
+        if self.nemesis.victim:
+            self.restarts.append((self.nemesis.victim.id, begin_us, now_us()))
+        step("the permission checks", self.check_permissions)
+        step("the archiver's catching up", lambda: self.archive.catch_up(RECOVERY_TIMEOUT_S))
+        until("current reports in vizor", lambda: NODES == sum(
+            member["current"] for member in self.vizor.get_json("/api/members")["members"]))
+        step("the checks of the reports", self.check_claims)
+        self.sample()
         self.rounds += 1
         print(f"soak: round {self.rounds}: {fault}, recovered after "
               f"{time.monotonic() - begin:.1f} s, {longest[0]:.1f} s of it for {longest[1]}",
               flush=True)
 
-    @staticmethod
-    def print_state(cluster, description):
+    def check_registers(self):
+        def read_all(node):
+            rng = random.Random()  # These reads must not change the sequence of faults.
+            for register in self.load.registers:
+                wait_until(f"a read on {node}", lambda r=register: self.load.read(rng, r, node.http_port),
+                           RECOVERY_TIMEOUT_S, 0.1)
+
+        with concurrent.futures.ThreadPoolExecutor(NODES) as pool:
+            list(pool.map(read_all, self.cluster.nodes))
+        assert not self.load.violations, "\n".join(self.load.violations[:5])
+
+    def check_permissions(self):
+        for node in self.cluster.nodes:
+            response = request(node.http_port, "GET", f"/v1/kv/{SMALL_KEY}", tls=self.cluster.tls("registers"))
+            assert response.status == 403, f"{node} answered a forbidden read with {response.status}: {response.body}"
+
+    def check_claims(self):
+        for vizor in (self.checker, self.vizor):
+            checks = vizor.get_json("/api/checks")
+            assert checks["verdict"] != "violated", checks
+        story = self.vizor.get_json("/api/story")
+        claims.check_repairs(self.cluster, story, self.nemesis.damaged_keys)
+        for incident in story["incidents"]:
+            claims.check_stops(incident, story["members"], self.restarts)
+            if incident.get("no_writes_ms"):
+                claims.check_outage(incident, self.load.write_times)
+                self.outages.add(incident["id"])
+
+    def check_archive(self):
+        """Asserts that the archive is intact, has no gap, and restores to the state of the idle cluster."""
+        self.archive.catch_up(RECOVERY_TIMEOUT_S).stop().verify()
+        # The log also tells of a gap that retention has removed.
+        gaps = [line for line in self.archive.log().splitlines() if "beginning a new generation" in line]
+        assert not gaps and len(self.archive.spans()) == 1, f"the archive has a gap: {gaps}"
+        with Deployment(self.options.memory, size=1) as restored:
+            node, = restored.nodes
+            output("restore", "-id", node.id, self.archive.export(), node.directory)
+            node.start()
+            for actual, expected in itertools.zip_longest(list_all(node), list_all(self.cluster.nodes[0])):
+                assert actual == expected, f"the archive has {actual!s:.300}, but the cluster has {expected!s:.300}"
+
+    def sample(self):
+        nodes = self.cluster.nodes
+        self.gauges.record("the largest member", memory=max(memory(node.process) for node in nodes),
+                           descriptors=max(descriptors(node.process) for node in nodes),
+                           disk=max(disk(node.directory) for node in nodes))
+        if spared := self.nemesis.spared:
+            self.gauges.record("the spared member", memory=memory(spared.process),
+                               descriptors=descriptors(spared.process), disk=disk(spared.directory))
+        # The archiver maps each new base while it checks it.
+        self.gauges.record("the archiver", memory=anonymous_memory(self.archive.process),
+                           descriptors=descriptors(self.archive.process), disk=disk(self.archive.path))
+        # vizor's memory grows by design, until it holds a million events.
+        self.gauges.record("the attached vizor", descriptors=descriptors(self.vizor.process))
+
+    def print_state(self, description):
         print(f"soak: {SLOW_STEP_S} s have passed without {description}", flush=True)
-        for node in cluster.nodes:
+        for node in self.cluster.nodes:
             print(f"soak: {node}: {json.dumps(node.status())}\n"
                   f"soak: end of its stderr: {node.stderr()[-600:]}", flush=True)
 
-    def report(self, gauges, counts):
+    def report(self):
         """Prints the totals and returns the exit code."""
-        print(f"soak: {self.rounds} rounds with seed {self.options.seed}: {counts}")
-        leaking = False
-        for name, mean, growth, exceeded in gauges.growths():
+        print(f"soak: {self.rounds} rounds with seed {self.options.seed}\n"
+              f"soak: registers: {self.load.counts}\n"
+              f"soak: objects: {self.apiserver.updates()} updates, {self.apiserver.counts}\n"
+              f"soak: confirmed {len(self.outages)} outages and "
+              f"{sum(map(len, self.nemesis.damaged_keys.values()))} repairs")
+        leaks = []
+        for name, mean, growth, exceeded in self.gauges.growths():
             print(f"soak: {name}: mean {mean:,.0f}, {growth:+,.0f} over the second half")
-            leaking |= exceeded
-        if leaking:
-            print("soak: FAILED: resource use keeps growing")
-        return 1 if leaking else 0
+            leaks += [name] * exceeded
+        print(f"soak: FAILED: still growing: {', '.join(leaks)}" if leaks else "soak: passed")
+        return 1 if leaks else 0
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--minutes", type=float, default=60)
+    parser.add_argument("--minutes", type=float, default=120)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1_000_000))
-    parser.add_argument("--only", default="")
-    return Soak(parser.parse_args()).run()
+    parser.add_argument("--only", type=lambda text: text.split(","), default=FAULTS, metavar="FAULT[,FAULT]")
+    parser.add_argument("--data", type=objects.parse_size, default="256MiB", metavar="SIZE",
+                        help="size of the objects (default: %(default)s)")
+    parser.add_argument("--memory", type=objects.parse_size, default="224MiB", metavar="SIZE",
+                        help="RLIMIT_DATA of each member (default: %(default)s)")
+    options = parser.parse_args()
+    if unknown := set(options.only) - set(FAULTS):
+        parser.error(f"unknown faults {sorted(unknown)}; choose from {', '.join(FAULTS)}")
+    return Soak(options).run()
 
 
 if __name__ == "__main__":
