@@ -14,7 +14,8 @@ outage, stop and repair that is reported must be real.
 
 At the end, every node must have every acknowledged write, and the archive must restore to the same state.
 Memory, file descriptors and disk use must have leveled off. A restart would hide a leak, so one member is
-spared from restarts after the first third of the run.
+spared from restarts after the first third of the run. The files need time to level off, so give a run of
+a few minutes little data, as in --minutes 5 --data 32MiB.
 """
 
 import argparse
@@ -44,8 +45,8 @@ from registers import Clients, now_us  # noqa: E402
 KEYS = 200
 # If a step takes longer than this, the status and stderr of every node are printed.
 SLOW_STEP_S = 15
-# The size of node0's disk, as a multiple of the data. A repair needs room for a second copy.
-DISK_FACTOR = 4
+# node0's disk has room for the Raft log and this multiple of the data, for replaced values and transfers.
+DISK_FACTOR, DISK_LOG_BYTES = 5, 256 << 20
 
 
 class Soak:
@@ -84,7 +85,8 @@ class Soak:
         self.checker = stack.enter_context(Vizor(checker_directory))
         cluster.flags += ["-vizor", self.checker.url]
         try:
-            small_disk = stack.enter_context(SmallDisk(cluster.nodes[0].directory, DISK_FACTOR * self.options.data))
+            small_disk = stack.enter_context(
+                SmallDisk(cluster.nodes[0].directory, DISK_LOG_BYTES + DISK_FACTOR * self.options.data))
         except unittest.SkipTest as reason:
             print(f"soak: skipping the fault 'full': {reason}")
             small_disk = None
