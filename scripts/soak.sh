@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs real nodes under load and faults, by default for one hour. test/soak/soak.py describes the
+# Runs real nodes under load and faults, by default for two hours. test/soak/soak.py describes the
 # faults and the checks.
-# Usage: scripts/soak.sh [--minutes N] [--seed N] [--only FAULT[,FAULT]]
+# Usage: scripts/soak.sh [--minutes N] [--seed N] [--only FAULT[,FAULT]] [--data SIZE] [--memory SIZE]
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
