@@ -185,7 +185,7 @@ class Soak:
     def check_archive(self):
         """Asserts that the archive is intact, has no gap, and restores to the state of the idle cluster."""
         self.archive.catch_up(RECOVERY_TIMEOUT_S).stop().verify()
-        # The log also tells of a gap that retention has removed.
+        # The log also reports a gap that retention has removed.
         gaps = [line for line in self.archive.log().splitlines() if "beginning a new generation" in line]
         assert not gaps and len(self.archive.spans()) == 1, f"the archive has a gap: {gaps}"
         with Deployment(self.options.memory, size=1) as restored:
