@@ -177,10 +177,11 @@ class Quota {
   // revision. Each member may call it at any time; the usage does not change.
   void discard_before(Revision retained);
 
-  // Returns the cost of the compacted changes that discard_before() has not been called for. Not
-  // replicated.
-  Cost pinned() const {
-    return totals_before_.empty() ? Cost{} : total_before_compacted_ - totals_before_.front();
+  // Returns the cost of the compacted changes, from the revision `from` on, that discard_before()
+  // has not been called for. Not replicated.
+  Cost pinned(Revision from = {}) const {
+    const Cost before = total_before(from);
+    return before.total < total_before_compacted_.total ? total_before_compacted_ - before : Cost{};
   }
 
   // Returns the memory of the keys and changes so far, while a snapshot is being loaded.

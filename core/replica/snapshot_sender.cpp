@@ -61,7 +61,10 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
     } else if (!is_awaiting(peer)) {
       finish(ctx, peer, "");
     } else if (transfer.reader.is_lost(state_.store())) {
-      finish(ctx, peer, "the history was compacted while the member was not responding");
+      finish(ctx,
+             peer,
+             "the history was compacted before the member had received it; if this repeats, the "
+             "member or its network is slower than the writes");
     }
   }
   std::erase_if(backoffs_, [&](const auto& backoff) { return !is_awaiting(backoff.first); });
@@ -316,24 +319,23 @@ std::optional<Index> SnapshotSender::log_needed_after(Instant now) {
 
 Revision SnapshotSender::oldest_pinned(Instant now) const {
   Revision needed{json_safe_limit};
-  // An extension is optional, so it keeps only a limited amount of compacted history.
   const kv::Quota& quota = state_.store().quota();
   const auto fits = [&](std::uint64_t bytes, std::uint64_t limit) {
     return bytes <= std::max(limit / 4, options_.follower_log_bytes_max());
   };
-  const bool has_room = fits(quota.pinned().memory, quota.status().memory_limit_bytes) &&
-                        fits(quota.pinned().total, quota.status().limit_bytes);
   for (const auto& [peer, transfer] : transfers_) {
     const raft::Progress* progress = raft_.progress_of(peer);
-    const bool needs_history =
-        transfer.reader.has_unread_history() || (transfer.extensions_left > 0 && has_room);
+    const bool needs_history = transfer.reader.has_unread_history() || transfer.extensions_left > 0;
+    const kv::Cost pinned = quota.pinned(transfer.reader.revision_needed());
+    const bool has_room = fits(pinned.memory, quota.status().memory_limit_bytes) &&
+                          fits(pinned.total, quota.status().limit_bytes);
     const bool is_responsive = progress != nullptr && progress->last_contact &&
                                now - *progress->last_contact <= follower_silence_timeout;
     // The reader would not notice if the values that the compacted revision replaced were freed.
     const bool reads_compacted =
         transfer.reader.has_unread_history() &&
         transfer.reader.revision_needed() == state_.store().revisions().compacted;
-    if ((needs_history && is_responsive) || reads_compacted) {
+    if ((needs_history && has_room && is_responsive) || reads_compacted) {
       needed = std::min(needed, transfer.reader.revision_needed());
     }
   }

@@ -72,8 +72,9 @@ class SnapshotSender {
   // Returns the oldest revision of the MVCC history that a snapshot transfer may yet read, or
   // json_safe_limit (higher than any revision) if there is none. The caller must keep that history
   // in memory: a snapshot must carry the history that the leader had at its index, or members would
-  // disagree on what is compacted. A follower that has stopped replying is not counted, and its
-  // transfer restarts if the history is freed.
+  // disagree on what is compacted. A follower is not counted if it has stopped replying, or if it
+  // needs compacted history of more than a quarter of the quota. Its transfer then restarts if the
+  // history is freed.
   Revision oldest_pinned(Instant now) const;
 
  private:

@@ -159,6 +159,34 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture, "the history and the keys share the lim
 }
 
 TEST_CASE_FIXTURE(SnapshotSenderFixture,
+                  "a slow transfer keeps only a limited amount of compacted history") {
+  options.snapshot_bytes_max = options.trailing_bytes_max = 1000;
+  const auto overwrite = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      execute(kv::Put{{{"a", std::string(1000, 'x')}}});
+    }
+  };
+  const auto compact = [&] {
+    execute(kv::CompactHistory{});
+    state.store().history().discard_compacted(sender.oldest_pinned(ctx.now.mono));
+    sender.advance(ctx, true);
+  };
+  overwrite(40);
+  reply({.transfer_id = 1, .next_chunk = 0});
+  for (std::uint64_t chunk = 1; chunk < 30; ++chunk) {
+    reply({.transfer_id = 2, .next_chunk = chunk});
+  }
+  compact();  // The history that has been sent does not count.
+  CHECK(state.store().has_view({"n1"}));
+  CHECK(state.store().history().retained() < state.store().revisions().compacted);
+  overwrite(40);
+  compact();
+  CHECK(state.store().history().retained() == state.store().revisions().compacted);
+  answer_heartbeats(4);
+  CHECK(last_chunk().transfer_id == 3);
+}
+
+TEST_CASE_FIXTURE(SnapshotSenderFixture,
                   "a transfer that outlasts the log ends at an entry that the log still follows") {
   execute(kv::Put{{{"a", "3"}}});
   execute(kv::Delete{"b"});
