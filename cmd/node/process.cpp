@@ -66,7 +66,9 @@ StartStage opening_stage(const store::DataDirectory& directory) {
 }
 
 StartStage recovery_stage(const kv::StatusResponse& status) {
-  const char* name = !status.leader     ? "waiting for a leader"
+  const char* name = !status.leader ? "waiting for a leader"
+                     : status.integrity.condition > Condition::degraded
+                         ? "waiting for a repair, which can need the other voters to run"
                      : status.caught_up ? "waiting for the other voters to join"
                                         : "catching up with the leader";
   return {name,

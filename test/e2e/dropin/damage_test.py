@@ -165,7 +165,9 @@ class OnlyCopy(DamageTest):
         member.save()
 
     def test_a_leader_ends_its_streams_hands_over_and_is_repaired(self):
-        leader, _, third = self.form()
+        leader, second, third = self.form()
+        # Without the third voter, only an earlier comparison can vouch for the second one's state.
+        wait_until("a comparison", lambda: "agreed_age_us" in report(second))
         third.kill()
         stream = Client(leader).watch(0)
         next(stream)
@@ -176,6 +178,18 @@ class OnlyCopy(DamageTest):
         self.assertRegex(leader.wait_log("repaired this member"), "v/large.*values-000001 at offset 0")
         self.assertRegex(client_status(leader).stdout, r"(?s)data-repaired.*v/large")
         self.assert_repaired_on_disk(leader)
+
+    def test_a_state_that_nobody_has_confirmed_is_not_copied_until_the_third_voter_returns(self):
+        first, second, third = self.form()
+        self.cluster.stop()
+        files(first, "state.db")[0].unlink()
+        first.start_as(GRAFTD)
+        self.cluster.run(GRAFTD, second)
+        second.put(b"last")
+        first.wait_log("waiting for a repair, which can need the other voters to run")
+        self.assert_out_of_service(first)
+        self.cluster.run(GRAFTD, third)
+        self.assert_repaired(first)
 
     def test_two_members_that_start_with_damage_vote_and_are_repaired(self):
         first, second, third = self.form()
