@@ -66,14 +66,15 @@ Change to_change(const pb::Event& event) {
 }
 
 // Adds what to do to the errors that a new user meets first.
-std::string with_advice(const std::string& error) {
+std::string with_advice(const std::string& error, const etcdclient::Options& source) {
   const auto has = [&](std::string_view text) { return error.find(text) != std::string::npos; };
-  return error + (has("permission denied") || has("user name is empty")
-                      ? "; give the credentials of root with -user, or -cert and -key"
-                  : has("closed the connection") || has("Connection reset")
-                      ? "; if the source uses TLS, give -cacert, -cert and -key"
-                  : has("No space left") ? "; enlarge the disk, or lower -keep or -max-size"
-                                         : "");
+  return error +
+         (has("permission denied") || has("user name is empty")
+              ? "; give the credentials of root with -user, or -cert and -key"
+          : !source.certificates && (has("closed the connection") || has("Connection reset"))
+              ? "; if the source uses TLS, give -cacert, -cert and -key"
+          : has("No space left") ? "; enlarge the disk, or lower -keep or -max-size"
+                                 : "");
 }
 
 // What outlasts a connection.
@@ -109,7 +110,7 @@ struct Shared {
   void report_error(const std::string& text, const HostPort& endpoint, const std::string& error) {
     ++measurements.errors;
     logging::log_persistent_warning(
-        text, {{"endpoint", to_string(endpoint)}, {"error", with_advice(error)}});
+        text, {{"endpoint", to_string(endpoint)}, {"error", with_advice(error, settings.source)}});
   }
 };
 

@@ -127,14 +127,6 @@ std::string describe_directions(const BrokenLinks& links) {
   return list_text(directions);
 }
 
-std::string describe_partition(const BrokenLinks& links) {
-  const bool is_one_way = std::ranges::none_of(
-      links, [&](const auto& link) { return links.contains({link.second, link.first}); });
-  return fmt::format("A {}network partition blocks messages {}. Both sides are running.",
-                     is_one_way ? "one-way " : "",
-                     describe_directions(links));
-}
-
 // The members that have each value of something on which all should agree.
 using MembersByValue = std::map<std::string, NameSet>;
 
@@ -352,7 +344,8 @@ class RuleEvaluation {
   }
 
   void check_disk_space(const MemberReport& report) {
-    if (report.disk_full) {
+    if (report.disk_full ||
+        (report.disk_free_bytes && *report.disk_free_bytes < report.disk_reserve_bytes)) {
       add({.cause = CauseCode::disk_full,
            .severity = Severity::critical,
            .members = {report.id},
@@ -549,6 +542,7 @@ class RuleEvaluation {
     std::string rejection;
     std::string sample;
     std::int64_t longest_us = 0;
+    bool is_one_way = true;
     for (const auto& [to, receiver] : current_) {
       for (const auto& [from, sender] : current_) {
         const std::int64_t silent_us = silence_while_running_us(*receiver, *sender);
@@ -564,6 +558,8 @@ class RuleEvaluation {
           rejection = forward->rejected ? forward->error : backward->error;
         } else {
           blocked.emplace(from, to);
+          // The two directions of a full partition do not reach the threshold at the same time.
+          is_one_way &= silence_while_running_us(*sender, *receiver) < silent_us / 2;
           sample = fmt::format("{} received nothing from {} for {}{}",
                                to,
                                from,
@@ -579,7 +575,10 @@ class RuleEvaluation {
       add({.cause = CauseCode::network_partition,
            .severity = Severity::critical,
            .members = partitioned_members(blocked),
-           .explanation = describe_partition(blocked),
+           .explanation =
+               fmt::format("A {}network partition blocks messages {}. Both sides are running.",
+                           is_one_way ? "one-way " : "",
+                           describe_directions(blocked)),
            .consequence = "A member that cannot exchange messages with the leader serves neither "
                           "writes nor linearizable reads.",
            .advice = "Check firewall rules, routes and the advertised peer addresses, in both "

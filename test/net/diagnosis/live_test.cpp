@@ -121,6 +121,8 @@ TEST_CASE_FIXTURE(ThreeReports, "silence is a partition only while both sides ru
   CHECK(causes() == "network-partition c");
   CHECK(worst().explanation ==
         "A one-way network partition blocks messages from c to a and b. Both sides are running.");
+  c.peers[0].silent_us = c.peers[1].silent_us = 3'400'000;  // Just below the threshold.
+  CHECK(worst().explanation.starts_with("A network partition blocks"));
   CHECK(causes_of(diagnose({a, b})) == "peer-unreachable c");
   c.running_us = one_second;
   c.peers[0].silent_us = 5 * one_second;
@@ -267,6 +269,8 @@ TEST_CASE_FIXTURE(ThreeReports, "a disk that fills steadily is reported long bef
   CHECK(causes().empty());
   b.disk_fill_bytes_per_second = 50 << 20;
   CHECK(causes() == "disk-filling b");
+  b.disk_free_bytes = 1 << 20;  // No write has noticed this yet.
+  CHECK(causes() == "disk-full b");
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "missing reports prove neither an outage nor health") {
