@@ -12,7 +12,8 @@ import tempfile
 import time
 import urllib.request
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
 from harness import Ports, graftd, tls_context, wait_until  # noqa: E402
 
 PROGRAM = graftd()
@@ -153,6 +154,14 @@ class Cluster:
                 return
         print(f"  warning: {self.name} is still busy a minute after the last request", file=sys.stderr)
 
+    def drop_page_cache(self, node):
+        """Removes the files of a stopped node from the page cache."""
+        for path, _, files in os.walk(self.data(node)):
+            for name in files:
+                with open(os.path.join(path, name), "rb") as file:
+                    os.fsync(file.fileno())
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
     def disk_bytes(self):
         """Returns the disk space that node 0's data directory occupies."""
         total = 0
@@ -213,15 +222,31 @@ class EtcdMembers(Cluster):
     """Three members that `command`, which runs etcd or `graftd etcd`, starts from etcd's flags.
 
     `certificates` is a directory with ca.crt, tls.crt and tls.key for mutual TLS on the client and
-    peer ports, or None. `variables` are added to the environment.
+    peer ports, or None. `variables` are added to the environment. `distance_ms` is added to the round trip between
+    the member DISTANT and the others.
     """
 
-    def __init__(self, name, command, certificates, variables):
+    DISTANT = 2
+
+    def __init__(self, name, command, certificates, variables, distance_ms=0):
         super().__init__(name)
+        self.advertised = list(self.raft)
+        self.relay = None
+        if distance_ms:
+            # Both systems send each direction on its own connection, and only one of them passes the relay.
+            self.advertised[self.DISTANT] = Ports.allocate()
+            self.relay = subprocess.Popen([sys.executable, os.path.join(HERE, "distance.py"), *map(str, (
+                self.advertised[self.DISTANT], self.raft[self.DISTANT], distance_ms))], stderr=subprocess.DEVNULL)
         self.command = command
         self.certificates = certificates
         self.environment = {**os.environ, **variables}
         self.tls = tls_context(certificates) if certificates else None
+
+    def __exit__(self, *exception):
+        if self.relay:
+            self.relay.kill()
+            self.relay.wait()
+        super().__exit__(*exception)
 
     def url(self, port):
         return f"{'https' if self.tls else 'http'}://127.0.0.1:{port}"
@@ -232,10 +257,10 @@ class EtcdMembers(Cluster):
         return [prefix + flag for prefix in ("--", "--peer-") for flag in flags]
 
     def launch(self, node, state):
-        peers = ",".join(f"node{other}={self.url(port)}" for other, port in enumerate(self.raft))
+        peers = ",".join(f"node{other}={self.url(port)}" for other, port in enumerate(self.advertised))
         peer, client = self.url(self.raft[node]), self.url(self.http[node])
         self.spawn(node, [*self.command, "--name", f"node{node}", "--data-dir", self.data(node),
-                          "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+                          "--listen-peer-urls", peer, "--initial-advertise-peer-urls", self.url(self.advertised[node]),
                           "--listen-client-urls", client, "--advertise-client-urls", client,
                           "--initial-cluster", peers, "--initial-cluster-state", state,
                           *(self.tls_flags() if self.tls else ())], self.environment)
@@ -245,6 +270,8 @@ class EtcdMembers(Cluster):
             self.launch(node, "new")
         for node in self.running():
             self.wait_for_reads(node)
+        if self.relay and self.leader() == self.DISTANT:
+            self.call(self.DISTANT, "maintenance/transfer-leadership", targetID=self.status(0)["header"]["member_id"])
 
     def start(self, node):
         self.launch(node, "existing")

@@ -85,7 +85,8 @@ class Comparison:
         if scenario.has_cloud_disk:
             command = [os.path.join(self.directory, "cloud_disk"), str(CLOUD_DISK_LATENCY_MS),
                        str(CLOUD_DISK_MIB_PER_S), *command]
-        return EtcdMembers(system, command, self.directory if tls == "mutual" else None, scenario.variables)
+        return EtcdMembers(system, command, self.directory if tls == "mutual" else None, scenario.variables,
+                           scenario.distance_ms)
 
     def run_round(self, scenario, names, system, tls):
         """Runs workloads on a new cluster. A failure is recorded, so that the other results are not lost."""

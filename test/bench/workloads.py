@@ -10,6 +10,7 @@ import json
 import math
 import os
 import re
+import signal
 import subprocess
 import time
 import urllib.request
@@ -19,6 +20,7 @@ from objects import GIB, MIB
 
 SMALL_VALUE_BYTES = 256
 BATCH = 50
+DISTANCE_MS = 20
 HISTORY_CHANGES_PER_GIB = 300_000
 RESUMED_WATCHES = 2000
 LOAD_TIMEOUT_S = 3600
@@ -121,6 +123,15 @@ def small_requests(run):
             yield f"{requests} of {SMALL_VALUE_BYTES} bytes, {label} (per second)", report["rate"]
 
 
+def distant(run):
+    small_objects = {"objects": 1000, "value_bytes": SMALL_VALUE_BYTES}
+    run.load("create", **small_objects)
+    for place, node in (("the leader", run.cluster.leader()), ("that member", run.cluster.DISTANT)):
+        for workload in ("get", "put"):
+            report = run.load(workload, [node], **small_objects, clients=1, connections=1)
+            yield f"one member {DISTANCE_MS} ms away: {workload} on {place}, p50 (ms)", report["p50"]
+
+
 def fill(run, label, **flags):
     """Creates --size of objects, and yields the rate and the bytes that a member writes for them."""
     before = sum(run.cluster.written_bytes())
@@ -150,6 +161,18 @@ def replace(run):
     yield f"replacing a member at {run.size_text} (s)", time.monotonic() - begin
 
 
+def cold(run):
+    follower = run.cluster.followers()[0]
+    run.cluster.settle()
+    run.cluster.kill(follower, signal.SIGTERM)
+    run.cluster.drop_page_cache(follower)
+    begin = time.monotonic()
+    run.cluster.start(follower)
+    yield f"cold start at {run.size_text} (s)", time.monotonic() - begin
+    report = run.load("list", [follower], clients=1, connections=1)
+    yield f"first list of {run.size_text} after a cold start (s)", report["count"] / report["rate"]
+
+
 def steady(run):
     run.cluster.settle()
     report = run.load("steady", objects=run.object_count, connections=3, rate=800,
@@ -164,6 +187,7 @@ class Scenario:
     workloads: dict
     is_repeated: bool = True  # The scenarios that depend on --size take too long for several rounds.
     has_cloud_disk: bool = False
+    distance_ms: int = 0
     variables: dict = dataclasses.field(default_factory=dict)
 
 
@@ -175,9 +199,10 @@ SCENARIOS = [
     Scenario({"raft-thread": raft_thread}, variables={"GRAFTD_HTTP_THREADS": "3", "ETCD_ENABLE_PPROF": "true"}),
     Scenario({"large-put": large_put}),
     Scenario({"small": small_requests}),
+    Scenario({"distant": distant}, distance_ms=DISTANCE_MS),
     Scenario({"batched-load": batched_load}, is_repeated=False),
     Scenario({"cloud-disk": functools.partial(batched_load, disk=" on a cloud disk")},
              is_repeated=False, has_cloud_disk=True),
-    Scenario({"load": load, "replace": replace, "steady": steady}, is_repeated=False),
+    Scenario({"load": load, "cold": cold, "replace": replace, "steady": steady}, is_repeated=False),
 ]
 NAMES = [name for scenario in SCENARIOS for name in scenario.workloads]

@@ -30,7 +30,7 @@ var (
 
 var workloads = map[string]func() report{
 	"put": put, "get": get, "create": create, "update": update, "steady": steady,
-	"watch-delay": watchDelay, "fan-out": fanOut, "resume": resume,
+	"watch-delay": watchDelay, "fan-out": fanOut, "resume": resume, "list": list,
 }
 
 var connections []*connection

@@ -152,6 +152,19 @@ func create() report {
 	})
 }
 
+// list reads all objects once, with one request per namespace.
+func list() report {
+	var claimed atomic.Int64
+	namespaceOf := make([]int, *clients)
+	claim := func(client int) bool {
+		namespaceOf[client] = int(claimed.Add(1)) - 1
+		return namespaceOf[client] < namespaces
+	}
+	return closedLoop(claim, func(client int) bool {
+		return succeeded(connectionFor(client).call(rangeMethod, listRequest(namespacePrefix(namespaceOf[client])), nil))
+	})
+}
+
 // update gives each client its own objects, so that no comparison fails.
 func update() report {
 	objectsPerClient := *objects / *clients
