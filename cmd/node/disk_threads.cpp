@@ -119,6 +119,7 @@ void LogWriterThread::run() {
       callbacks_.run_maintenance();
     }
   }
+  callbacks_.record_synced();
 }
 
 // Retries while the disk is full. Returns false if the thread is stopped before the write succeeds.
@@ -319,7 +320,7 @@ DiskSpace DiskSpaceMonitor::classify(bool out_of_space, std::uint64_t free_bytes
     return DiskSpace::none;
   }
   const std::uint64_t required_bytes =
-      reported_ == DiskSpace::enough ? reserve_bytes_ : reserve_bytes_ + margin_bytes_;
+      reserve_bytes_ + delete_bytes_ + (reported_ == DiskSpace::enough ? 0 : margin_bytes_);
   return free_bytes < required_bytes ? DiskSpace::low : DiskSpace::enough;
 }
 

@@ -179,6 +179,10 @@ class DiskSpaceMonitor {
   // has been deleted, because further writes would be lost at the next restart.
   std::optional<replica::DiskSpaceChange> check(bool out_of_space);
 
+  // Adds `bytes` to the reserve, in place of the previous amount, so that a delete always fits.
+  // Thread-safe.
+  void reserve_for_deletes(std::uint64_t bytes) { delete_bytes_ = bytes; }
+
   // Returns the free space at the latest measurement, or nullopt if there is none. Thread-safe.
   std::optional<std::uint64_t> free_bytes() const {
     const std::uint64_t bytes = free_bytes_;
@@ -194,6 +198,7 @@ class DiskSpaceMonitor {
   int log_files_;  // How many existed at the previous check.
   DiskSpace reported_ = DiskSpace::enough;
   std::chrono::steady_clock::time_point checked_at_;
+  std::atomic<std::uint64_t> delete_bytes_ = 0;
   std::atomic<std::uint64_t> free_bytes_ = UINT64_MAX;
 };
 

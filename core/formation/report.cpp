@@ -122,22 +122,23 @@ View view_of(const raft::Identity& identity, const replica::Replica& replica, In
   const kv::StatusResponse status = replica.status(now);
   const bool has_leader = status.leader && status.leader_contact_ms >= 0 &&
                           status.leader_contact_ms <= leader_contact_ms_max;
-  return {
-      .cluster = identity.cluster,
-      .storage_id = identity.storage_id,
-      .configuration = replica.configuration(),
-      .has_data = status.last_index != Index{},
-      .may_have_writes = status.commit_index > first_entry,
-      .last_index = status.last_index,
-      .last_term = status.last_term,
-      .configuration_index = replica.configuration_index(),
-      .is_running = true,
-      .is_committed = replica.configuration_is_committed(),
-      .has_leader = has_leader,
-      .is_current = has_leader && status.caught_up,
-      .has_recovered = !status.is_recovering,
-      .is_leader = status.role == RaftRole::leader,
-      .disputed_entry = status.diverged ? replica.position_at(status.commit_index) : std::nullopt};
+  return {.cluster = identity.cluster,
+          .storage_id = identity.storage_id,
+          .configuration = replica.configuration(),
+          .has_data = status.last_index != Index{},
+          .may_have_writes = status.commit_index > first_entry,
+          .last_index = status.last_index,
+          .last_term = status.last_term,
+          .configuration_index = replica.configuration_index(),
+          .is_running = true,
+          .is_committed = replica.configuration_is_committed(),
+          .has_leader = has_leader,
+          .is_current = has_leader && status.caught_up,
+          .has_recovered = !status.is_recovering,
+          .is_leader = status.role == RaftRole::leader,
+          .disputed_entry = status.disputed_index != Index{}
+                                ? replica.position_at(status.disputed_index)
+                                : std::nullopt};
 }
 
 std::string encode_query(const Query& query) {

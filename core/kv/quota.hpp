@@ -154,10 +154,19 @@ class Quota {
 
   // ---- Accounting ----
 
-  // Adds or removes the key_cost() of a current key.
-  void add_key(Cost cost) { keys_ = keys_ + cost; }
+  // Adds or removes a current key. The arguments are those of key_cost().
+  void add_key(std::size_t key_bytes, std::size_t value_bytes, LeaseId lease) {
+    keys_ = keys_ + key_cost(key_bytes, value_bytes, lease);
+    delete_bytes_ += encoded_bytes_per_record + key_bytes;
+  }
 
-  void remove_key(Cost cost) { keys_ = keys_ - cost; }
+  void remove_key(std::size_t key_bytes, std::size_t value_bytes, LeaseId lease) {
+    keys_ = keys_ - key_cost(key_bytes, value_bytes, lease);
+    delete_bytes_ -= encoded_bytes_per_record + key_bytes;
+  }
+
+  // Returns the disk space that deleting all keys would take, since a delete stores the key again.
+  std::uint64_t delete_bytes() const { return delete_bytes_; }
 
   // Adds the change_cost() of a change to the history. Requires: `revision` is that of the previous
   // change or the next one, except after clear_history().
@@ -246,6 +255,7 @@ class Quota {
   Measure memory_measure_ = &Cost::total;  // Depends on the cluster version.
   std::uint64_t limiting_member_id_ = 0;   // The etcd ID of the member that sets the limit.
   Cost keys_;
+  std::uint64_t delete_bytes_ = 0;
   std::size_t lease_count_ = 0;
 
   // The history is accounted as a running total, so a compaction needs no pass over the changes.

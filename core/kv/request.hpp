@@ -475,11 +475,13 @@ struct StatusResponse {
   bool caught_up = false;
   // True until a leader has brought this member up to date; see replica::Replica::has_recovered().
   bool is_recovering = false;
-  // True if this member committed entries that the cluster no longer has. That can happen when the
-  // data directories of other members revert to older copies (core/raft/incarnations.cpp).
-  bool diverged = false;
+  // The last entry that this member has committed, if the leader's log conflicts with it, and
+  // otherwise 0. That can happen when the data directories of other members revert to older copies
+  // (core/raft/incarnations.cpp).
+  Index disputed_index;
   Index recent_leader_commit;  // A recent commit index of the leader, or 0 if unknown.
   DiskSpace disk_space = DiskSpace::enough;
+  std::uint64_t delete_bytes = 0;  // See Quota::delete_bytes().
   // True if a log write has been in progress for longer than raft::Options::disk_stall_timeout.
   bool is_disk_stalled = false;
   std::uint64_t member_id = 0;         // This member's numeric ID; see member_id_of().
@@ -496,7 +498,7 @@ enum class ErrorCode : std::uint8_t {
   not_leader,       // The member that was to execute the request is not the leader.
   no_quorum,        // The member is known to have no leader or no quorum.
   unavailable,      // A member that the request needs is unreachable or lagging.
-  no_space,         // The leader's disk is full and no other member could take over.
+  no_space,         // Too few voters have free disk space.
   quota_exceeded,   // The store has reached its quota, or the NOSPACE alarm is active.
   corrupt,          // A CORRUPT alarm is active.
   compacted,        // The requested revision has been compacted.

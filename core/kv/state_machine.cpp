@@ -167,12 +167,12 @@ void StateMachine::put(
       revision,
       Quota::change_cost(
           key.size(), inserted ? std::nullopt : std::optional(stored.value.size()), false));
-  quota_.add_key(Quota::key_cost(key.size(), value.size(), lease));
+  quota_.add_key(key.size(), value.size(), lease);
   if (!inserted) {
     add_to_digest(key, -digest_of_version(change.key.content_hash(), stored).value);
     metadata.create_revision = stored.metadata.create_revision;
     metadata.version = stored.metadata.version + 1;
-    quota_.remove_key(Quota::key_cost(key.size(), stored.value.size(), stored.metadata.lease));
+    quota_.remove_key(key.size(), stored.value.size(), stored.metadata.lease);
     leases_.detach(stored.metadata.lease, key);
     change.old_value = std::move(stored);
   }
@@ -191,7 +191,7 @@ bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::strin
   KeyChange change{.key = key, .revision = revision};
   preserve_for_views(change.key, found);
   quota_.add_change(revision, Quota::change_cost(key.size(), found->value.size(), true));
-  quota_.remove_key(Quota::key_cost(key.size(), found->value.size(), found->metadata.lease));
+  quota_.remove_key(key.size(), found->value.size(), found->metadata.lease);
   add_to_digest(key, -digest_of_key(key, *found).value);
   std::optional<VersionedValue> old_value = keys_.extract(key);
   leases_.detach(old_value->metadata.lease, key);
@@ -214,10 +214,10 @@ void StateMachine::load(std::string_view key, VersionedValue versioned) {
   const auto [stored, inserted] = keys_.find_or_insert(key);
   if (!inserted) {
     digest_ -= digest_of_key(key, stored).value;
-    quota_.remove_key(Quota::key_cost(key.size(), stored.value.size(), stored.metadata.lease));
+    quota_.remove_key(key.size(), stored.value.size(), stored.metadata.lease);
   }
   digest_ += digest_of_key(key, versioned).value;
-  quota_.add_key(Quota::key_cost(key.size(), versioned.value.size(), versioned.metadata.lease));
+  quota_.add_key(key.size(), versioned.value.size(), versioned.metadata.lease);
   stored = std::move(versioned);
 }
 
@@ -226,8 +226,7 @@ void StateMachine::load_compacted(KeyVersion version) {
     load(version.key, std::move(version.versioned));
   } else if (const std::optional<VersionedValue> deleted = keys_.extract(version.key)) {
     digest_ -= digest_of_key(version.key, *deleted).value;
-    quota_.remove_key(
-        Quota::key_cost(version.key.size(), deleted->value.size(), deleted->metadata.lease));
+    quota_.remove_key(version.key.size(), deleted->value.size(), deleted->metadata.lease);
   }
 }
 

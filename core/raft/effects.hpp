@@ -133,6 +133,9 @@ struct LogWrite {
   // If set, replaces the record of core/integrity, which is stored with the peer incarnations.
   std::optional<std::string> integrity_record{};
   bool replaces_files = false;  // The write has the whole log, and the old files are damaged.
+  // The commit index when the last of `entries` was appended. The store may keep it late, or lose
+  // it.
+  Index commit{};
 
   // Returns true if the write changes the log, the term or the vote, as opposed to only the peer
   // incarnations.
@@ -207,6 +210,9 @@ struct RecoveredLog {
   // counts as rolled back until a leader has readmitted it.
   Incarnation lost_incarnation{};
   std::string integrity_record{};
+  // A recent LogWrite::commit, or 0. It only keeps a leader whose majority was rolled back from
+  // overwriting these entries.
+  Index commit{};
 };
 
 // All that Raft knows about a snapshot (thesis §5.1). The contents belong to the state machine.

@@ -288,13 +288,14 @@ void Raft::on_own_rollback(StepContext& ctx, const NodeId& from, Incarnation inc
 // repair it. A server that still has those entries acknowledges nothing of the new log, and must
 // rejoin with an empty data directory.
 bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request) {
+  const Index commit = std::max(commit_, recovered_commit_);
   const auto conflicts = [&](Index index, Term leader_term) {
     const std::optional<Term> local_term = log_.term_at(index);
-    return index <= commit_ && local_term && *local_term != leader_term;
+    return index <= commit && local_term && *local_term != leader_term;
   };
   const bool diverged =
       conflicts(request.prev_index, request.prev_term) ||
-      (request.prev_index < commit_ &&
+      (request.prev_index < commit &&
        std::ranges::any_of(
            request.entries,
            [&](const Entry& entry) { return conflicts(entry.index, entry.term); }));
@@ -302,13 +303,15 @@ bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const Appen
     recorder_.record(
         ctx,
         error_log_line("leader's log conflicts with committed entries; a majority was rolled back",
-                       {{"leader", leader.text}, {"commit_index", std::to_string(commit_.value)}}));
+                       {{"leader", leader.text}, {"commit_index", std::to_string(commit.value)}}));
   }
   return diverged;
 }
 
 // A leader's log is authoritative, even if a forged request set the flag earlier.
-bool Raft::has_diverged() const { return diverged_ && !is_leader(); }
+Index Raft::disputed_index() const {
+  return diverged_ && !is_leader() ? std::max(commit_, recovered_commit_) : Index{};
+}
 
 void Raft::fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::string_view reason) {
   const Member* member = configuration().find(peer);

@@ -93,6 +93,9 @@ void write_body(ByteWriter& out, const AppendReply& reply) {
   out.varint(reply.round);
   out.varint(reply.lost_incarnation.value);
   out.varint(reply.write_rate + 1);  // unlimited_rate wraps around to 0, which takes one byte.
+  if (reply.lacks_space) {           // Version 1 has no such field.
+    out.boolean(true);
+  }
 }
 
 AppendReply read_append_reply(ByteReader& in) {
@@ -104,6 +107,7 @@ AppendReply read_append_reply(ByteReader& in) {
   reply.round = in.varint();
   reply.lost_incarnation = {in.varint()};
   reply.write_rate = in.varint() - 1;
+  reply.lacks_space = in.remaining() > 0 && in.boolean();
   return reply;
 }
 

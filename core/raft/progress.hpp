@@ -115,6 +115,7 @@ class Progress {
   Instant slowest_write_at{};           // When slowest_write was reported.
   // The latest AppendReply::write_rate. While it is 0, no entries are pipelined.
   std::uint64_t write_rate = unlimited_rate;
+  bool lacks_space = false;  // The latest AppendReply::lacks_space.
 
  private:
   // An unacknowledged AppendEntries request: the index of its last entry, and its size.

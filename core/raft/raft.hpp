@@ -249,6 +249,10 @@ class Raft {
   // Returns the value last passed to set_disk_space(); initially `enough`.
   DiskSpace disk_space() const { return disk_space_; }
 
+  // Like disk_space(), but at best `low` if a commit needs a voter whose space is low. Once such a
+  // voter's disk were full, not even a delete could commit. Leader only.
+  DiskSpace quorum_disk_space(Instant now) const;
+
   // Returns true if a write has been waiting for the disk for more than
   // Options::disk_stall_timeout.
   bool is_disk_stalled(Instant now) const {
@@ -261,12 +265,12 @@ class Raft {
   // by an older copy), and no leader has yet readmitted this server by making it a learner.
   // Meanwhile this server neither votes nor campaigns. See incarnations.cpp.
   bool is_rolled_back() const;
-  // Returns true if this server has received an AppendEntries request that conflicts with an entry
-  // that it has committed. This can happen after a disk rollback, if servers that lack the entry
-  // elect a leader. This server cannot follow that leader and must rejoin with an empty data
-  // directory. A later valid AppendEntries clears the condition, because the conflicting request
-  // may have been forged. Always false on a leader.
-  bool has_diverged() const;
+  // Returns the last committed index if this server has received an AppendEntries request that
+  // conflicts with an entry that it has committed, and otherwise 0. This can happen after a disk
+  // rollback, if servers that lack the entry elect a leader. This server cannot follow that leader
+  // and must rejoin with an empty data directory. A later valid AppendEntries clears the condition,
+  // because the conflicting request may have been forged. Always 0 on a leader.
+  Index disputed_index() const;
   // Returns the latest recorded incarnation (process start) of `server`, or null if there is none
   // or it belongs to a data directory other than `storage_id`. The pointer is valid until the next
   // non-const call.
@@ -636,7 +640,8 @@ class Raft {
   PeerIncarnations handshakes_;            // The latest handshake of each peer; not persisted.
   bool needs_all_votes_ = false;           // The current pre-vote or election is unanimous.
   Incarnation lost_incarnation_{};  // The incarnation that this server's disk has lost, or 0.
-  bool diverged_ = false;           // See has_diverged().
+  bool diverged_ = false;           // See disputed_index().
+  const Index recovered_commit_;    // See RecoveredLog::commit.
   const Options& options_;
   CommandInspector commands_;
   event::Recorder& recorder_;

@@ -154,7 +154,7 @@ void Raft::on_read_reply(StepContext& ctx, const Message& message, const ReadInd
     return;
   }
   // The leader's entries from the read index on have the current term. A server that has committed
-  // other entries there has diverged (see has_diverged()), and its state is not the cluster's.
+  // other entries there has diverged (see disputed_index()), and its state is not the cluster's.
   if (reply.index <= commit_ && log_.term_at(commit_) != term()) {
     return;
   }

@@ -64,6 +64,26 @@ bool Raft::needs_batch_end() const {
                              [this](const auto& peer) { return needs_commit_notice(peer.second); });
 }
 
+DiskSpace Raft::quorum_disk_space(Instant now) const {
+  if (disk_space_ != DiskSpace::enough ||
+      std::ranges::none_of(leader_state().peers,
+                           [](const auto& peer) { return peer.second.lacks_space; })) {
+    return disk_space_;
+  }
+  std::size_t voters = 0;
+  std::size_t active = 0;
+  std::size_t with_space = 0;
+  for_each_voter([&](const Progress* peer) {
+    ++voters;
+    if (peer == nullptr ||
+        (peer->last_contact && now - *peer->last_contact < options_.election_timeout)) {
+      ++active;
+      with_space += peer != nullptr && peer->lacks_space ? 0 : 1;
+    }
+  });
+  return with_space < std::min(active, quorum_size(voters)) ? DiskSpace::low : DiskSpace::enough;
+}
+
 std::uint64_t Raft::sustainable_write_rate(Instant now, std::uint64_t minority_rate_min) const {
   std::uint64_t rate = write_rate_;
   if (std::ranges::all_of(leader_state().peers, [](const auto& peer) {
@@ -109,6 +129,7 @@ void Raft::store_entry(StepContext& ctx, Entry entry) {
   write_pending_since_ = write_pending_since_.value_or(ctx.now.mono);
   uncommitted_bytes_ += approximate_bytes(entry);
   ctx.out.write.entries.push_back(entry);
+  ctx.out.write.commit = commit_;
   log_.append(std::move(entry));
 }
 
@@ -282,6 +303,7 @@ void Raft::on_append_request(StepContext& ctx,
 
 void Raft::reply_to_append(StepContext& ctx, const NodeId& leader, AppendReply reply) {
   reply.write_rate = write_rate_;
+  reply.lacks_space = disk_space_ != DiskSpace::enough && committed_configuration().version >= 2;
   const bool waits_for_disk = !is_durable(reply.accepted ? reply.match : Index{});
   const Duration waited = ctx.now.mono - write_pending_since_.value_or(ctx.now.mono);
   if (waits_for_disk && waited > options_.heartbeat_interval && disk_space_ != DiskSpace::none &&
@@ -407,6 +429,7 @@ void Raft::on_append_reply(StepContext& ctx, const Message& message, const Appen
   }
   progress->acked_round = std::max(progress->acked_round, reply.round);
   progress->write_rate = reply.write_rate;
+  progress->lacks_space = reply.lacks_space;
   if (reply.lost_incarnation != Incarnation{}) {
     fence(ctx,
           message.from,

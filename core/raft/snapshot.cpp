@@ -111,7 +111,7 @@ void Raft::send_snapshot_reply(StepContext& ctx, const NodeId& leader, InstallSn
 
 bool Raft::conflicts_with_committed(const Position& position) const {
   const std::optional<Position> local = log_.position_at(position.index);
-  return position.index <= commit_ && local && *local != position;
+  return position.index <= std::max(commit_, recovered_commit_) && local && *local != position;
 }
 
 bool Raft::try_skip_snapshot(StepContext& ctx, const Position& position) {

@@ -8,7 +8,8 @@ void AutoCompactor::advance(StepContext& ctx, Revision keep_from) {
   free_compacted(keep_from);
   update_samples(ctx.now.mono);
   // Revision 1 has no changes, so a compaction to it would free nothing.
-  const Revision target = due_revision(ctx.now.mono);
+  const Revision target = std::max(due_revision(ctx.now.mono),
+                                   std::min(after_delete_, state_.store().revisions().current));
   if (target <= std::max(state_.store().revisions().compacted, Revision{1}) ||
       ctx.now.mono < next_proposal_ || !raft_.is_leader() || raft_.is_transferring() ||
       raft_.disk_space() == DiskSpace::none || state_.index() < proposed_index_ ||
@@ -17,6 +18,18 @@ void AutoCompactor::advance(StepContext& ctx, Revision keep_from) {
   }
   next_proposal_ = ctx.now.mono + proposal_interval;
   proposed_index_ = raft_.propose(ctx, kv::encode_command(kv::CompactHistory{target}), "").index;
+}
+
+bool AutoCompactor::admit_write_after_delete() {
+  constexpr std::uint64_t worthwhile_bytes = 1 << 20;
+  const Revisions revisions = state_.store().revisions();
+  const kv::History& history = state_.store().history();
+  if (revisions.compacted < revisions.current || raft_.log().last_index() > state_.index() ||
+      history.bytes() < worthwhile_bytes || !history.changes().back().deleted) {
+    return false;
+  }
+  after_delete_ = revisions.current.next();
+  return true;
 }
 
 // A step frees at least as many changes as it has added. Otherwise large transactions could fill

@@ -29,6 +29,11 @@ class AutoCompactor {
   // per second, unless it is transferring leadership or short of disk space.
   void advance(StepContext& ctx, Revision keep_from);
 
+  // Returns true if the leader may propose one write although disk space is low. Deleted keys
+  // occupy the disk until a revision after their delete is compacted, so a store that was emptied
+  // needs that write. advance() then compacts to its revision.
+  bool admit_write_after_delete();
+
   // Returns the newest revision to which the retention settings allow a compaction, or 0.
   Revision expired_revision() const;
 
@@ -61,6 +66,7 @@ class AutoCompactor {
   Revision aged_revision_;      // The newest revision that was current a retention period ago.
   std::optional<Instant> interval_start_;
   Revision due_revision_;
+  Revision after_delete_;         // The revision of the latest admit_write_after_delete().
   Index proposed_index_;          // The last compaction that this member proposed.
   Instant next_proposal_{};       // The earliest time for the next proposal.
   std::size_t history_size_ = 0;  // The number of changes in memory after the previous step.

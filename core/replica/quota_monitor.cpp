@@ -143,6 +143,7 @@ std::optional<kv::Error> QuotaMonitor::check_join(const kv::JoinRequest& join) c
 
 void QuotaMonitor::fill_status(kv::StatusResponse& response) const {
   response.quota = state_.store().quota().status();
+  response.delete_bytes = state_.store().quota().delete_bytes();
   response.forced_compactions = state_.store().quota().forced_compactions();
   if (const NodeId* limiting = kv::find_limiting_member(raft_.configuration())) {
     response.quota_member = *limiting;

@@ -229,11 +229,12 @@ Replica::Impl::Impl(raft::Identity identity,
       raft_(identity_,
             options_,
             {.is_decodable = kv::is_decodable, .summarize = summarize_entry},
-            {recovered.hard_state,
-             recovered.base,
-             std::move(recovered.entries),
-             recovered.peer_incarnations,
-             recovered.lost_incarnation},
+            {.hard_state = recovered.hard_state,
+             .base = recovered.base,
+             .entries = std::move(recovered.entries),
+             .peer_incarnations = recovered.peer_incarnations,
+             .lost_incarnation = recovered.lost_incarnation,
+             .commit = recovered.commit},
             to_raft_metadata(recovered.snapshot.metadata),
             now,
             recorder_),
@@ -345,7 +346,7 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.write_delay = proposer_.total_delay();
   response.leader_changes = leader_.leader_changes();
   response.rejected_messages = raft_.rejected_messages();
-  response.diverged = raft_.has_diverged();
+  response.disputed_index = raft_.disputed_index();
   if (raft_.is_leader()) {
     response.leader_contact_ms = 0;
   } else if (const std::optional<Instant> last_contact = leader_.last_contact()) {
@@ -885,13 +886,18 @@ void Replica::Impl::dispatch_queued(StepContext& ctx) {
 
 void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& pending = pending_.at(pending_id);
-  if (!has_disk_space_for(pending.request, raft_.disk_space())) {
+  if (const DiskSpace space = raft_.quorum_disk_space(ctx.now.mono);
+      !has_disk_space_for(pending.request, space) &&
+      (space == DiskSpace::none || !compactor_.admit_write_after_delete())) {
     return responder_.respond(
         ctx,
         pending_id,
         kv::Error{kv::ErrorCode::no_space,
-                  "the disk of the leader " + identity_.node.text +
-                      " is full, and no other server could take over; free some space there, or "
+                  (raft_.disk_space() == DiskSpace::enough
+                       ? "a majority of the voters cannot store more data, because disks are full"
+                       : "the disk of the leader " + identity_.node.text +
+                             " is full, and no other server could take over") +
+                      "; free some space there, or "
                       "delete keys and compact the history"});
   }
   // Membership changes have no other check. Reads and writes are checked again when they take

@@ -230,17 +230,22 @@ Digest digest_of_vote(const raft::HardState& state) {
 
 // Writes are counted, so a later truncation or snapshot never looks like a loss. Without its
 // earlier incarnations, the directory looks rolled back to the peers too.
-void detect_lost_writes(const DataDirectory& directory, VerifiedLog& log) {
+void read_synced_file(const DataDirectory& directory, VerifiedLog& log) {
   const std::string bytes = directory.read(synced_file, identity_file_bytes_max).value_or("");
   ByteReader in(bytes);
   const std::uint64_t writes = in.varint();
   const Position end = read_position(in);
   const Digest vote{in.fixed64()};
+  const Index commit{in.varint()};
   const Digest checksum =
       digest_of(bytes.substr(0, bytes.size() - in.remaining()), {log.identity.storage_id.value});
   const HardStateRow& row = log.current->row;
-  if (in.fixed64() == checksum.value && writes > row.writes &&
-      (end != row.end || vote != digest_of_vote(row.hard_state))) {
+  if (in.fixed64() != checksum.value) {
+    return;
+  }
+  if (writes <= row.writes) {
+    log.recovered.commit = std::min(commit, row.end.index);
+  } else if (end != row.end || vote != digest_of_vote(row.hard_state)) {
     log.loss = fmt::format("{} is damaged: it had fsynced {}, but ends with entry {}",
                            directory.path_of(segment_file(row.segment) + "-wal"),
                            end != row.end
@@ -254,12 +259,13 @@ void detect_lost_writes(const DataDirectory& directory, VerifiedLog& log) {
 
 }  // namespace
 
-std::string encode_synced_file(StorageId owner, const HardStateRow& row) {
+std::string encode_synced_file(StorageId owner, const HardStateRow& row, Index commit) {
   std::string bytes;
   ByteWriter out(bytes);
   out.varint(row.writes);
   write_position(out, row.end);
   out.fixed64(digest_of_vote(row.hard_state).value);
+  out.varint(commit.value);
   out.fixed64(digest_of(bytes, {owner.value}).value);
   bytes.resize(page_bytes(Journal::wal));  // Overwriting a whole page needs no read.
   return bytes;
@@ -319,7 +325,7 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
   }
   log->is_first_start = !identity_file;
   log->incarnations = read_incarnations_file(directory, log->identity);
-  detect_lost_writes(directory, *log);
+  read_synced_file(directory, *log);
   log->recovered.peer_incarnations = log->incarnations.peers;
   log->recovered.lost_incarnation = log->incarnations.lost;
   log->recovered.integrity_record = log->incarnations.integrity_record;

@@ -47,9 +47,9 @@ std::optional<IdentityFile> decode_identity_file(std::string_view bytes);
 
 // The file `synced` describes a recent write that was fsynced, because a WAL cannot tell whether
 // its last transaction is torn or damaged. The file itself is never waited for, so it may be
-// outdated, torn or missing, and then proves nothing.
+// outdated, torn or missing, and then proves nothing. It also holds raft::RecoveredLog::commit.
 constexpr const char* synced_file = "synced";
-std::string encode_synced_file(StorageId owner, const HardStateRow& row);
+std::string encode_synced_file(StorageId owner, const HardStateRow& row, Index commit);
 
 // An open database of the log. It cannot be moved, because `statements` refers to `database`.
 struct Segment {

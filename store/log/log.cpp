@@ -56,14 +56,17 @@ bool try_with_space(const std::function<void()>& write) {
 
 struct LogStore::Impl {
   Impl(DataDirectory& directory_, std::unique_ptr<VerifiedLog> log_)
-      : directory(directory_), log(std::move(log_)), base(log->recovered.base) {
+      : directory(directory_),
+        log(std::move(log_)),
+        base(log->recovered.base),
+        commit_index(log->recovered.commit) {
     segment_bytes =
         wal_page_bytes * static_cast<std::uint64_t>(database().query_integer("PRAGMA page_count"));
     checkpoint_threshold = log->needs_checkpoint ? 0 : wal_pages_max;
     directory.remove(synced_file);
     try_with_space([&] {
       synced = directory.create_for_writing(synced_file);
-      synced->write(0, encode_synced_file(log->identity.storage_id, row()));
+      synced->write(0, encode_synced_file(log->identity.storage_id, row(), commit_index));
       synced->sync();  // Later writes change no metadata.
     });
     synced_writes = row().writes;
@@ -123,6 +126,7 @@ struct LogStore::Impl {
   DataDirectory& directory;
   std::unique_ptr<VerifiedLog> log;
   Position base;
+  Index commit_index;                        // The highest raft::LogWrite::commit.
   std::uint64_t segment_bytes = 0;           // The size of the entries in the current segment.
   std::uint64_t wal_entry_bytes = 0;         // The part of that added since the last checkpoint.
   int checkpoint_threshold = wal_pages_max;  // In WAL pages.
@@ -157,6 +161,7 @@ bool LogStore::Impl::commit(const raft::LogWrite& write) {
     checkpoint_threshold = 0;
     return false;
   }
+  commit_index = std::max(commit_index, write.commit);
   wal_is_new = wal_is_new && !write.changes_log();
   if (database().wal_pages() >= checkpoint_threshold) {
     checkpoint();
@@ -554,8 +559,9 @@ void LogStore::record_synced() {
     return impl_->database().release_cache();  // An idle page could be damaged, and then written.
   }
   try {
-    try_with_space(
-        [&] { impl_->synced->write(0, encode_synced_file(identity().storage_id, row)); });
+    try_with_space([&] {
+      impl_->synced->write(0, encode_synced_file(identity().storage_id, row, impl_->commit_index));
+    });
     impl_->synced->release_cache();
   } catch (const StoreError& error) {
     abort_on_failed_write(impl_->synced->path(), error);

@@ -110,6 +110,7 @@ void Disk::apply(const raft::LogWrite& write) {
   if (write.hard_state) {
     save_hard_state(*write.hard_state);
   }
+  commit_ = std::max(commit_, write.commit);
   if (write.integrity_record) {
     integrity_record_ = *write.integrity_record;
   }
@@ -162,7 +163,8 @@ replica::RecoveredState Disk::recover() {
                              .base = base_,
                              .entries = {entries_.begin(), entries_.end()},
                              .peer_incarnations = peer_incarnations_,
-                             .integrity_record = integrity_record_},
+                             .integrity_record = integrity_record_,
+                             .commit = std::min(commit_, last_index())},
           load_snapshot()};
 }
 

@@ -171,6 +171,7 @@ class Disk {
   std::vector<Incarnation> incarnations_;
   raft::PeerIncarnations peer_incarnations_;
   std::string integrity_record_;
+  Index commit_;
   Incarnation lost_incarnation_;
   raft::HardState hard_state_;
   Position base_;

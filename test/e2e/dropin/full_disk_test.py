@@ -11,13 +11,14 @@ from harness import Cluster, SmallDisk, request, wait_until
 MIB = 1 << 20
 
 
-def fill(port, value_bytes, writers):
+def fill(port, value_bytes, writers, key_bytes=0):
     """Writes keys below 0/, 1/, 2/ and 3/ in turn, until the disk is full. Returns those that were acknowledged."""
     numbers, keys = itertools.count(), set()
 
     def write(_):
         while True:
-            batch = [f"{number % 4}/{number}" for number in itertools.islice(numbers, 500_000 // value_bytes)]
+            batch = [f"{number % 4}/{number}".ljust(key_bytes, "k")
+                     for number in itertools.islice(numbers, 500_000 // (key_bytes + value_bytes))]
             response = request(port, "POST", "/key", json.dumps(dict.fromkeys(batch, "x" * value_bytes)), 30)
             if response.status == 200:
                 keys.update(batch)
@@ -32,12 +33,12 @@ def fill(port, value_bytes, writers):
 
 
 class FullDisk(unittest.TestCase):
-    def fill_for_good(self, ports, disks, value_bytes, writers=1):
+    def fill_for_good(self, ports, disks, value_bytes, writers=1, key_bytes=0):
         """Fills the volumes until the members cannot make room by shrinking their logs."""
         keys = set()
 
         def is_full():
-            keys.update(fill(ports[0], value_bytes, writers))
+            keys.update(fill(ports[0], value_bytes, writers, key_bytes))
             statuses = [request(port, "GET", "/v1/status").json() for port in ports]
             return (all(status["disk_space"] != "enough" and status["snapshot_index"] == status["last_index"]
                         for status in statuses) and
@@ -85,6 +86,37 @@ class FullDisk(unittest.TestCase):
 
     def test_three_members(self):
         self.cure_with_etcdctl(3, 90, 50_000)
+
+    def delete_long_names(self, *keys):
+        """Fills a volume with keys whose names exceed both their values and the reserve, and deletes `keys`."""
+        cluster = self.enterContext(EtcdCluster(1))
+        member = cluster.members[0]
+        member.environment["GRAFTD_DISK_RESERVE"] = "16MiB"
+        disk = self.enterContext(SmallDisk(member.directory, 80 * MIB))
+        cluster.start()
+        self.fill_for_good([member.client_port], [disk], 1, key_bytes=1000)
+        member.output("compact", str(member.json("del", *keys)["header"]["revision"]))
+        wait_until("a write", lambda: request(member.client_port, "PUT", "/v1/kv/probe", "v").status == 200)
+        self.wait_writable([member.client_port])
+
+    def test_there_is_room_to_store_the_names_of_all_deleted_keys(self):
+        self.delete_long_names("--prefix", "")
+
+    def test_one_compaction_frees_the_names_of_deleted_keys(self):
+        self.delete_long_names("0/", "2/")
+
+    def test_a_leader_with_a_larger_volume_does_not_fill_those_of_the_majority(self):
+        cluster = self.enterContext(EtcdCluster(3))
+        for member, mebibytes in zip(cluster.members, (300, 90, 90)):
+            self.enterContext(SmallDisk(member.directory, mebibytes * MIB))
+        member = cluster.start().members[0]
+
+        def is_refused_by_the_large_member():
+            fill(member.client_port, 50_000, 1)
+            return "a majority of the voters" in request(member.client_port, "PUT", "/v1/kv/probe", "v").body.decode()
+        wait_until("the refusal", is_refused_by_the_large_member, 60, 0.1)
+        member.output("compact", str(member.json("del", "--prefix", "")["header"]["revision"]))
+        self.wait_writable([each.client_port for each in cluster.members])
 
     def test_a_snapshot_that_does_not_fit_is_given_up_and_a_smaller_one_is_received(self):
         cluster = self.enterContext(Cluster(2, flags=["-snapshot-threshold", "1", "-trailing-logs", "1",

@@ -291,6 +291,18 @@ def majority_rolled_back(cluster):
     return Advice(leader)
 
 
+def majority_rolled_back_while_the_other_was_stopped(cluster):
+    cluster.form()
+    leader, rolled_back, lagging = by_role(cluster)
+    keep_copy(rolled_back)
+    lagging.kill()
+    cluster.at_risk = leader.write()
+    leader.terminate()
+    roll_back(rolled_back).boot()
+    lagging.boot().write()
+    return Advice(leader.boot())
+
+
 def no_intact_quorum(cluster):
     cluster.form(2)
     leader, follower = by_role(cluster)

@@ -51,6 +51,8 @@ REMEDIES = [
     Row("is an old copy from when", when.copy_from_when_it_was_alone, do.replace_member),
     Row("the cluster lacks writes that are committed", when.majority_rolled_back, do.replace_and_lose_its_writes,
         do.export_lost_writes),
+    Row("`graftd export` saves the lost writes", when.majority_rolled_back_while_the_other_was_stopped,
+        do.export_lost_writes),
     Row("has accepted writes or has other members", when.wiped_founder_took_writes, do.replace_and_lose_its_writes,
         do.keep_both_clusters),
     Row("where it stays; to move this node", when.joins_another_cluster, do.replace_member),
