@@ -125,7 +125,8 @@ void print_text(const RestoreOptions& options,
   if (options.initial_cluster.empty()) {
     std::cout
         << "With `graftd etcd`, restore the same file on every member, and start them "
-           "with their usual flags.\nOtherwise, start the first node with this command, adding "
+           "with their usual flags. If their names or addresses have changed, restore again with "
+           "-initial-cluster.\nOtherwise, start the first node with this command, adding "
            "its usual flags (such as -certs, -haddr, -raddr and -peers):\n  graftd node -id "
         << options.id << " " << options.data_directory << "\n";
   } else {

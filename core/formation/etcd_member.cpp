@@ -114,7 +114,8 @@ std::vector<std::string> find_voters(const EtcdLog& best,
 }
 
 // Returns nullopt if no two voters differ. A voter is odd if it differs from a majority.
-std::optional<Decision> find_difference(const EtcdLog& best, const std::vector<Report>& reports) {
+std::optional<Decision> find_difference(const Report& leading, const std::vector<Report>& reports) {
+  const EtcdLog& best = *leading.etcd;
   const auto differing_from_more_than = [&](std::size_t count) {
     return find_voters(best, reports, [&](const Report& one) {
       const auto differs = [&](const Report& other) {
@@ -129,7 +130,21 @@ std::optional<Decision> find_difference(const EtcdLog& best, const std::vector<R
     return Decision{Rule::odd_members, {}, 0, odd};
   }
   const Decision tie{Rule::differing_members, {}, 0, differing_from_more_than(0)};
-  return tie.members.empty() ? std::nullopt : std::optional(tie);
+  if (!tie.members.empty()) {
+    return tie;
+  }
+  // A compaction is committed, so a majority is never too far behind for a log of its own history.
+  const auto is_apart = [&](const Report& other) {
+    return other.node != leading.node && !other.matching.empty() &&
+           !either_lists(&Report::matching, leading, other);
+  };
+  const auto voters = std::ranges::count_if(
+      best.members, [](const auto& member) { return !member.second.is_learner; });
+  if (best.checkpoint.index != Index{} &&
+      2 * std::ssize(find_voters(best, reports, is_apart)) > voters) {
+    return Decision{Rule::odd_members, {}, 0, {leading.node.text}};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -309,7 +324,7 @@ Decision Formation::compare_logs(Instant now,
   if (Decision waiting = await(any); !waiting.members.empty()) {
     return waiting;
   }
-  if (const std::optional<Decision> difference = find_difference(log, reports)) {
+  if (const std::optional<Decision> difference = find_difference(*best, reports)) {
     return *difference;
   }
   reports.back().candidate = candidate_ = best->node.text;

@@ -167,6 +167,7 @@ Decision Formation::elect(Instant now, const View& view, Reports reports) {
     const auto rival = std::ranges::find(reports, *rivals_.begin(), &Report::endpoint);
     return {Rule::await_rival,
             {.node = {},
+             .can_create = rival != reports.end() && rival->can_create,
              .etcd = rival != reports.end() ? rival->etcd : std::nullopt,
              .endpoint = *rivals_.begin()}};
   }

@@ -20,6 +20,7 @@ struct Facts {
   bool always = true;
   bool has_evidence;
   bool is_peer_starting;
+  bool can_peer_create;
   bool is_name_taken;
   bool has_join_flag;
   bool may_only_join;
@@ -112,10 +113,15 @@ constexpr Text texts[] = {
      "waiting for the cluster",
      "{errors}; that node may be loading the data of a cluster, so this one creates none"},
     {Rule::await_rival,
-     &Facts::always,
+     &Facts::can_peer_create,
      "peer has another member list",
-     "{address} has a cluster or may create one from another {list}, so this node creates none; "
-     "start it, or give all members the same list and restart them"},
+     "{address} may create a cluster from another {list}, so this node creates none; "
+     "give all members the same list and restart them"},
+    {Rule::await_rival,
+     &Facts::always,
+     "waiting for the cluster",
+     "{address} had a cluster or could create one, so this node creates none; "
+     "start it or, if it is lost for good, restart this node"},
     {Rule::other_list,
      &Facts::always,
      "peer has another member list",
@@ -359,6 +365,7 @@ Explanation template_for(const formation::Decision& decision,
   const Facts facts{
       .has_evidence = !decision.evidence.node.text.empty(),
       .is_peer_starting = decision.evidence.is_starting,
+      .can_peer_create = decision.evidence.can_create,
       .is_name_taken = decision.evidence.configuration.contains(options.id),
       .has_join_flag = !options.join.empty(),
       .may_only_join = !options.join.empty() || record.has_seen_cluster,

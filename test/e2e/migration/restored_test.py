@@ -87,3 +87,24 @@ class Restored(unittest.TestCase):
         cluster.run(ETCD)
         cluster.stop()
         self.assertEqual(cluster.run(GRAFTD).contents(), self.contents)
+
+    def test_an_old_directory_with_a_longer_log_does_not_undo_the_restore_of_a_majority(self):
+        cluster = self.make_backup(3)
+        *restored, old = cluster.members
+        old.call("kv/compaction", revision=[old.put(b"unwanted") for _ in range(40)][-1], physical=True)
+        old.flush()
+        cluster.stop()
+        for member in restored:
+            member.restore(self.backup)
+        cluster.run(ETCD, *restored).put(b"after the restore")
+        keys = restored[0].keys()
+        for member in restored:
+            member.flush()
+        cluster.stop()
+        cluster.launch(GRAFTD)
+        for member in cluster.members:
+            member.wait_log("the committed data of m2 differs from that of the majority")
+        restored[0].kill()
+        restored[0].environment["GRAFTD_ABANDON_MEMBERS"] = "m2"
+        cluster.run(GRAFTD, restored[0])
+        self.assertEqual(restored[0].keys(), keys)
