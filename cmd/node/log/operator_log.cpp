@@ -1,5 +1,6 @@
 #include "cmd/node/log/operator_log.hpp"
 
+#include "cmd/cli/logging/log.hpp"
 #include "cmd/node/log/messages.hpp"
 
 #include <fmt/core.h>
@@ -37,6 +38,7 @@ OperatorLog::OperatorLog(NodeId self, Thresholds thresholds, RateLimiter::Logger
 
 void OperatorLog::start(const Configuration& members, Index index, Instant now) {
   members_index_ = index;
+  leader_contact_at_ = now;
   current_voters_ = members.voters().size();
   joined_ = index.value > 0 && members.contains(self_);
   set_members(members, now);
@@ -73,6 +75,7 @@ void OperatorLog::handle(const event::RoleChange& change, const event::Event& ev
          {"reason", campaigning_by_transfer_ ? "transfer" : "election"}}};
     log_leader(self_, message, event);
   } else if (change.from == "leader") {
+    leader_contact_at_ = event.time.mono;
     const std::optional<NodeId> successor = std::exchange(successor_, std::nullopt);
     logging::Message message{"stepped down as leader"};
     if (successor) {
@@ -104,9 +107,9 @@ void OperatorLog::log_leader(const NodeId& leader,
   if (last_leader_ && *last_leader_ != leader) {
     message.fields.emplace_back("previous_leader", last_leader_->text);
   }
-  if (std::exchange(leaderless_logged_at_, std::nullopt) && leaderless_since_) {
+  if (std::exchange(leaderless_logged_at_, std::nullopt)) {
     message.fields.emplace_back("leaderless_for",
-                                duration_field(event.time.mono - *leaderless_since_));
+                                duration_field(event.time.mono - leader_contact_at_));
   }
   leaderless_since_.reset();
   last_leader_ = leader;
@@ -195,7 +198,7 @@ void OperatorLog::on_link_change(const NodeId& id,
     return;
   }
   if (state != peers::LinkState::up) {
-    peer.since = std::exchange(peer.up, false) ? now : peer.since;
+    peer.since = std::exchange(peer.up, false) ? peer.silent_since.value_or(now) : peer.since;
     peer.error = reason;
     return;
   }
@@ -327,6 +330,9 @@ void OperatorLog::check_absent_members(const std::vector<kv::MemberStatus>& memb
 
 void OperatorLog::check_leader(const kv::StatusResponse& status, Instant now) {
   const Duration since_contact = std::chrono::milliseconds(status.leader_contact_ms);
+  if (since_contact.count() >= 0 && !leaderless_since_) {
+    leader_contact_at_ = std::max(leader_contact_at_, now - since_contact);
+  }
   if (since_contact.count() >= 0 && since_contact <= thresholds_.leader_contact) {
     leaderless_since_.reset();
     leaderless_logged_at_.reset();
@@ -340,7 +346,8 @@ void OperatorLog::check_leader(const kv::StatusResponse& status, Instant now) {
   leaderless_since_ = since;
   if (now - since >= thresholds_.leaderless && is_due(leaderless_logged_at_, now)) {
     leaderless_logged_at_ = now;
-    limiter_.submit("leader", logging::Level::warn, no_leader_message(now - since), now);
+    limiter_.submit(
+        "leader", logging::Level::warn, no_leader_message(now - leader_contact_at_), now);
   }
 }
 

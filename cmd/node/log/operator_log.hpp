@@ -158,7 +158,8 @@ class OperatorLog {
   std::optional<NodeId> last_leader_;
   bool campaigning_by_transfer_ = false;  // A leadership transfer started this node's campaign.
   std::optional<NodeId> successor_;       // The target of this node's leadership transfer.
-  std::optional<Instant> leaderless_since_;
+  Instant leader_contact_at_;  // When this node last led or heard from a leader, or else started.
+  std::optional<Instant> leaderless_since_;  // The first tick that found no leader.
   std::optional<Instant> leaderless_logged_at_;
 
   std::size_t slow_writes_ = 0;  // Since the last summary.

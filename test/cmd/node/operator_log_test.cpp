@@ -142,10 +142,10 @@ TEST_CASE("a missing leader is logged once a minute, with the unreachable member
   node.advance(10s);
   node.drain_output();
   node.operator_log.on_link_change({"node1"}, peers::LinkState::down, "reset", node.now());
-  node.advance(10s, 5000);
+  node.advance(10s, 1010);
   const std::string output = node.drain_output();
   CHECK(output.find("lost connection to peer peer=node1 error=reset\n") != std::string::npos);
-  CHECK(output.find("no leader; writes are unavailable on this node duration=3.0s quorum=2/3 "
+  CHECK(output.find("no leader; writes are unavailable on this node duration=4.0s quorum=2/3 "
                     "unreachable=node1,node2\n") != std::string::npos);
   node.advance(10min, 5000);
   CHECK(node.lines.size() == 10);
@@ -360,4 +360,34 @@ TEST_CASE_FIXTURE(LogFixture, "each attempt to send a snapshot is logged") {
     emit(event::LogLine{"info", "snap", "sending snapshot", {{"peer", "node1"}}});
     CHECK(drain_output() == "sending snapshot peer=node1\n");
   }
+}
+
+TEST_CASE("the time without a leader counts from the last contact or from the step-down") {
+  LogFixture follower;
+  follower.elapsed += 5s;
+  for (std::int64_t contact_ms = 1'700; contact_ms < 5'000; contact_ms += 1'000) {
+    follower.advance(1s, contact_ms);
+  }
+  follower.emit(event::LeaderSeen{.leader = {"node1"}}, 2);
+  CHECK(follower.drain_output().ends_with(" leaderless_for=5.7s\n"));
+
+  LogFixture leader;
+  leader.advance(5s, 0);
+  leader.emit(role_change("leader", "follower", "quorum-lost"));
+  leader.elapsed += 500ms;
+  leader.advance(4s, 60'000);  // The last contact with another leader.
+  CHECK(leader.drain_output().find(" duration=3.5s ") != std::string::npos);
+}
+
+TEST_CASE("the outage of a peer includes its silence before the connection failed") {
+  LogFixture node;
+  node.operator_log.on_link_change({"node1"}, peers::LinkState::up, "", node.now());
+  node.operator_log.on_link_change({"node2"}, peers::LinkState::up, "", node.now());
+  node.members.push_back({.id = {"node2"}, .member = {}});
+  node.advance(5s);
+  node.operator_log.on_link_change({"node2"}, peers::LinkState::down, "silent", node.now());
+  node.advance(3s);
+  node.operator_log.on_link_change({"node2"}, peers::LinkState::up, "", node.now());
+  node.operator_log.flush();
+  CHECK(node.drain_output().find("reachable again peer=node2 after=8.0s") != std::string::npos);
 }
