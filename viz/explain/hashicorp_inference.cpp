@@ -202,7 +202,8 @@ void HashicorpInference::on_following(const LogRecord& record, MemberKey source,
   const bool is_known = server.role == Role::leader || leader == source || server.leader == leader;
   const bool is_unknown_server = status == LeaderStatus::announced && !names_->is_server(leader);
   const std::uint64_t term = known_leader_.leader == leader ? known_leader_.term : server.term;
-  if (status == LeaderStatus::announced && !is_known && term == 0) {
+  if (status == LeaderStatus::announced && !is_known &&
+      (term == 0 || (is_unknown_server && known_leader_.term < term))) {
     on_leader_announced(record, leader, server);
   }
   if (is_known || is_unknown_server || !may_lead(leader) || term == 0) {
@@ -222,7 +223,8 @@ void HashicorpInference::on_leader_announced(const LogRecord& record,
                                              Server& server) {
   const MemberKey previous_leader = std::exchange(server.announced_leader, leader);
   const auto found = servers_.find(leader);
-  if (previous_leader != 0 && (found == servers_.end() || !found->second.has_log)) {
+  if ((previous_leader != 0 || server.term != 0) &&
+      (found == servers_.end() || !found->second.has_log)) {
     LogRecord adjusted = record;
     adjusted.kind = RecordKind::leader_changed;
     adjusted.peer = leader;

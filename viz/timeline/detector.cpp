@@ -818,7 +818,9 @@ void IncidentDetector::record_minor_event(const PriorState& before,
       append_record(raw, record);
       raw.to = obs.when;
     }
-    if (is_continuation || is_relevant(raw, obs)) {
+    // No other incident shows a leader that is known only by its announcement.
+    if (is_continuation ||
+        (is_relevant(raw, obs) && !std::holds_alternative<LeaderChanged>(obs.body))) {
       return;
     }
   }

@@ -193,7 +193,8 @@ Text render_clock_jump(const TextSpan& subject, const ClockJump& jump) {
 
 Text render_leader_change(const LeaderChanged& change, const std::string& evidence) {
   const TextSpan subject = with_evidence(change.leader, {evidence});
-  return change.leader == change.previous_leader
+  return change.previous_leader.empty() ? format_text("{} was elected.", {subject})
+         : change.leader == change.previous_leader
              ? format_text("{} was elected again.", {subject})
              : format_text("{} took over from {}.", {subject, plain(change.previous_leader)});
 }

@@ -161,3 +161,19 @@ TEST_CASE("a follower's downtime begins when the leader loses contact, not at it
       analyze_logs({{"a.log", text_log("", leader)}, {"c.log", text_log("", follower)}});
   CHECK(titles(analysis) == Titles{"c was down for 30 s. a remained the leader."});
 }
+
+TEST_CASE("an announced leader is named although the log does not give its address") {
+  const Analysis analysis = analyze_logs(
+      {{"consul3.log",
+        text_log("agent.server",
+                 {"03:00:00.178." + initial_configuration,
+                  "03:10:10.000.raft: heartbeat timeout reached, starting election: "
+                  "last-leader-addr=10.0.0.1:8300 last-leader-id=id1",
+                  "03:10:10.001.raft: entering candidate state: node=\"Node at 10.0.0.3:8300 "
+                  "[Candidate]\" term=3",
+                  "03:10:11.540: New leader elected: payload=consul2",
+                  "03:20:00.000: New leader elected: payload=consul1"})}});
+  CHECK(titles(analysis) == Titles{"consul3 lost its leader 10.0.0.1:8300.",
+                                   "consul2 was elected.",
+                                   "consul1 took over from consul2."});
+}
