@@ -130,8 +130,11 @@ Body parse_start(const Details& details) {
 
 Body parse_stop(const Details& details) {
   return Stop{.requested = get_string(details, "reason") == "asked",
+              .reloads = get_string(details, "reason") == "reload",
               .error = get_text(details, "error", text_bytes_max)};
 }
+
+Body parse_log(const Details& details) { return LogMessage{get_name(details, "msg")}; }
 
 Body parse_stall(const Details& details) { return Stall{get_duration_us(details, "us")}; }
 
@@ -394,6 +397,7 @@ constexpr std::array event_parsers = {
     EventParser{"apply", parse_apply},
     EventParser{"node.start", parse_start},
     EventParser{"node.stop", parse_stop},
+    EventParser{"log", parse_log},
     EventParser{"node.stall", parse_stall},
     EventParser{"node.stat", parse_stat},
     EventParser{"trace.gap", parse_gap},

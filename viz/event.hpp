@@ -67,7 +67,13 @@ struct Start {
 // A `node.stop` event: the node is exiting.
 struct Stop {
   bool requested = false;
+  bool reloads = false;  // The node starts again from its disk, within the same process.
   std::string error;
+};
+
+// A `log` event: a line of the node's operator log.
+struct LogMessage {
+  std::string text;
 };
 
 // A `node.stall` event: the process has resumed after a pause.
@@ -296,6 +302,7 @@ struct CheckViolation {
 using Body = std::variant<Other,
                           Start,
                           Stop,
+                          LogMessage,
                           Stall,
                           Gap,
                           Stat,

@@ -45,21 +45,20 @@ void Shutdown::stop(int exit_code) {
   if (exit_code == 0) {
     components_.peers.call(&peers::Network::announce_shutdown);
   }
-  drain();
+  drain(exit_code == 0 ? "asked" : "failed");
 }
 
-void Shutdown::stop_for_restart() {
+void Shutdown::stop_for_restart(const char* reason) {
   if (in_progress()) {
     return;
   }
   state_ = State::restarting;
-  drain();
+  drain(reason);
 }
 
-void Shutdown::drain() {
-  components_.client_server.stop(exit_code_ == 0 ? grace_period : drain_timeout, [this] {
-    components_.replica_loop.step(
-        replica::ExternalEvent{event::NodeStop{.reason = exit_code_ == 0 ? "asked" : "failed"}});
+void Shutdown::drain(const char* reason) {
+  components_.client_server.stop(exit_code_ == 0 ? grace_period : drain_timeout, [this, reason] {
+    components_.replica_loop.step(replica::ExternalEvent{event::NodeStop{.reason = reason}});
     // The events of a batch are emitted only after its log write, which may hang.
     write_timer_.expires_after(components_.replica_loop.is_writing() ? drain_timeout : Duration(0));
     write_timer_.async_wait([this](boost::system::error_code) { finish(); });

@@ -45,8 +45,9 @@ class Shutdown {
   void stop(int exit_code);
 
   // Begins to stop a node that will run again in this process, for example to join another cluster.
-  // Unlike stop(), it does not notify systemd or log that the node is stopping.
-  void stop_for_restart();
+  // Unlike stop(), it does not notify systemd or log that the node is stopping. `reason` is that
+  // of the `node.stop` event.
+  void stop_for_restart(const char* reason = "asked");
 
   // Returns true once the node has begun to stop. It is still false during the leadership transfer
   // with which stop_gracefully() begins.
@@ -60,7 +61,7 @@ class Shutdown {
  private:
   enum class State : std::uint8_t { running, exiting, restarting };
 
-  void drain();
+  void drain(const char* reason);
   void finish();
 
   const Components components_;

@@ -47,6 +47,14 @@ Cause make_injected_cause(const CauseInput& input, CauseCode kind, const Observa
   return cause;
 }
 
+// A leader transfers leadership without a request while its disk is full or its data is damaged.
+CauseCode transfer_reason(const CauseInput& input, const Observation& transfer) {
+  const std::int64_t at_us = transfer.when.from_us;
+  return had_fault(input, input.member, at_us, "disk-full") ? CauseCode::disk_full
+         : had_fault(input, input.member, at_us, "damage")  ? CauseCode::data_corrupt
+                                                            : CauseCode::transferred;
+}
+
 // Detects a requested shutdown. A leader first transfers leadership and logs its exit only after
 // the successor has taken over, so the exit may come later than `until_us`.
 std::optional<Cause> detect_shutdown(const CauseInput& input) {
@@ -55,7 +63,7 @@ std::optional<Cause> detect_shutdown(const CauseInput& input) {
           input, [&](const Observation& obs, const LeadershipTransfer& body) {
             return body.phase != LeadershipTransfer::Phase::failed &&
                    obs.when.from_us <= input.until_us &&
-                   !is_disk_full(input, input.member, obs.when.from_us);
+                   transfer_reason(input, obs) == CauseCode::transferred;
           }) != nullptr;
   const std::int64_t latest_us = input.until_us + (is_transferring ? 1200 * ms : 0);
   const Observation* exited =
@@ -90,7 +98,7 @@ const Observation* find_last_transfer(const CauseInput& input) {
   return last;
 }
 
-// Detects a leadership transfer, either on request or because the leader's disk is full.
+// Detects a leadership transfer.
 std::optional<Cause> detect_transfer(const CauseInput& input) {
   const Observation* transfer = find_last_transfer(input);
   const Observation* campaign =
@@ -101,11 +109,10 @@ std::optional<Cause> detect_transfer(const CauseInput& input) {
       });
   const bool still_leading =
       input.raw.leader_after && input.raw.leader_after->leader == input.member;
-  const bool has_no_space =
-      transfer != nullptr && is_disk_full(input, input.member, transfer->when.from_us);
-  if (still_leading && has_no_space) {
-    return make_cause(
-        input, CauseCode::disk_full, *transfer);  // The transfer target was not elected.
+  if (still_leading && transfer != nullptr &&
+      transfer_reason(input, *transfer) != CauseCode::transferred) {
+    // The transfer target was not elected.
+    return make_cause(input, transfer_reason(input, *transfer), *transfer);
   }
   // Vault logs a request to step down, but not the successor.
   if (transfer != nullptr && transfer->inferred &&
@@ -119,14 +126,10 @@ std::optional<Cause> detect_transfer(const CauseInput& input) {
   if (!input.raw.leader_after || still_leading || (transfer == nullptr && campaign == nullptr)) {
     return std::nullopt;
   }
-  Cause cause = make_cause(input,
-                           CauseCode::transferred,
-                           transfer == nullptr ? *campaign : *transfer,
-                           transfer == nullptr);
+  // A leader whose disk is completely full cannot report its transfer.
+  const Observation& start = transfer == nullptr ? *campaign : *transfer;
+  Cause cause = make_cause(input, transfer_reason(input, start), start, transfer == nullptr);
   cause.successor = input.raw.leader_after->leader;
-  if (has_no_space) {
-    cause.kind = CauseCode::disk_full;
-  }
   const bool target_won =
       transfer != nullptr &&
       std::get<LeadershipTransfer>(transfer->body).to == input.raw.leader_after->leader &&
@@ -215,8 +218,7 @@ std::optional<Cause> detect_stop(const CauseInput& input) {
     return std::nullopt;
   }
   // A firewall can refuse connections too. Only the member's own log shows the difference.
-  Cause cause = make_cause(
-      input, CauseCode::process_stopped, *refused, refused->inferred && lacks_own_log(input));
+  Cause cause = make_cause(input, CauseCode::process_stopped, *refused, lacks_own_log(input));
   cause.evidence = lost_connection_evidence(input);
   return cause;
 }
@@ -265,8 +267,9 @@ std::optional<Cause> detect_slow_disk(const CauseInput& input) {
             return body.reason == RoleChanged::Reason::disk_stalled;
           })) {
     return make_cause(input,
-                      is_disk_full(input, input.member, role->when.from_us) ? CauseCode::disk_full
-                                                                            : CauseCode::slow_disk,
+                      had_fault(input, input.member, role->when.from_us, "disk-full")
+                          ? CauseCode::disk_full
+                          : CauseCode::slow_disk,
                       *role);
   }
   // A slow write alone explains an incident only in text logs: a graftd leader keeps sending

@@ -54,6 +54,9 @@ bool has_outlived_loss(const MemberInfo& member, const Observation& obs) {
          });
 }
 
+// A firewall can refuse connections too. Only the member's own log shows the difference.
+bool is_proven_down(const MemberInfo& member) { return member.down && member.has_log; }
+
 bool is_paused(const MemberInfo& member) {
   return !member.pause_faults.empty() || member.paused_until_us != 0;
 }
@@ -376,6 +379,7 @@ void Cluster::on_connection(const Observation& obs, const Connection& connection
   }
   if (obs.member.empty()) {
     peer->silent = !connection.up;
+    peer->down = peer->down || connection.loss == Connection::Loss::closed;
     return;
   }
   if (connection.up) {
@@ -501,7 +505,7 @@ MissingVoters Cluster::missing_voters() const {
   for (const MemberInfo& member : members_) {
     if (member.is_voter && is_unavailable(member) && is_observable(member)) {
       missing.names.push_back(member.name);
-      missing.all_down = missing.all_down && member.down;
+      missing.all_down = missing.all_down && is_proven_down(member);
       missing.all_shut_down = missing.all_shut_down && member.down && member.shut_down;
       missing.all_partitioned = missing.all_partitioned && !member.partition_faults.empty();
       missing.all_paused = missing.all_paused && !member.down && is_paused(member);
@@ -531,8 +535,9 @@ MemberState Cluster::state_of(const MemberInfo& member) const {
     return {.role = MemberState::Role::absent};
   }
   if (member.down || member.silent) {
-    return {.role = member.down ? MemberState::Role::down : MemberState::Role::unreachable,
-            .term = member.term};
+    return {
+        .role = is_proven_down(member) ? MemberState::Role::down : MemberState::Role::unreachable,
+        .term = member.term};
   }
   if (!member.seen) {
     state.role = MemberState::Role::absent;
@@ -588,7 +593,7 @@ bool Cluster::is_unreachable(const MemberInfo& member) const {
 // Returns true if `leader` has no log, no observing member follows it, and at least one has lost
 // it.
 bool Cluster::is_lost_by_followers(const MemberInfo& leader) const {
-  if (!inferred_ || leader.has_log) {
+  if (leader.has_log) {
     return false;
   }
   bool any = false;

@@ -10,7 +10,7 @@ namespace {
 
 // Returns true unless the member `name` is known to have been unable to respond at `at_us`.
 bool was_available(const CauseInput& input, const std::string& name, std::int64_t at_us) {
-  if (is_disk_full(input, name, at_us, "none")) {
+  if (had_fault(input, name, at_us, "disk-full", "none")) {
     return false;  // The member cannot acknowledge anything that it would have to persist.
   }
   // Require a long silence, because a member without a leader is quiet until it campaigns.
@@ -108,25 +108,26 @@ bool was_active_between(const CauseInput& input, std::int64_t from_us, std::int6
       });
 }
 
-bool is_disk_full(const CauseInput& input,
-                  const std::string& member,
-                  std::int64_t at_us,
-                  std::string_view space) {
-  bool full = false;
+bool had_fault(const CauseInput& input,
+               const std::string& member,
+               std::int64_t at_us,
+               std::string_view kind,
+               std::string_view detail) {
+  bool is_active = false;
   for (const ObservationRecord& record : input.raw.records) {
     const Observation& obs = record.obs;
     if (obs.member != member || obs.when.from_us > at_us) {
       continue;
     }
     const auto* fault = std::get_if<Fault>(&obs.body);
-    const bool is_disk_fault = fault != nullptr && fault->kind == "disk-full";
-    if (std::holds_alternative<Started>(obs.body) || (is_disk_fault && !fault->active)) {
-      full = false;
-    } else if (is_disk_fault && (space.empty() || fault->detail == space)) {
-      full = true;
+    const bool is_of_kind = fault != nullptr && fault->kind == kind;
+    if (std::holds_alternative<Started>(obs.body) || (is_of_kind && !fault->active)) {
+      is_active = false;
+    } else if (is_of_kind && (detail.empty() || fault->detail == detail)) {
+      is_active = true;
     }
   }
-  return full;
+  return is_active;
 }
 
 bool was_quorum_available(const CauseInput& input, std::int64_t at_us) {

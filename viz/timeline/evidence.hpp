@@ -92,13 +92,13 @@ const Observation* find_step_down(const CauseInput& input);
 // and `to_us`. Routine events, which only prove that a member is running, are not stored in
 // incidents and so do not count.
 bool was_active_between(const CauseInput& input, std::int64_t from_us, std::int64_t to_us);
-// Returns true if, by its own reports in the incident, `member` had a disk-full condition at
-// `at_us`. A restart clears the condition. Pass "none" as `space` to match only a disk with no
-// space at all; the default also matches low space.
-bool is_disk_full(const CauseInput& input,
-                  const std::string& member,
-                  std::int64_t at_us,
-                  std::string_view space = "");
+// Returns true if, by its own reports in the incident, `member` had a fault of `kind` at `at_us`. A
+// restart clears the fault. Unless `detail` is empty, it must equal Fault::detail.
+bool had_fault(const CauseInput& input,
+               const std::string& member,
+               std::int64_t at_us,
+               std::string_view kind,
+               std::string_view detail = "");
 // Returns true if a majority of the incident's voters was available at `at_us`. `input.member`, the
 // member being diagnosed, always counts as available.
 bool was_quorum_available(const CauseInput& input, std::int64_t at_us);

@@ -50,9 +50,7 @@ Level incident_level(const IncidentAnalysis& analysis) {
        (raw.quorum_lost_at && !raw.quorum_restored_at))) {
     return Level::bad;
   }
-  return analysis.cause.kind == CauseCode::transferred ||
-                 analysis.cause.kind == CauseCode::shutdown ||
-                 analysis.cause.kind == CauseCode::member_removed
+  return cause_code(analysis) == CauseCode::planned && analysis.cause.kind != CauseCode::quorum_lost
              ? Level::ok
              : Level::warn;
 }

@@ -62,4 +62,19 @@ RejectReason parse_reject_reason(std::string_view name) {
   return find_by_name(reject_reasons, name).value_or(RejectReason::none);
 }
 
+std::optional<Fault> parse_fault_message(std::string_view message, const std::string& member) {
+  const auto fault = [&](bool active, const std::string& kind, const char* detail = "") {
+    return Fault{active, kind + " of " + member, kind, detail, {member}};
+  };
+  if (message == "found damaged data" || message == "state differs from the majority") {
+    return fault(true, "damage");
+  }
+  if (message.starts_with("disk space is low") || message.starts_with("disk is full")) {
+    return fault(true, "disk-full", message.starts_with("disk is full") ? "none" : "low");
+  }
+  return message == "repaired this member"   ? fault(false, "damage")
+         : message == "disk space recovered" ? fault(false, "disk-full")
+                                             : std::optional<Fault>();
+}
+
 }  // namespace graftd::viz::timeline

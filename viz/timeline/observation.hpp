@@ -52,8 +52,8 @@ struct Exited {
   Reason reason = Reason::unknown;
   std::string error;  // The error message that the process logged; may be empty.
   // The requested action. Vault stops Raft when it is sealed, and once at the end of its
-  // initialization, although its process keeps running.
-  enum class Request : std::uint8_t { stop, seal, initialize };
+  // initialization, although its process keeps running. So does graftd to reload a damaged state.
+  enum class Request : std::uint8_t { stop, seal, initialize, reload };
   Request request = Request::stop;
 };
 
@@ -136,7 +136,7 @@ struct VoteReplyReceived {
 
 // Observation body: the member's connection to `peer` was established (`up`) or lost. Builder also
 // creates these with an empty Observation::member, to mark a silence of `peer` that a member has
-// confirmed.
+// confirmed, or with Loss::closed an exit that the peer's restart has revealed.
 struct Connection {
   // How a connection was lost, which hints at the state of the peer.
   enum class Loss : std::uint8_t {
@@ -235,7 +235,7 @@ struct ClientWrite {
 };
 
 // Observation body: a fault began or ended. Most faults are injected by `graftd chaos`, but a node
-// also reports its own full disk in this way.
+// also reports its own full disk and damaged data in this way.
 struct Fault {
   bool active = false;               // True when the fault begins, false when it ends.
   std::string id;                    // Pairs the end of a fault with its beginning.
@@ -316,5 +316,7 @@ RoleChanged::Reason parse_role_reason(std::string_view name);
 // Parses the `why` field of a graftd vote event, such as "log-behind". Returns RejectReason::none
 // for a name that has no enumerator.
 VoteCast::RejectReason parse_reject_reason(std::string_view name);
+// Returns the fault that begins or ends when the graftd node `member` logs `message`, if any.
+std::optional<Fault> parse_fault_message(std::string_view message, const std::string& member);
 
 }  // namespace graftd::viz::timeline

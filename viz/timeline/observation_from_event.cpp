@@ -36,9 +36,15 @@ std::optional<Body> interpret(const Start& start, Observation& obs) {
 }
 
 std::optional<Body> interpret(const Stop& stop, Observation&) {
-  const bool is_clean = stop.requested && stop.error.empty();
+  const bool is_clean = (stop.requested || stop.reloads) && stop.error.empty();
   return Exited{.reason = is_clean ? Exited::Reason::requested : Exited::Reason::failed,
-                .error = stop.error};
+                .error = stop.error,
+                .request = stop.reloads ? Exited::Request::reload : Exited::Request::stop};
+}
+
+std::optional<Body> interpret(const LogMessage& message, Observation& obs) {
+  const std::optional<Fault> fault = parse_fault_message(message.text, obs.member);
+  return fault ? Body(*fault) : Alive{};
 }
 
 std::optional<Body> interpret(const Gap& gap, Observation&) {

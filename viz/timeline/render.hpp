@@ -42,12 +42,9 @@ struct IncidentAnalysis {
   std::string subject;   // The old leader, or the first member that became unavailable.
   bool ongoing = false;  // The incident is still open and the timeline is live.
 
-  // Returns true if the leader transferred leadership in an orderly way, on request or because its
-  // disk was full. A transfer does not count as a write outage.
-  bool is_transfer() const {
-    return (cause.kind == CauseCode::transferred || cause.kind == CauseCode::disk_full) &&
-           !cause.successor.empty();
-  }
+  // Returns true if the leader transferred leadership in an orderly way, for whatever reason. A
+  // transfer does not count as a write outage.
+  bool is_transfer() const { return cause.kind != CauseCode::deposed && !cause.successor.empty(); }
 
   // Returns true if Vault restarted Raft as the last step of its initialization. It served no
   // requests before, so this is not an outage.

@@ -48,7 +48,7 @@ Text render_stop_cause(const IncidentAnalysis& analysis) {
 
 Text render_slow_disk_cause(const IncidentAnalysis& analysis) {
   if (analysis.cause.likely) {
-    return format_text("Likely a disk stall: it {} but emitted no events.",
+    return format_text("Likely a stalled or full disk: it {} but emitted no events.",
                        {with_evidence("responded to other nodes", analysis.cause.evidence)});
   }
   if (analysis.cause.duration_us == 0) {
@@ -76,6 +76,9 @@ Text render_shutdown_cause(const Cause& cause) {
     case Exited::Request::seal:
       return format_text("Vault leaves Raft when it is {} or shut down.",
                          {with_evidence("sealed", cause.evidence)});
+    case Exited::Request::reload:
+      return format_text("It {} to repair damaged data.",
+                         {with_evidence("restarted within its process", cause.evidence)});
     case Exited::Request::stop:
       break;
   }
@@ -183,10 +186,10 @@ Text render_cause(const IncidentAnalysis& analysis) {
       return render_shutdown_cause(cause);
     case CauseCode::transferred:
       if (cause.likely) {
-        return format_text(
-            analysis.ctx.cluster.is_inferred()
-                ? "Likely on request or before a shutdown."
-                : "Likely on request, or because its disk was full. It reported no reason.");
+        return format_text(analysis.ctx.cluster.is_inferred()
+                               ? "Likely on request or before a shutdown."
+                               : "Likely on request, or because of a full disk or damaged data. It "
+                                 "reported no reason.");
       }
       return format_text("It was {}.",
                          {with_evidence("asked to transfer leadership", cause.evidence)});
@@ -215,6 +218,9 @@ Text render_cause(const IncidentAnalysis& analysis) {
     case CauseCode::disk_full:
       return format_text("There was {}.",
                          {with_evidence("no space left on its disk", cause.evidence)});
+    case CauseCode::data_corrupt:
+      return format_text("A leader with damaged data {}.",
+                         {with_evidence("hands over to an intact member", cause.evidence)});
     case CauseCode::process_paused:
       if (!cause.likely && cause.detail.empty()) {
         return format_text("Its process {}: it was suspended or starved of CPU.",
@@ -260,22 +266,16 @@ std::vector<std::string> missing_members(const IncidentAnalysis& analysis) {
 
 std::string describe_missing(const IncidentAnalysis& analysis) {
   const MissingVoters& missing = analysis.raw.missing;
-  const Cluster& cluster = analysis.ctx.cluster;
-  // Without a member's log, refused connections do not prove that it was down.
-  const bool is_proven =
-      !cluster.is_inferred() || std::ranges::all_of(missing.names, [&](const std::string& name) {
-        const MemberInfo* member = cluster.find(name);
-        return member != nullptr && member->has_log;
-      });
-  return missing.all_down && is_proven && !is_outage_unconfirmed(analysis) ? "down"
-         : missing.all_partitioned                                         ? "partitioned"
-         : missing.all_paused                                              ? "paused"
-                                                                           : "unavailable";
+  return missing.all_down && !is_outage_unconfirmed(analysis) ? "down"
+         : missing.all_partitioned                            ? "partitioned"
+         : missing.all_paused                                 ? "paused"
+                                                              : "unavailable";
 }
 
 std::string describe_shutdown(const Cause& cause) {
   return cause.request == Exited::Request::initialize ? "was initialized"
          : cause.request == Exited::Request::seal     ? "was sealed"
+         : cause.request == Exited::Request::reload   ? "reloaded its state"
                                                       : "was shut down";
 }
 

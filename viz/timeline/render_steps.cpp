@@ -46,6 +46,7 @@ std::string describe_loss(const Cause& cause, bool was_leader) {
     case CauseCode::shutdown:
       return describe_shutdown(cause);
     case CauseCode::transferred:
+    case CauseCode::data_corrupt:
       return "transferred leadership";
     case CauseCode::member_removed:
       return "was removed";

@@ -72,6 +72,11 @@ Text render_leader_loss(const IncidentAnalysis& analysis) {
                  ? format_text("The disk of {} is full.", {subject})
                  : format_text("The disk of {} is full. It transferred leadership to {}.",
                                {subject, member_span(analysis, analysis.cause.successor)});
+    case CauseCode::data_corrupt:
+      return format_text(analysis.is_transfer()
+                             ? "{} found damaged data. It transferred leadership to {}."
+                             : "{} found damaged data.",
+                         {subject, member_span(analysis, analysis.cause.successor)});
     case CauseCode::member_removed:
       return format_text("{} was removed on request.", {subject});
     case CauseCode::process_failed:
@@ -86,7 +91,9 @@ Text render_leader_loss(const IncidentAnalysis& analysis) {
                                                        : "{} stopped.",
                          {subject});
     case CauseCode::slow_disk:
-      return format_text("The disk of {} became slow.", {subject});
+      return format_text(
+          analysis.cause.likely ? "{} waited for its disk." : "The disk of {} became slow.",
+          {subject});
     case CauseCode::process_paused:
       return render_pause(analysis);
     case CauseCode::network_partition:
@@ -275,6 +282,8 @@ std::string incident_kind(const IncidentAnalysis& analysis) {
       return "leader-disk-slow";
     case CauseCode::disk_full:
       return "leader-disk-full";
+    case CauseCode::data_corrupt:
+      return "leader-damaged";
     case CauseCode::process_paused:
       return "leader-paused";
     case CauseCode::network_partition:

@@ -54,6 +54,8 @@ void add_peers(const IncidentAnalysis& analysis, Symptom& symptom) {
 CauseCode cause_code(const IncidentAnalysis& analysis) {
   switch (analysis.cause.kind) {
     case CauseCode::shutdown:
+      return analysis.cause.request == Exited::Request::reload ? CauseCode::data_corrupt
+                                                               : CauseCode::planned;
     case CauseCode::transferred:
     case CauseCode::member_removed:
       return CauseCode::planned;

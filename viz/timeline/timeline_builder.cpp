@@ -113,6 +113,7 @@ struct Builder::Impl {
   std::map<std::string, std::pair<std::string, std::uint64_t>> last_following;
   // The members to which a peer has lost its connection, with the time of the loss.
   std::map<std::string, std::int64_t> suspected;
+  std::int64_t first_restart_us = 0;  // Of the latest members that were down together.
   std::int64_t latest_us = 0;
   std::uint64_t version = 0;
   std::map<std::string, std::uint64_t> omitted_by_kind;
@@ -121,6 +122,15 @@ struct Builder::Impl {
 // ---- Adding observations ----
 
 void Builder::Impl::add(const Observation& obs) {
+  // A time that is derived from a duration can precede the start of the process that reports it.
+  // Such observations have no term.
+  if (const auto server = servers.find(obs.member);
+      server != servers.end() && obs.when.from_us < server->second.started_us && obs.term == 0) {
+    Observation clamped = obs;
+    clamped.when = {*server->second.started_us,
+                    std::max(*server->second.started_us, obs.when.to_us)};
+    return add(clamped);
+  }
   latest_us = std::max(latest_us, obs.when.from_us);
   if (!obs.member.empty()) {
     activity.observe(obs);
@@ -217,17 +227,25 @@ void Builder::Impl::track_silences(const Observation& obs) {
   record_sign_of_life(obs.member, end_time_us(obs));
 }
 
-// If all members are killed together, only their restarts show it, however soon they follow.
+// If all members are killed together, only their restarts show it, however soon they follow. They
+// were down together, except for a member that has run since the first of them restarted.
 void Builder::Impl::record_restart(const std::string& name, Server& server, std::int64_t at_us) {
   if (server.gap.to_us >= at_us) {
     server.alive_us = server.gap.from_us;  // A peer's report about the new process arrived first.
   }
   confirm_silence(name, at_us);
-  if (!server.is_silent && server.started_us && !suspected.contains(name) &&
-      server.alive_us < at_us) {
+  if (server.alive_us >= first_restart_us) {
+    first_restart_us = at_us;
+  }
+  if (!server.is_silent && server.started_us && server.alive_us < at_us) {
     constexpr std::int64_t restart_us_min = 200 * ms;
-    insert(
-        make_silence_observation(name, std::max(server.alive_us, at_us - restart_us_min), false));
+    const auto lost = suspected.find(name);
+    const std::int64_t exit_us = lost != suspected.end() && lost->second < first_restart_us
+                                     ? lost->second
+                                     : first_restart_us - restart_us_min;
+    Observation exit = make_silence_observation(name, std::max(server.alive_us, exit_us), false);
+    std::get<Connection>(exit.body).loss = Connection::Loss::closed;
+    insert(std::move(exit));
   }
   server.is_silent = false;
   server.started_us = at_us;

@@ -23,6 +23,7 @@ const std::vector<TitlePattern>& title_patterns() {
       {"", " transferred leadership to ", {LeaderFault::transfer_requested}},
       {"The disk of ", " is full.", {LeaderFault::full_disk}},
       {"The disk of ", " became slow.", {LeaderFault::slow_disk}},
+      {"", " waited for its disk.", {LeaderFault::slow_disk, LeaderFault::full_disk}, true},
       {"", " was removed on request.", {LeaderFault::removed}},
       {"", " stopped.", {LeaderFault::killed}},
       {"", " stopped responding.", {LeaderFault::killed}, true},

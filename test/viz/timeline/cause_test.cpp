@@ -147,6 +147,32 @@ TEST_CASE("A full disk explains a leader change only while the disk is full") {
   CHECK(transfer(true) == "node0 transferred leadership to node2 on request.");
 }
 
+TEST_CASE("A full disk explains a transfer that only the successor reports") {
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(10'000);
+  cluster.observe(10'000, "node0", 2, full_disk(true, "node0"));
+  cluster.observe(
+      10'002, "node2", 3, role_change(Role::candidate, RoleChanged::Reason::transfer_requested));
+  CHECK(leader_incident_title(cluster.elect(10'005, "node2", 3, {"node1"})) ==
+        "The disk of node0 is full. It transferred leadership to node2.");
+}
+
+TEST_CASE("A member that reloads its state is reported as damaged, not as shut down") {
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(10'000);
+  cluster.observe(
+      10'000,
+      "node1",
+      2,
+      Exited{.reason = Exited::Reason::requested, .error = {}, .request = Exited::Request::reload});
+  cluster.observe(10'400, "node1", 2, Started{.had_data = true, .voters = {}});
+  cluster.observe(10'500, "node1", 2, Following{"node0"});
+  const Incident incident = cluster.builder.build_final().incidents.front();
+  CHECK(to_text(incident.title).starts_with("node1 reloaded its state and was back after 0.50 s."));
+  CHECK(incident.cause == diagnosis::CauseCode::data_corrupt);
+  CHECK(incident.level == Level::warn);
+}
+
 TEST_CASE("A removed member that has no leader does not affect the incident") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(5'000);

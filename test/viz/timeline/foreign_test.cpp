@@ -133,7 +133,7 @@ TEST_CASE("A killed leader whose log is missing is identified from the other mem
   REQUIRE(timeline.incidents.size() == 1);
   CHECK(to_text(timeline.incidents.front().title) ==
         "node0 stopped responding. node2 took over after 1.1 s.");
-  CHECK(ObservationBuilder::title(timeline.now) == "node0 was down. node2 was the leader.");
+  CHECK(ObservationBuilder::title(timeline.now) == "node0 was unreachable. node2 was the leader.");
 }
 
 }  // namespace graftd::viz::timeline

@@ -73,10 +73,9 @@ TEST_CASE("A leader that responds to peers but emits no events has a stalled dis
   cluster.campaign(10'398, "node1", 3).elect(10'400, "node1", 3, {"node2"});
   // node0 is killed, and the events that it had not yet emitted are lost.
   cluster.observe(16'000, "node0", 3, Started{.had_data = true, .voters = {}});
-  CHECK(leader_change_title(cluster) ==
-        "The disk of node0 became slow. node1 took over after 0.40 s.");
+  CHECK(leader_change_title(cluster) == "node0 waited for its disk. node1 took over after 0.40 s.");
   CHECK(to_text(leader_change(cluster).explanation) ==
-        "Likely a disk stall: it responded to other nodes but emitted no events.");
+        "Likely a stalled or full disk: it responded to other nodes but emitted no events.");
 }
 
 TEST_CASE("A leader's silence is not compared with its earlier event rate as a follower") {
@@ -415,6 +414,52 @@ TEST_CASE("A member that is killed during a partition is down only from then on"
   REQUIRE(incidents.size() == 3);
   CHECK(to_text(incidents[0]).starts_with("00:01:00 node2 was down."));
   CHECK(to_text(incidents[1]).starts_with("00:00:10 node2 was partitioned for 50 s."));
+}
+
+TEST_CASE("Members that are killed together are all named, however quickly they restart") {
+  ObservationBuilder cluster;
+  cluster.start_three_nodes().advance_to(10'000);
+  cluster.lose_connection(10'100, "node1", "node2", Connection::Loss::other);
+  for (const auto& [at_ms, member] :
+       {std::pair(10'300, "node0"), std::pair(10'550, "node1"), std::pair(10'800, "node2")}) {
+    cluster.observe(at_ms, member, 2, Started{.had_data = true, .voters = {}});
+  }
+  cluster.campaign(11'000, "node2", 3).elect(11'004, "node2", 3, {"node0", "node1"});
+  CHECK(to_text(cluster.builder.build_final().incidents.front().title)
+            .starts_with("All three nodes were down."));
+}
+
+TEST_CASE("A timer that seems to precede a restart does not show that the old process ran") {
+  ObservationBuilder cluster = fully_traced_leader(10'000);
+  cluster.lose_connection(10'010, "node1", "node0").lose_connection(10'010, "node2", "node0");
+  elect_node1(cluster);
+  cluster.observe(10'600, "node0", 2, Started{.had_data = true, .voters = {}});
+  cluster.observe(10'599, "node0", 0, Following{});
+  CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 0.40 s.");
+}
+
+TEST_CASE("Refused connections do not prove that members without events have stopped") {
+  ObservationBuilder cluster;
+  cluster.observe(0, "node2", 2, Started{.voters = {"node0", "node1", "node2"}});
+  cluster.observe(100, "node2", 2, Following{"node0"});
+  cluster.observe(100, "node2", 2, Connection{.peer = "node1", .up = true});
+  cluster.advance_to(5'000, {"node2"}).lose_connection(5'000, "node2", "node1");
+  cluster.advance_to(9'000, {"node2"});
+  CHECK(cluster.last_incident_text().find("Likely it stopped or was cut off") != std::string::npos);
+  CHECK(ObservationBuilder::title(cluster.build_live(9'000).now)
+            .starts_with("node1 is unreachable."));
+
+  cluster.lose_connection(9'000, "node2", "node0").observe(9'000, "node2", 2, Following{});
+  cluster.advance_to(12'000, {"node2"});
+  const Incident outage = cluster.builder.build_final().incidents.front();
+  CHECK(to_text(outage.title).starts_with("Two of three nodes were unavailable."));
+  CHECK(outage.cause == diagnosis::CauseCode::peer_unreachable);
+
+  // The return of a former leader does not show that it leads.
+  cluster.observe(12'000, "node2", 2, Following{});
+  cluster.observe(12'100, "node2", 2, Connection{.peer = "node0", .up = true});
+  cluster.campaign(12'200, "node2", 3).elect(12'204, "node2", 3, {});
+  CHECK(cluster.builder.build_final().incidents.front().id == outage.id);
 }
 
 }  // namespace graftd::viz::timeline
