@@ -4,7 +4,8 @@ import json
 import time
 import unittest
 
-from harness import Cluster, Vizor, chaos, serial, wait_until
+from dropin.sabotage import flip_in_memory
+from harness import Cluster, Vizor, chaos, is_sanitized, run_graftd, serial, wait_until
 
 
 def plain_text(parts):
@@ -67,6 +68,23 @@ class IncidentTimeline(unittest.TestCase):
         wait_until("the leadership transfer", lambda: self.newest_incident("leader-transferred"))
         self.assertEqual(plain_text(self.newest_incident()["title"]),
                          f"{new} transferred leadership to {old} on request.")
+
+    @unittest.skipIf(is_sanitized(), "a sanitizer's memory is too large to search")
+    def test_the_repair_of_a_leader_is_not_reported_as_planned(self):
+        leader = self.cluster.wait_leader()
+        leader.put("k", "a small value")
+        time.sleep(2)  # An idle member empties SQLite's cache, which must not be damaged too.
+        flip_in_memory(leader.process.pid, b"a small value")
+        leader.get("k")
+        wait_until("the repair", lambda: "repaired this member" in leader.stderr())
+        self.cluster.wait_leader()
+        wait_until("the incident", lambda: (self.newest_incident() or {}).get("cause") == "data-corrupt")
+        report = run_graftd("vizor", "explain", *(node.log_path("err") for node in self.cluster.nodes)).stdout.decode()
+        self.assertRegex(report, f"{leader} (found damaged data|reloaded its state)")
+        self.assertNotRegex(report, "on request|killed or crashed")
+
+        self.cluster.client("leader", "transfer", leader.id)
+        wait_until("a transfer on request", lambda: self.newest_incident("leader-transferred"))
 
     def test_a_removed_member_is_reported_and_leaves_the_status(self):
         target = next(node for node in self.cluster.nodes if node != self.cluster.wait_leader())

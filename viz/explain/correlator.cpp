@@ -139,6 +139,7 @@ void Correlator::dispatch(const LogRecord& record, Member& member) {
     case RecordKind::snapshot_installed:
     case RecordKind::request_rejected:
     case RecordKind::quota_alarm:
+    case RecordKind::fault:
     case RecordKind::invariant_violated:
     case RecordKind::clock_ahead:
     case RecordKind::paused:
@@ -426,6 +427,9 @@ void Correlator::on_other(const LogRecord& record, Member& member) {
     emit(record, timeline::RequestsRejected{.requests = 1, .reason = record.text});
   } else if (record.kind == RecordKind::quota_alarm) {
     emit(record, timeline::QuotaAlarm{.active = record.arg1 == 1, .member = peer});
+  } else if (record.kind == RecordKind::fault) {
+    emit(record,
+         timeline::parse_fault_message(record.text, names_->name_of(record.source)).value());
   } else if (record.kind == RecordKind::paused) {
     emit(record, timeline::Paused{.duration_us = duration_us, .is_lower_bound = true});
   } else if (record.kind == RecordKind::invariant_violated) {

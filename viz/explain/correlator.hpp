@@ -91,6 +91,7 @@ class Correlator {
     bool is_removed = false;
     std::vector<MemberKey> votes;  // The members that granted a vote in the current campaign.
     std::vector<MemberKey> voters;
+    MemberKey newest_voter = 0;         // The voter that the latest list added to `voters`, or 0.
     std::optional<std::string> leader;  // The leader's name; empty if none, nullopt if unknown.
     std::map<MemberKey, PeerConnection> connections;
     timeline::TimeRange last_active;      // The time of the latest record other than a silence.

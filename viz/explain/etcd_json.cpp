@@ -100,8 +100,10 @@ void parse_member_added(logformat::Fields& fields, MemberNames& names, ParsedLin
   std::string_view urls = fields["added-peer-peer-urls"];
   urls.remove_prefix(std::min(urls.find_first_not_of("[\""), urls.size()));
   names.merge(member, names.intern(MemberNames::Kind::address, urls));
-  parsed.add(RecordKind::member_added, member).arg1 =
-      fields["added-peer-is-learner"] == "true" ? 1 : 0;
+  const std::string_view is_learner = fields["added-peer-is-learner"];
+  parsed.add(RecordKind::member_added, member).arg1 = is_learner.empty()     ? 2
+                                                      : is_learner == "true" ? 1
+                                                                             : 0;
 }
 
 void parse_member_removed(logformat::Fields& fields, MemberNames& names, ParsedLine& parsed) {

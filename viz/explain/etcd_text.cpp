@@ -114,8 +114,12 @@ void parse_member_added(Scanner scanner, MemberNames& names, ParsedLine& parsed)
       member,
       names.intern(MemberNames::Kind::address, text_between(scanner.remaining(), "[", "]")));
   if (scanner.remaining().find("from store") == std::string_view::npos) {
-    parsed.add(RecordKind::member_added, member);
+    parsed.add(RecordKind::member_added, member).arg1 = 2;
   }
+}
+
+void parse_member_promoted(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
+  parsed.add(RecordKind::member_promoted, intern_id(names, scanner.consume_hex()));
 }
 
 void parse_member_removed(Scanner scanner, MemberNames& names, ParsedLine& parsed) {
@@ -173,6 +177,7 @@ constexpr std::array text_parsers = {
     TextParser{"sync duration of ", parse_slow_fsync},
     TextParser{"failed to send out heartbeat on time (exceeded the ", parse_late_heartbeat},
     TextParser{"added member ", parse_member_added},
+    TextParser{"promote member ", parse_member_promoted},
     TextParser{"removed member ", parse_member_removed},
     TextParser{"the member has been permanently removed", parse_self_removed},
     TextParser{"alarm NOSPACE raised by peer ", parse_alarm},

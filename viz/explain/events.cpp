@@ -99,6 +99,7 @@ std::string_view event_type_for(RecordKind kind) {
       return "clock.est";
     case RecordKind::invariant_violated:
       return "check.violation";
+    case RecordKind::fault:
     case RecordKind::line:
     case RecordKind::native:
     case RecordKind::paused:

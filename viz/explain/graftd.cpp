@@ -159,6 +159,12 @@ void parse_graftd_line(logformat::Line& line, MemberNames& names, ParsedLine& pa
     add_leader_lost(0, 0, fields["duration"], parsed);
   } else if (message == "shutting down") {
     parsed.add(RecordKind::exited).subtype = to_subtype(timeline::Exited::Reason::requested);
+  } else if (message == "reloading the state from disk") {
+    LogRecord& record = parsed.add(RecordKind::exited);
+    record.subtype = to_subtype(timeline::Exited::Reason::requested);
+    record.arg1 = to_subtype(timeline::Exited::Request::reload);
+  } else if (timeline::parse_fault_message(message, "")) {
+    parsed.add(RecordKind::fault).text = message;
   } else if (message == "stopped" && fields["exit_code"] != "0") {
     LogRecord& record = parsed.add(RecordKind::exited);
     record.subtype = to_subtype(timeline::Exited::Reason::failed);

@@ -143,10 +143,12 @@ void Correlator::emit_initial_state(const LogRecord& first, Member& member) {
 }
 
 // Emits the exit of a member that restarts without having logged one. Members that restart together
-// are assumed to have been down together, and the leader to have exited first.
+// are assumed to have been down together, unless one has logged since, and the leader to have
+// exited first.
 void Correlator::emit_unlogged_exit(const LogRecord& start_record, const Member& member) {
   constexpr std::int64_t group_start_window_us = 5 * logformat::us_per_s;
-  if (start_record.logged_us - last_start_us_ > group_start_window_us) {
+  if (start_record.logged_us - last_start_us_ > group_start_window_us ||
+      member.previous_active_us > group_start_us_) {
     group_start_us_ = start_record.when.from_us;
   }
   last_start_us_ = start_record.logged_us;
@@ -235,7 +237,10 @@ void Correlator::on_membership(const LogRecord& record, Member& member) {
       member.is_removed || (record.kind == RecordKind::member_removed && !member.is_replaying &&
                             names_->resolve(record.peer) == names_->resolve(record.source));
   if (record.kind == RecordKind::voters) {
-    member.voters = decode_keys(record.text);
+    const std::vector<MemberKey> before = std::exchange(member.voters, decode_keys(record.text));
+    std::vector<MemberKey> added = member.voters;
+    std::erase_if(added, [&](MemberKey voter) { return std::ranges::count(before, voter) > 0; });
+    member.newest_voter = added.size() == 1 ? added.front() : 0;
     if (record.arg2 == 1) {
       emit(record, timeline::MembershipChanged{.voters = names_of(member.voters)});
       return;
@@ -245,6 +250,12 @@ void Correlator::on_membership(const LogRecord& record, Member& member) {
       voters_learned_us_ = record.logged_us;
     }
     return;
+  }
+  // etcd 3.4's JSON line does not name the promoted member, but it follows the new list of voters.
+  if (record.kind == RecordKind::member_promoted && record.peer == 0 && member.newest_voter != 0) {
+    LogRecord named = record;
+    named.peer = member.newest_voter;
+    return on_membership(named, member);
   }
   const bool is_early =
       record.logged_us - *member.first_line_us < startup_window_us && !is_corroborated(record);

@@ -141,10 +141,10 @@ enum class RecordKind : std::uint8_t {
   voters,
   // A member has been added to the cluster.
   //   peer: the added member
-  //   arg1: 1 if it was added as a learner (non-voter), otherwise 0
+  //   arg1: 1 if it was added as a learner (non-voter), 0 if as a voter, 2 if the line omits that
   member_added,
   // A learner has been promoted to voter.
-  //   peer: the promoted member
+  //   peer: the promoted member, or 0 if the line omits it
   member_promoted,
   // A member has been removed from the cluster.
   //   peer: the removed member
@@ -173,6 +173,9 @@ enum class RecordKind : std::uint8_t {
   //   peer: the member whose database exceeded the quota
   //   arg1: 1 if the alarm was raised, 0 if it was disarmed
   quota_alarm,
+  // A fault that the logging member, a graftd node, reports about itself has begun or ended.
+  //   text: the message, for timeline::parse_fault_message()
+  fault,
   // The logging program itself has detected that the data of two members differ.
   //   text: a description for users
   invariant_violated,

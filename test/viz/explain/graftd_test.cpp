@@ -136,3 +136,37 @@ TEST_CASE("a graftd log shows which node bootstrapped the cluster, and no unknow
   CHECK(graftd::viz::timeline::to_text(analysis.timeline.incidents.front().title)
             .ends_with(" node0 took over."));
 }
+
+TEST_CASE("a graftd log shows why a leader transferred leadership without a request") {
+  const auto title_after = [](const std::vector<const char*>& messages) {
+    std::vector<OperatorLogLine> lines = {
+        {"10.000", "info", "elected leader", {{"term", "2"}, {"voted_by", "node0,node2"}}}};
+    for (const char* message : messages) {
+      lines.push_back({"20.000", "warning", message});
+    }
+    lines.push_back({"22.000",
+                     "info",
+                     "stepped down as leader",
+                     {{"reason", "transfer"}, {"successor", "node0"}}});
+    lines.push_back({"22.004", "info", "following leader", {{"leader", "node0"}, {"term", "3"}}});
+    return graftd::viz::timeline::to_text(
+        analyze_logs({{"node2.err", as_text(lines)}}).timeline.incidents.front().title);
+  };
+  const char* const low = "disk space is low; rejecting writes as leader";
+  CHECK(title_after({low}) == "The disk of node2 is full. It transferred leadership to node0.");
+  for (const char* damage : {"found damaged data", "state differs from the majority"}) {
+    CHECK(title_after({damage}) == "node2 found damaged data. It transferred leadership to node0.");
+  }
+  CHECK(title_after({low, "found damaged data", "disk space recovered", "repaired this member"}) ==
+        "node2 transferred leadership to node0 on request.");
+}
+
+TEST_CASE("an unlogged exit is not dated before a start that the member has outlived") {
+  const Analysis analysis = analyze_logs(
+      {{"node2.err",
+        as_text({{"10.000", "info", "started graftd", {{"mode", "bootstrap"}}},
+                 {"10.100", "info", "elected leader", {{"term", "2"}, {"voted_by", "node2"}}},
+                 {"14.000", "info", "started graftd", {{"mode", "restart"}}},
+                 {"14.100", "info", "elected leader", {{"term", "3"}, {"voted_by", "node2"}}}})}});
+  CHECK(analysis.timeline.incidents.front().no_writes_us.value_or(0) < 200'000);
+}

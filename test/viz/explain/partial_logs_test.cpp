@@ -128,3 +128,28 @@ TEST_CASE("clock skew is corrected from a partial election and from a member's r
     CHECK(partial_titles(files) == original);
   }
 }
+
+TEST_CASE("the promotion of an etcd 3.4 learner is reported from either log format") {
+  const auto text = [](const std::string& time, const std::string& message) {
+    return "2026-12-31 08:" + time + ".000000 I | etcdserver: " + message + "\n";
+  };
+  const auto json = [](const std::string& time, const std::string& message) {
+    return R"({"level":"info","ts":"2026-12-31T08:)" + time +
+           R"(.000Z","caller":"a/b.go:1","msg":")" + message + "\"}\n";
+  };
+  const auto newest = [](auto line, const std::string& added, const std::string& promoted) {
+    const std::string log =
+        line("10:00", "a1 became leader at term 2") +
+        line("17:49", "a1 switched to configuration voters=(161) learners=(162)") +
+        line("17:49", added) + line("17:57", "a1 switched to configuration voters=(161 162)") +
+        line("17:57", promoted);
+    return graftd::viz::timeline::to_text(
+        analyze_logs({{"node0.log", log}}).timeline.incidents.front());
+  };
+  CHECK(newest(text,
+               "added member a2 [http://b:2380] to cluster c1",
+               "promote member a2 in cluster c1")
+            .find("was promoted to voter") != std::string::npos);
+  CHECK(newest(json, R"(added member","added-peer-id":"a2)", "promote member")
+            .find("was promoted to voter") != std::string::npos);
+}
