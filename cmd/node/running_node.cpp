@@ -340,7 +340,7 @@ replica::Callbacks RunningNode::replica_callbacks() {
               keep_outvoted_state(options_, identity_.cluster, *outvoted);
             });
           },
-      .reload = [this] { asio::post(loop_, [this] { shutdown_.stop_for_restart(); }); }};
+      .reload = [this] { asio::post(loop_, [this] { shutdown_.stop_for_restart("reload"); }); }};
 }
 
 peers::Callbacks RunningNode::peer_callbacks() {
@@ -403,6 +403,7 @@ void RunningNode::write_log(raft::LogWrite&& write) {
   const Instant now = net::instant_now();
   stats_.on_log_write_started(now);
   health_.on_log_write_started(now);
+  disk_space_.reserve_for_deletes(replica_.store().quota().delete_bytes());
   log_writer_.submit(std::move(write), [this](Duration elapsed) {
     asio::post(loop_, [this, elapsed] {
       stats_.on_log_write_finished(elapsed);
@@ -483,7 +484,8 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
                       .largest_prefix = largest_prefix_.result(),
                       .limits = stats_.limits(status, report_.limits),
                       .warnings = logging::recurring_warnings().list(now.mono)});
-  report_.disk_reserve_bytes = static_cast<std::int64_t>(options_.replica.disk_reserve);
+  report_.disk_reserve_bytes =
+      static_cast<std::int64_t>(options_.replica.disk_reserve + status.delete_bytes);
   report_.version = GRAFTD_VERSION;
   report_.uses_etcd_flags = options_.policy.uses_etcd_flags;
   report_.settings = describe_shared_settings(options_);
@@ -570,6 +572,7 @@ void RunningNode::on_tick() {
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
   heap_.on_tick(status.revisions);
+  disk_space_.reserve_for_deletes(status.delete_bytes);
   scrubber_.set_store_bytes(status.quota.used_bytes());
   if (value_file_bytes_.deleted > 0) {
     snapshot_writer_.request_maintenance();
