@@ -150,12 +150,12 @@ def static_jobs(_build):
 
 
 def tutorial_jobs(build):
-    return [Job("tutorial", ["test/docs/run.py", "--graftd", build / "graftd", "commands", "README.md"])]
+    return [Job("tutorial", ["test/docs/run.py", "--graftd", build / "graftd", "commands", "tutorial.md"])]
 
 
 def docs_jobs(build):
     return [Job("docs_commands", ["test/docs/run.py", "--graftd", build / "graftd", "--invert", "commands",
-                                  "README.md"], False),
+                                  "tutorial.md"], False),
             Job("docs_runner", ["test/docs/run_test.py"], False)]
 
 
@@ -196,7 +196,7 @@ SUITES = [
     Suite("unit", "short", "the unit tests of every module", unit_jobs, targets=UNIT_TESTS),
     Suite("scenarios", "short", "scripted Raft scenarios", in_background(ctest_jobs("scenarios")),
           targets=("graftd_scenarios",)),
-    Suite("tutorial", "short", "the commands in the README", tutorial_jobs),
+    Suite("tutorial", "short", "the commands of the tutorial", tutorial_jobs),
     Suite("e2e-short", "short", "end-to-end tests of every subcommand and every guarantee",
           command("e2e_short", "test/e2e/run.py", "--only", "short")),
     Suite("runner", "extended", "the test runner counts test cases and ends its jobs",

@@ -1,9 +1,10 @@
 """Parses the Markdown pages into code blocks, links, heading anchors and inline code spans.
 
 A directive is an HTML comment on the line above a code block. It controls how shells.py runs the block:
-  <!-- run: cluster -->               start the README's three nodes and web UI first
+  <!-- run: cluster -->               start the tutorial's three nodes and web UI first
   <!-- run: server HOST:PORT/PATH --> the block keeps running; continue when that URL responds with 2xx
   <!-- run: once HOST:PORT/PATH -->   like server, but stop the block with Ctrl-C before the next one
+  <!-- run: stop -->                  first stop the page's running servers with Ctrl-C
   <!-- run: eth0 -->                  create a network interface eth0 first
   <!-- run: needs PROGRAM -->         skip the block if PROGRAM is not installed
   <!-- run: exit N -->                the block must exit with code N

@@ -175,6 +175,13 @@ class DocumentationChecks(unittest.TestCase):
         where = self.append_block("echo no; exit 3", "<!-- run: server 127.0.0.1:1/ -->")
         self.expect(f"{where}: this server exited early with 3; output:\n    no", "commands")
 
+    def test_a_block_can_stop_the_running_servers(self):
+        server = "```shell\npython3 -m http.server --bind 127.0.0.1 8001\n```\n"
+        self.write("README.md", f"{README}\n<!-- run: server 127.0.0.1:8001/ -->\n{server}\n"
+                                "<!-- run: stop, exit 1 -->\n```shell\n: </dev/tcp/127.0.0.1/8001\n```\n")
+        code, output = self.run_checks("commands")
+        self.assertEqual(code, 0, output)
+
     def test_a_block_cannot_modify_the_host(self):
         self.append_block("touch /usr/graftd-was-here")
         self.expect("Read-only file system", "commands")

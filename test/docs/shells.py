@@ -22,6 +22,7 @@ import urllib.request
 
 from pages import REPOSITORY, Finding, Page
 
+TUTORIAL = "docs/getting-started/tutorial.md"
 BLOCK_TIMEOUT_S = 30.0
 OUTPUT_LINES_MAX = 12  # lines of output shown with a finding
 
@@ -108,6 +109,7 @@ class PageRunner:
         self.environment = {"HOME": self.directory, "PATH": os.environ["PATH"] + ":/usr/sbin", "LANG": "C.UTF-8",
                             "TERM": "dumb", "USER": "reader"}
         self.outputs = 0
+        self.servers = []  # (process, output, where) of each running `server` block
         self.has_cluster = False
         self.has_eth0 = False
 
@@ -148,16 +150,21 @@ class PageRunner:
                 return
             time.sleep(0.02)
         if "once" in options:
-            os.killpg(process.pid, signal.SIGINT)
-            yield from self.wait_for_exit(process, output, where, (0, 130, -signal.SIGINT))
+            yield from self.stop_server(process, output, where)
+        else:
+            self.servers.append((process, output, where))
+
+    def stop_server(self, process, output, where):
+        """Presses Ctrl-C in the terminal of a server, and waits until it has exited."""
+        os.killpg(process.pid, signal.SIGINT)
+        yield from self.wait_for_exit(process, output, where, (0, 130, -signal.SIGINT))
 
     def start_cluster(self):
-        """Starts the README's server blocks."""
+        """Starts the tutorial's server blocks."""
         self.has_cluster = True
-        readme = Page(self.root, "README.md")
-        for block in readme.blocks:
+        for block in Page(self.root, TUTORIAL).blocks:
             if "server" in block.run_options():
-                yield from self.run_server(block, f"README.md:{block.line}")
+                yield from self.run_server(block, f"{TUTORIAL}:{block.line}")
 
     def wait_for_exit(self, process, output, where, expected_codes):
         """Waits for the process and checks that its exit code is in `expected_codes`."""
@@ -183,7 +190,7 @@ class PageRunner:
                           f"{expected.line}; output:{last_lines(output)}")
 
     def run_page(self, page):
-        if page.path != "README.md":  # the README sets PATH itself
+        if page.path not in ("README.md", TUTORIAL):  # these set PATH themselves
             self.environment["PATH"] = f"{self.tree}/build/release:{self.environment['PATH']}"
         for number, block in enumerate(page.blocks):
             if block.language != "shell" or block.directive_argument("excerpt") is not None:
@@ -198,6 +205,8 @@ class PageRunner:
                     print(f"SKIPPED: {where} and the following blocks: `ip link` cannot create a veth pair",
                           file=sys.stderr)
                     return
+            while "stop" in block.run_options() and self.servers:
+                yield from self.stop_server(*self.servers.pop())
             if "cluster" in block.run_options() and not self.has_cluster:
                 yield from self.start_cluster()
             if {"server", "once"} & set(block.run_options()):
