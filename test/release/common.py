@@ -15,10 +15,10 @@ import daemon  # noqa: E402
 import machine  # noqa: E402
 
 
-def documented(heading):
-    """Returns the shell blocks in one section of the installation page."""
-    page = (REPOSITORY / "docs/operations/installation.md").read_text()
-    return re.findall(r"```shell\n(.*?)```", page.split(f"\n## {heading}\n")[1].split("\n## ")[0], re.S)
+def documented(heading, path="docs/operations/installation.md"):
+    """Returns the shell blocks in one section of a page."""
+    section = re.split(r"\n##+ ", (REPOSITORY / path).read_text().split(f"## {heading}\n")[1])[0]
+    return re.findall(r"```shell\n(.*?)```", section, re.S)
 
 
 def fresh_docker():
