@@ -1,6 +1,6 @@
 #pragma once
 
-// Decides how a node forms, joins and checks its cluster. docs/internals/formation.md lists the
+// Decides how a node forms, joins and checks its cluster. docs/internals/formation.md outlines the
 // rules, and the simulator runs them (test/sim/formation).
 //
 // A node with an empty data directory cannot know whether it is the first node of a new cluster or

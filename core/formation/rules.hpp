@@ -21,7 +21,7 @@ enum class Action : std::uint8_t {
   exit,     // End the process. Delete the store first if Record::stage says so.
 };
 
-// The situations that Formation tells apart. docs/internals/formation.md has the same list.
+// The situations that Formation tells apart. docs/internals/formation.md summarizes them.
 enum class Rule : std::uint8_t {
   listen,  // The members of an existing cluster may not have dialed this node yet.
 

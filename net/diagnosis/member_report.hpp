@@ -12,7 +12,7 @@
 // The health report: the metrics that a graftd member measures once per second. The member
 // publishes the report in `GET /v1/status` and in its `node.stat` events, and also as soon as its
 // role, leader, peers or alarms change.
-// docs/reference/events.md lists the JSON fields.
+// member_report.cpp names the JSON fields.
 
 namespace graftd::diagnosis {
 
