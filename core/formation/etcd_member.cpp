@@ -140,9 +140,10 @@ std::optional<Decision> find_difference(const Report& leading, const std::vector
   };
   const auto voters = std::ranges::count_if(
       best.members, [](const auto& member) { return !member.second.is_learner; });
-  if (best.checkpoint.index != Index{} &&
-      2 * std::ssize(find_voters(best, reports, is_apart)) > voters) {
-    return Decision{Rule::odd_members, {}, 0, {leading.node.text}};
+  std::vector<std::string> apart = find_voters(best, reports, is_apart);
+  if (best.checkpoint.index != Index{} && 2 * std::ssize(apart) > voters) {
+    apart.push_back(leading.node.text);  // Either side may be the old one.
+    return Decision{Rule::differing_members, {}, 0, apart};
   }
   return std::nullopt;
 }

@@ -258,7 +258,7 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     hopeful_at_ = now;
     surveys_due_ = 1;  // A node that is alone leads at once, and would never check its endpoints.
   } else if (decision.rule == Rule::diverged) {
-    // After a restart, the leader would overwrite the entries, which are no longer known to be
+    // After a restart, the leader could overwrite the entries, if they are no longer known to be
     // committed.
     record_.stage = Record::Stage::diverged;
   }

@@ -107,7 +107,10 @@ AppendReply read_append_reply(ByteReader& in) {
   reply.round = in.varint();
   reply.lost_incarnation = {in.varint()};
   reply.write_rate = in.varint() - 1;
-  reply.lacks_space = in.remaining() > 0 && in.boolean();
+  reply.lacks_space = in.remaining() > 0;
+  if (reply.lacks_space && !in.boolean()) {
+    in.fail();
+  }
   return reply;
 }
 

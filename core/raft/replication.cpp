@@ -76,7 +76,8 @@ DiskSpace Raft::quorum_disk_space(Instant now) const {
   for_each_voter([&](const Progress* peer) {
     ++voters;
     if (peer == nullptr ||
-        (peer->last_contact && now - *peer->last_contact < options_.election_timeout)) {
+        (peer->state() == Progress::State::replicate && peer->quorum_match() == peer->match() &&
+         peer->last_contact && now - *peer->last_contact < options_.election_timeout)) {
       ++active;
       with_space += peer != nullptr && peer->lacks_space ? 0 : 1;
     }

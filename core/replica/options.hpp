@@ -42,8 +42,8 @@ struct Options : raft::Options {
   std::uint64_t unsaved_bytes_max = 64 << 20;
   // Bytes of the data directory's file system that are reserved for votes, for entries that other
   // members commit, and for deletes and compactions. With less free space, a leader transfers
-  // leadership and rejects new data with `no_space` until an eighth more is free. 0 disables the
-  // reserve.
+  // leadership and rejects new data with `no_space` until an eighth more is free. Room to delete
+  // all keys is reserved in addition.
   std::uint64_t disk_reserve = 64 << 20;
 
   // Limits on pending requests, local and forwarded. Further requests are rejected with `busy`.

@@ -119,6 +119,7 @@ class Replica::Impl {
   void on_snapshot_written(StepContext& ctx, const SnapshotWritten& written);
   void on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded);
   void on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change);
+  void recheck_delayed_writes(StepContext& ctx);
   void on_external_event(StepContext& ctx, event::Body body);
   void warn_clock_skew(StepContext& ctx, const raft::Message& message);
 
@@ -515,11 +516,21 @@ void Replica::Impl::on_disk_space_change(StepContext& ctx, const DiskSpaceChange
                                      {"free", std::to_string(change.free_bytes)}}});
   }
   raft_.set_disk_space(ctx, change.space);
-  // Delayed writes were accepted while there was more space.
-  for (const PendingId pending_id : pending_.in_phase<phase::Delayed>()) {
-    pending_.set_phase(pending_id, phase::Queued{});
+}
+
+// Delayed writes may have been accepted while there was more space.
+void Replica::Impl::recheck_delayed_writes(StepContext& ctx) {
+  if (!raft_.is_leader() || !pending_.any_in_phase<phase::Delayed>()) {
+    return;
   }
-  dispatch_queued(ctx);
+  if (const DiskSpace space = raft_.quorum_disk_space(ctx.now.mono); space != DiskSpace::enough) {
+    for (const PendingId pending_id : pending_.in_phase<phase::Delayed>()) {
+      if (!has_disk_space_for(pending_.at(pending_id).request, space)) {
+        pending_.set_phase(pending_id, phase::Queued{});
+      }
+    }
+    dispatch_queued(ctx);
+  }
 }
 
 // Records an external event. The replica's own state is first filled into a NodeStart or NodeStat.
@@ -888,7 +899,8 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& pending = pending_.at(pending_id);
   if (const DiskSpace space = raft_.quorum_disk_space(ctx.now.mono);
       !has_disk_space_for(pending.request, space) &&
-      (space == DiskSpace::none || !compactor_.admit_write_after_delete())) {
+      (space == DiskSpace::none || pending_.any_in_phase<phase::Delayed>() ||
+       !compactor_.admit_write_after_delete())) {
     return responder_.respond(
         ctx,
         pending_id,
@@ -1024,6 +1036,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     dispatch_queued(ctx);
   }
   expire_requests(ctx);
+  recheck_delayed_writes(ctx);
   proposer_.advance(ctx);
   if (state_.index() >= last_applicable() && !txn_results_.has_work() &&
       !snapshot_sender_.has_work()) {

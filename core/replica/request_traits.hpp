@@ -29,7 +29,7 @@ enum class Route : std::uint8_t {
   leader,      // The leader, to which other members forward the request.
 };
 
-// The part of the leader's disk that a request needs; see Options::disk_reserve.
+// The part of the voters' disks that a request needs; see Options::disk_reserve.
 enum class DiskUse : std::uint8_t {
   no_disk,
   reserve,     // The request can free space, or is needed for a request that can.

@@ -61,10 +61,12 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
     } else if (!is_awaiting(peer)) {
       finish(ctx, peer, "");
     } else if (transfer.reader.is_lost(state_.store())) {
+      const NodeId receiver = peer;
       finish(ctx,
-             peer,
+             receiver,
              "the history was compacted before the member had received it; if this repeats, the "
              "member or its network is slower than the writes");
+      backoffs_.erase(receiver);  // Right after a compaction, there is the least to send.
     }
   }
   std::erase_if(backoffs_, [&](const auto& backoff) { return !is_awaiting(backoff.first); });

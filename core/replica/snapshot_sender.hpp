@@ -73,8 +73,8 @@ class SnapshotSender {
   // json_safe_limit (higher than any revision) if there is none. The caller must keep that history
   // in memory: a snapshot must carry the history that the leader had at its index, or members would
   // disagree on what is compacted. A follower is not counted if it has stopped replying, or if it
-  // needs compacted history of more than a quarter of the quota. Its transfer then restarts if the
-  // history is freed.
+  // needs compacted history of more than both a quarter of the quota and
+  // Options::follower_log_bytes_max(). Its transfer then restarts if the history is freed.
   Revision oldest_pinned(Instant now) const;
 
  private:

@@ -214,10 +214,12 @@ void SnapshotFile::read_keys() {
     if (const auto old = value_bytes.extract(hash)) {
       old_bytes = old.mapped();
       summary_.live = summary_.live - kv::Quota::key_cost(key.size(), *old_bytes, {});
+      summary_.delete_bytes -= kv::Quota::encoded_bytes_per_record + key.size();
     }
     if (!row.is_tombstone) {
       value_bytes[hash] = row.record.value().size();
       summary_.live = summary_.live + kv::Quota::key_cost(key.size(), value_bytes[hash], {});
+      summary_.delete_bytes += kv::Quota::encoded_bytes_per_record + key.size();
     }
     if (row.revision > revisions.compacted) {
       summary_.history =

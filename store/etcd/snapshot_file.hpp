@@ -48,9 +48,10 @@ struct Summary {
   Revisions revisions{};
   bool is_bumped = false;  // The latest revision is the result of `etcdutl --bump-revision`.
   std::uint64_t key_count = 0;
-  kv::Cost live{};            // The size of the current keys and the leases.
-  kv::Cost history{};         // The size of their history.
-  Digest digest{};            // A hash of the keys, their history, the leases and the users.
+  kv::Cost live{};                 // The size of the current keys and the leases.
+  kv::Cost history{};              // The size of their history.
+  std::uint64_t delete_bytes = 0;  // See kv::Quota::delete_bytes().
+  Digest digest{};                 // A hash of the keys, their history, the leases and the users.
   Index consistent_index{};   // The last log entry that an etcd member has applied to its `db`.
   ClusterId cluster{"etcd"};  // The cluster that was backed up.
   std::int64_t time_us = 0;   // The Unix time of the backup, or 0 if it is unknown.

@@ -428,8 +428,15 @@ void Correlator::on_other(const LogRecord& record, Member& member) {
   } else if (record.kind == RecordKind::quota_alarm) {
     emit(record, timeline::QuotaAlarm{.active = record.arg1 == 1, .member = peer});
   } else if (record.kind == RecordKind::fault) {
-    emit(record,
-         timeline::parse_fault_message(record.text, names_->name_of(record.source)).value());
+    timeline::Fault fault =
+        timeline::parse_fault_message(record.text, names_->name_of(record.source)).value();
+    // A disk that goes from low to full, or back, logs no end in between.
+    const bool begins = std::exchange(fault.active, false);
+    emit(record, fault);
+    if (begins) {
+      fault.active = true;
+      emit(record, fault);
+    }
   } else if (record.kind == RecordKind::paused) {
     emit(record, timeline::Paused{.duration_us = duration_us, .is_lower_bound = true});
   } else if (record.kind == RecordKind::invariant_violated) {

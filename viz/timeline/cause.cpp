@@ -55,6 +55,16 @@ CauseCode transfer_reason(const CauseInput& input, const Observation& transfer) 
                                                             : CauseCode::transferred;
 }
 
+// A leader logs its transfer only after its next disk write, so its successor may log first.
+bool precedes_takeover(const CauseInput& input,
+                       const Observation& obs,
+                       const LeadershipTransfer& transfer) {
+  const bool names_successor = input.raw.leader_after &&
+                               input.raw.leader_after->leader == transfer.to &&
+                               transfer.phase == LeadershipTransfer::Phase::done;
+  return obs.when.from_us <= input.until_us + (names_successor && obs.inferred ? 500 * ms : 0);
+}
+
 // Detects a requested shutdown. A leader first transfers leadership and logs its exit only after
 // the successor has taken over, so the exit may come later than `until_us`.
 std::optional<Cause> detect_shutdown(const CauseInput& input) {
@@ -62,7 +72,7 @@ std::optional<Cause> detect_shutdown(const CauseInput& input) {
       find_first_by_member<LeadershipTransfer>(
           input, [&](const Observation& obs, const LeadershipTransfer& body) {
             return body.phase != LeadershipTransfer::Phase::failed &&
-                   obs.when.from_us <= input.until_us &&
+                   precedes_takeover(input, obs, body) &&
                    transfer_reason(input, obs) == CauseCode::transferred;
           }) != nullptr;
   const std::int64_t latest_us = input.until_us + (is_transferring ? 1200 * ms : 0);
@@ -91,7 +101,7 @@ const Observation* find_last_transfer(const CauseInput& input) {
   for (const ObservationRecord& record : input.raw.records) {
     const auto* transfer = std::get_if<LeadershipTransfer>(&record.obs.body);
     if (transfer != nullptr && record.obs.member == input.member &&
-        record.obs.when.from_us <= input.until_us) {
+        precedes_takeover(input, record.obs, *transfer)) {
       last = transfer->phase == LeadershipTransfer::Phase::failed ? nullptr : &record.obs;
     }
   }

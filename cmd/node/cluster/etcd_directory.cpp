@@ -89,7 +89,9 @@ void check_contents(const Options& options,
                     const RaftState& raft,
                     Contents& contents) {
   contents.refusals =
-      find_size_problems(options, raft.is_restored ? data.live : data.live + data.history);
+      find_size_problems(options,
+                         data.live + (raft.is_restored ? kv::Cost{} : data.history) +
+                             kv::Cost{.encoded = data.delete_bytes});
   check_v2_keys(options, raft, contents);
   check_jwt_users(options, data.users.state, contents);
   if (!data.alarms.all().empty() && !raft.is_restored) {

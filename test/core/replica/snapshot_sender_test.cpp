@@ -182,7 +182,6 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
   overwrite(40);
   compact();
   CHECK(state.store().history().retained() == state.store().revisions().compacted);
-  answer_heartbeats(4);
   CHECK(last_chunk().transfer_id == 3);
 }
 

@@ -112,7 +112,7 @@ class FullDisk(unittest.TestCase):
         member = cluster.start().members[0]
 
         def is_refused_by_the_large_member():
-            fill(member.client_port, 50_000, 1)
+            fill(member.client_port, 50_000, 8)
             return "a majority of the voters" in request(member.client_port, "PUT", "/v1/kv/probe", "v").body.decode()
         wait_until("the refusal", is_refused_by_the_large_member, 60, 0.1)
         member.output("compact", str(member.json("del", "--prefix", "")["header"]["revision"]))

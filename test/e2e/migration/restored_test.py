@@ -103,7 +103,7 @@ class Restored(unittest.TestCase):
         cluster.stop()
         cluster.launch(GRAFTD)
         for member in cluster.members:
-            member.wait_log("the committed data of m2 differs from that of the majority")
+            member.wait_log("differs, and no majority shows which is right")
         restored[0].kill()
         restored[0].environment["GRAFTD_ABANDON_MEMBERS"] = "m2"
         cluster.run(GRAFTD, restored[0])

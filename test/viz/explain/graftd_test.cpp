@@ -70,11 +70,11 @@ const std::vector<OperatorLogLine> node2 = {
      {{"leader", "node0"}, {"term", "5"}, {"previous_leader", "node2"}}},
     {"50.187", "info", "stopped", {{"exit_code", "0"}}}};
 
-std::string as_text(const std::vector<OperatorLogLine>& lines) {
+std::string as_text(const std::vector<OperatorLogLine>& lines, const std::string& node = "node2") {
   std::string log;
   for (const OperatorLogLine& line : lines) {
-    log +=
-        std::string("2026-12-20T19:56:") + line.at + "Z node2 " + line.level + ": " + line.message;
+    log += std::string("2026-12-20T19:56:") + line.at + "Z " + node + " " + line.level + ": " +
+           line.message;
     for (const auto& [key, value] : line.fields) {
       log += " " + key + "=" + (value.find(' ') == std::string::npos ? value : "\"" + value + "\"");
     }
@@ -159,6 +159,27 @@ TEST_CASE("a graftd log shows why a leader transferred leadership without a requ
   }
   CHECK(title_after({low, "found damaged data", "disk space recovered", "repaired this member"}) ==
         "node2 transferred leadership to node0 on request.");
+}
+
+TEST_CASE("a transfer keeps its reason if the successor logs first") {
+  const Analysis analysis = analyze_logs(
+      {{"node2.err",
+        as_text({{"10.000", "info", "elected leader", {{"term", "2"}, {"voted_by", "node0,node2"}}},
+                 {"22.006", "error", "found damaged data"},
+                 {"22.007",
+                  "info",
+                  "stepped down as leader",
+                  {{"reason", "transfer"}, {"successor", "node0"}}},
+                 {"22.008", "info", "following leader", {{"leader", "node0"}, {"term", "3"}}}})},
+       {"node0.err",
+        as_text({{"10.001", "info", "following leader", {{"leader", "node2"}, {"term", "2"}}},
+                 {"22.000",
+                  "info",
+                  "elected leader",
+                  {{"term", "3"}, {"reason", "transfer"}, {"previous_leader", "node2"}}}},
+                "node0")}});
+  CHECK(graftd::viz::timeline::to_text(analysis.timeline.incidents.front().title) ==
+        "node2 found damaged data. It transferred leadership to node0.");
 }
 
 TEST_CASE("an unlogged exit is not dated before a start that the member has outlived") {
