@@ -14,7 +14,7 @@
 namespace graftd::fuzz {
 namespace {
 
-using namespace backup;
+using namespace store::etcd;
 
 // Each 256 bytes of the input are the beginning of a page. The first of these pages is the root.
 std::string file_from_pages(std::string_view input) {
