@@ -93,7 +93,9 @@ void write_body(ByteWriter& out, const AppendReply& reply) {
   out.varint(reply.round);
   out.varint(reply.lost_incarnation.value);
   out.varint(reply.write_rate + 1);  // unlimited_rate wraps around to 0, which takes one byte.
-  if (reply.lacks_space) {           // Version 1 has no such field.
+
+  // Version 1 has no such field.
+  if (reply.lacks_space) {
     out.boolean(true);
   }
 }

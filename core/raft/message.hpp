@@ -47,8 +47,8 @@ struct AppendReply {
   Incarnation lost_incarnation{};
   // The bytes of entries per second that the sender can sustain (Raft::set_write_rate()).
   std::uint64_t write_rate = unlimited_rate;
-  bool lacks_space =
-      false;  // The sender's disk is down to its reserve. Set only from cluster version 2 on.
+  // True if the sender's disk is down to its reserve. Set only from cluster version 2 on.
+  bool lacks_space = false;
 };
 
 // The InstallSnapshot RPC: one chunk of the leader's snapshot, for a follower that needs entries

@@ -901,16 +901,16 @@ void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
       !has_disk_space_for(pending.request, space) &&
       (space == DiskSpace::none || pending_.any_in_phase<phase::Delayed>() ||
        !compactor_.admit_write_after_delete())) {
+    const std::string reason =
+        raft_.disk_space() == DiskSpace::enough
+            ? "a majority of the voters cannot store more data, because disks are full"
+            : "the disk of the leader " + identity_.node.text +
+                  " is full, and no other server could take over";
     return responder_.respond(
         ctx,
         pending_id,
         kv::Error{kv::ErrorCode::no_space,
-                  (raft_.disk_space() == DiskSpace::enough
-                       ? "a majority of the voters cannot store more data, because disks are full"
-                       : "the disk of the leader " + identity_.node.text +
-                             " is full, and no other server could take over") +
-                      "; free some space there, or "
-                      "delete keys and compact the history"});
+                  reason + "; free some space there, or delete keys and compact the history"});
   }
   // Membership changes have no other check. Reads and writes are checked again when they take
   // effect.

@@ -113,7 +113,8 @@ struct Builder::Impl {
   std::map<std::string, std::pair<std::string, std::uint64_t>> last_following;
   // The members to which a peer has lost its connection, with the time of the loss.
   std::map<std::string, std::int64_t> suspected;
-  std::int64_t first_restart_us = 0;  // Of the latest members that were down together.
+  // The first restart among the latest members that were down together.
+  std::int64_t first_restart_us = 0;
   std::int64_t latest_us = 0;
   std::uint64_t version = 0;
   std::map<std::string, std::uint64_t> omitted_by_kind;
