@@ -124,7 +124,7 @@ class Nemesis:
     def rotate(self):
         """Replaces the CA and every certificate. No process restarts, so each must reload its files."""
         self.renew_authority("trust", "2 CAs are trusted")
-        outdated = self.cluster.tls()  # It trusts both CAs, but presents a certificate from the old one.
+        outdated = self.cluster.tls()  # This client trusts both CAs, but has a certificate from the old one.
         self.renew_authority("switch", "2 CAs are trusted")
         self.renew_authority("retire", "1 CA is trusted")
         for node in self.cluster.nodes:

@@ -179,7 +179,7 @@ class OnlyCopy(DamageTest):
         self.assertRegex(client_status(leader).stdout, r"(?s)data-repaired.*v/large")
         self.assert_repaired_on_disk(leader)
 
-    def test_a_state_that_nobody_has_confirmed_is_not_copied_until_the_third_voter_returns(self):
+    def test_an_unconfirmed_state_is_not_copied_until_the_third_voter_returns(self):
         first, second, third = self.form()
         self.cluster.stop()
         files(first, "state.db")[0].unlink()
