@@ -91,6 +91,9 @@ class Restored(unittest.TestCase):
     def test_an_old_directory_with_a_longer_log_does_not_undo_the_restore_of_a_majority(self):
         cluster = self.make_backup(3)
         *restored, old = cluster.members
+        # A split vote gives the restored members a later term, with which their logs would simply win.
+        for _ in range(8):
+            cluster.move_leader()
         old.call("kv/compaction", revision=[old.put(b"unwanted") for _ in range(40)][-1], physical=True)
         old.flush()
         cluster.stop()

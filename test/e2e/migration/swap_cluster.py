@@ -263,6 +263,12 @@ class SwapCluster(EtcdCluster):
         for member in running:
             member.process.wait(2 * DEADLINE_S)
 
+    def move_leader(self):
+        """Hands the leadership to another member, which raises the term."""
+        by_id = {member.header()["member_id"]: member for member in self.members}
+        leader = by_id.pop(self.members[0].call("maintenance/status")["leader"])
+        leader.call("maintenance/transfer-leadership", targetID=next(iter(by_id)))
+
     def add_member(self, is_learner=False):
         """Adds a member through the first one, without starting it. Returns the member and its ID."""
         member = SwapMember(self, f"m{len(self.members)}")
