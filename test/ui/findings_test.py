@@ -152,6 +152,15 @@ class Findings(unittest.TestCase):
         self.expect("process-paused", [self.leader], "was paused")
         self.capture("paused")
 
+    def test_the_member_table_shows_a_failover_as_soon_as_the_headline_does(self):
+        self.start()
+        self.leader.kill()
+        view = wait_until("the failover", lambda: (view := self.view()) and
+                          {"down", "leader"} <= set(view["badges"]) and view)
+        leaders = [row[0] for row in view["rows"] if "leader" in row[0]]
+        self.assertEqual(len(leaders), 1, view["rows"])
+        self.assertNotIn(self.leader.id, leaders[0])
+
     def test_a_full_quota(self):
         self.start()
         wait_until("a rejected write", lambda: self.leader.put(str(time.time()), "x" * 200_000).status != 200)

@@ -33,14 +33,6 @@ async function waitForIncident(page) {
     .catch(() => {});
 }
 
-// The table of members is polled, so it shows the old leader for a moment after the headline.
-function waitForMembers(page) {
-  return until("show the new roles", async () => {
-    const roles = await page.locator(".member-table th small").allInnerTexts();
-    return roles[0] !== "leader" && roles.includes("leader");
-  });
-}
-
 async function takeScreenshots(page, directory) {
   const bottom = await page.evaluate(() =>
     document.querySelector(".open-incident").getBoundingClientRect().bottom);
@@ -60,7 +52,6 @@ async function main([url, pid, directory]) {
     await until("name the leader", () => headlineLeaderOf(page));
     process.kill(Number(pid), "SIGKILL");
     await waitForIncident(page);
-    await waitForMembers(page);
     await takeScreenshots(page, directory);
   } finally {
     await browser.close();

@@ -76,8 +76,15 @@ function formatPeriod(us) {
     : s < 172_800 ? `${Math.floor(s / 3600)} h` : `${Math.floor(s / 86_400)} days`;
 }
 
-/** @param {Member} member */
-const displayedRole = (member) => sanitize(member.problem || member.role);
+/**
+ * A report is a second old or more, so after a failover the events know the role better.
+ * @param {Member} member
+ * @param {import("../core/timeline.js").Timeline} timeline
+ */
+function displayedRole({ id, problem, role }, { now, members }) {
+  const latest = now?.states[members.indexOf(id)]?.role ?? "";
+  return sanitize(problem || (["leader", "follower", "down"].includes(latest) ? latest : role));
+}
 
 /**
  * Returns the line below a member's name. Only the address is known without a current report.
@@ -123,7 +130,7 @@ export class MembersView extends HTMLElement {
     const { at, members } = this.metrics;
     this.hidden = timeline.source !== "" || members.length === 0;
     const findings = timeline.findings.filter(({ ongoing }) => ongoing);
-    const roles = members.map(displayedRole);
+    const roles = members.map((member) => displayedRole(member, timeline));
     this.followers = members.filter((_, i) => roles[i] === "follower").map(({ id }) => id);
     this.transfer.hidden = !timeline.allowsWrites || this.followers.length === 0;
     const key = `${at} ${findings.length} ${roles.join()}`;
@@ -131,7 +138,7 @@ export class MembersView extends HTMLElement {
     this.key = key;
     this.rows.replaceChildren(...members.map((member) => el("tr", {},
       el("th", { scope: "row" }, bdi(member.id),
-        el("small", {}, displayedRole(member)),
+        el("small", {}, displayedRole(member, timeline)),
         el("span", { class: "process" }, describeProcess(member))),
       ...COLUMNS.map((column) => this.#cell(member, column, findings)))));
   }
