@@ -638,7 +638,7 @@ std::vector<Row> limit_rows(Flags& /*flags*/, Options& options) {
        Setting::trailing_logs},
       {"disk-reserve",
        disk_reserve(replica),
-       "reject writes when free disk space falls below this size plus that of all key names",
+       "reject writes when free disk space falls below this size plus the room to delete all keys",
        by_variable,
        Setting::disk_reserve},
       {"append-entries-max", limit(replica.append_entries_max, 100'000), unstable},
