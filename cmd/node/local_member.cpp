@@ -139,7 +139,7 @@ void LocalMember::on_query(const peers::Query& encoded, const peers::QueryRespon
   }
   if (!query->join || query->cluster != identity_.cluster || shutdown_.in_progress()) {
     formation::Report report = formation_.machine().report(view());
-    report.entry_term = replica_.position_at(query->entry_index).value_or(Position{}).term;
+    formation::set_queried_entry(report, *query, replica_);
     return respond(formation::encode_report(std::move(report)));
   }
   const auto finish = [this, respond](const kv::Response& body) {

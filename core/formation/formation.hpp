@@ -150,7 +150,7 @@ class Formation {
   // Reports that a member has rejected this node's handshake.
   void on_link_rejected() { surveys_due_ = surveys_after_rejection; }
 
-  // Returns the response to a query. The caller fills in Report::entry_term.
+  // Returns the response to a query. The caller adds set_queried_entry().
   Report report(const View& view) const;
   // Returns true if a running member may submit `query.join`, which must be set. Unless
   // `is_sender_trusted`, Settings::joins_freely does not apply.

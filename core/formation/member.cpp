@@ -10,8 +10,11 @@ namespace graftd::formation {
 namespace {
 
 bool lacks_entry(const Report& leader, const Position& entry) {
-  return leader.entry_term != Term{} ? leader.entry_term != entry.term
-                                     : leader.last_index < entry.index;
+  if (leader.entry_term == Term{}) {
+    return leader.last_index < entry.index;
+  }
+  return leader.entry_term != entry.term ||
+         (leader.entry_hash != Digest{} && leader.entry_hash != entry.log_hash);
 }
 
 // Returns the reports with a more advanced log of the same cluster, the best first (thesis §3.6.1).

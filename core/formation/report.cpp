@@ -55,6 +55,7 @@ EtcdLog read_etcd_log(ByteReader& in) {
 void write_later_fields(ByteWriter& out, const Report& report) {
   out.text(report.stored_cluster.text);
   out.varint(report.last_term.value);
+  out.fixed64(report.entry_hash.value);
   out.boolean(report.wants_force);
   write_urls(out, report.abandoned);
   write_urls(out, report.matching);
@@ -70,6 +71,7 @@ void write_later_fields(ByteWriter& out, const Report& report) {
 void read_later_fields(ByteReader& in, Report& report) {
   report.stored_cluster.text = in.text();
   report.last_term = {in.varint()};
+  report.entry_hash = {in.fixed64()};
   report.wants_force = in.boolean();
   report.abandoned = read_urls(in);
   report.matching = read_urls(in);
@@ -237,6 +239,12 @@ std::optional<Report> decode_report(std::string_view body) {
     read_later_fields(in, report);
   }
   return in.ok() ? std::optional(std::move(report)) : std::nullopt;
+}
+
+void set_queried_entry(Report& report, const Query& query, const replica::Replica& replica) {
+  const Position entry = replica.position_at(query.entry_index).value_or(Position{});
+  report.entry_term = entry.term;
+  report.entry_hash = entry.log_hash;
 }
 
 void set_join_result(Report& report, const kv::Response& response) {

@@ -144,6 +144,7 @@ struct Report {
   // Earlier versions do not send these.
   ClusterId stored_cluster{};  // That of the store, also while the node waits.
   Term last_term{};
+  Digest entry_hash{};                   // The log hash at Query::entry_index.
   bool wants_force = false;              // The node waits, and is about to force a new cluster.
   std::vector<std::string> abandoned{};  // See Settings.
   // The nodes whose etcd data this node has found to be like its own, and unlike it.
@@ -152,6 +153,9 @@ struct Report {
 
   Endpoint endpoint{};  // Where the report came from. Not encoded.
 };
+
+// Reports the entry at Query::entry_index, if the log of `replica` has it.
+void set_queried_entry(Report& report, const Query& query, const replica::Replica& replica);
 
 // The bodies of a query and its response. The decoders return nullopt for malformed input.
 std::string encode_query(const Query& query);

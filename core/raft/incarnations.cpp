@@ -287,31 +287,36 @@ void Raft::on_own_rollback(StepContext& ctx, const NodeId& from, Incarnation inc
 // a majority that lacks committed entries. The cluster continues from that log, and no message can
 // repair it. A server that still has those entries acknowledges nothing of the new log, and must
 // rejoin with an empty data directory.
+//
+// The new history may reuse a term of the lost one. Only the log hashes then tell the two apart,
+// and their difference proves the rollback even at an entry that is not known to be committed.
 bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request) {
   const Index commit = std::max(commit_, recovered_commit_);
-  const auto conflicts = [&](Index index, Term leader_term) {
-    const std::optional<Term> local_term = log_.term_at(index);
-    return index <= commit && local_term && *local_term != leader_term;
+  const auto conflicts = [&](const Position& other) {
+    const std::optional<Position> local = log_.position_at(other.index);
+    return local && (local->term == other.term
+                         ? other.log_hash != Digest{} && other.log_hash != local->log_hash
+                         : other.index <= commit);
   };
-  const bool diverged =
-      conflicts(request.prev_index, request.prev_term) ||
-      (request.prev_index < commit &&
-       std::ranges::any_of(
-           request.entries,
-           [&](const Entry& entry) { return conflicts(entry.index, entry.term); }));
-  if (diverged && !std::exchange(diverged_, true)) {
+  Index conflict = request.prev_index;
+  if (!conflicts({request.prev_index, request.prev_term, request.prev_hash})) {
+    const auto entry = std::ranges::find_if(request.entries, conflicts, position_of);
+    if (entry == request.entries.end()) {
+      return false;
+    }
+    conflict = entry->index;
+  }
+  if (std::exchange(disputed_, std::max(commit, conflict)) == Index{}) {
     recorder_.record(
         ctx,
         error_log_line("leader's log conflicts with committed entries; a majority was rolled back",
                        {{"leader", leader.text}, {"commit_index", std::to_string(commit.value)}}));
   }
-  return diverged;
+  return true;
 }
 
-// A leader's log is authoritative, even if a forged request set the flag earlier.
-Index Raft::disputed_index() const {
-  return diverged_ && !is_leader() ? std::max(commit_, recovered_commit_) : Index{};
-}
+// A leader's log is authoritative, even if a forged request disputed it earlier.
+Index Raft::disputed_index() const { return is_leader() ? Index{} : disputed_; }
 
 void Raft::fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::string_view reason) {
   const Member* member = configuration().find(peer);

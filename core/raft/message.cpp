@@ -63,6 +63,9 @@ void write_body(ByteWriter& out, const AppendRequest& request) {
     out.fixed64(entry.log_hash.value);
     out.text(entry.payload);
   }
+  if (request.prev_hash != Digest{}) {
+    out.fixed64(request.prev_hash.value);
+  }
 }
 
 // The entries follow prev_index without a gap, so their indexes are not encoded.
@@ -81,6 +84,12 @@ AppendRequest read_append_request(ByteReader& in) {
     entry.term = {in.varint()};
     entry.log_hash = {in.fixed64()};
     entry.payload = Payload(in.text());
+  }
+  if (in.remaining() > 0) {
+    request.prev_hash = {in.fixed64()};
+    if (request.prev_hash == Digest{}) {
+      in.fail();
+    }
   }
   return request;
 }

@@ -28,6 +28,9 @@ struct AppendRequest {
   std::vector<Entry> entries;
   // True if the request only announces `commit`. A follower that accepts it sends no reply.
   bool commit_only = false;
+  // The log hash at prev_index, or 0 while a member may run wire version 1. An index and a term
+  // identify an entry only as long as no majority was rolled back (Raft::detect_divergence()).
+  Digest prev_hash{};
 };
 
 // A follower's response to an AppendRequest.

@@ -265,8 +265,9 @@ class Raft {
   // by an older copy), and no leader has yet readmitted this server by making it a learner.
   // Meanwhile this server neither votes nor campaigns. See incarnations.cpp.
   bool is_rolled_back() const;
-  // Returns the last committed index if this server has received an AppendEntries request that
-  // conflicts with an entry that it has committed, and otherwise 0. This can happen after a disk
+  // Returns the index of an entry that the leader's log should have but, by its AppendEntries
+  // requests, does not: a committed one, or one whose term the leader's log gives to another entry.
+  // Returns 0 if there is none. This can happen after a disk
   // rollback, if servers that lack the entry elect a leader. This server cannot follow that leader
   // and must rejoin with an empty data directory. A later valid AppendEntries clears the condition,
   // because the conflicting request may have been forged. Always 0 on a leader.
@@ -572,6 +573,7 @@ class Raft {
   void store_entry(StepContext& ctx, Entry entry);
   void replicate(StepContext& ctx);
   void replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress);
+  AppendRequest heartbeat_after(const Position& prev) const;
   void send_append(StepContext& ctx, const NodeId& peer, Progress& progress, bool with_entries);
   bool needs_commit_notice(const Progress& progress) const;
   void announce_commit(StepContext& ctx);
@@ -640,7 +642,7 @@ class Raft {
   PeerIncarnations handshakes_;            // The latest handshake of each peer; not persisted.
   bool needs_all_votes_ = false;           // The current pre-vote or election is unanimous.
   Incarnation lost_incarnation_{};  // The incarnation that this server's disk has lost, or 0.
-  bool diverged_ = false;           // See disputed_index().
+  Index disputed_;                  // See disputed_index().
   const Index recovered_commit_;    // See RecoveredLog::commit.
   const Options& options_;
   CommandInspector commands_;

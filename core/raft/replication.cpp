@@ -166,6 +166,15 @@ void Raft::replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress
 }
 
 // A probe carries at most one entry, because it is likely to be rejected.
+AppendRequest Raft::heartbeat_after(const Position& prev) const {
+  return {.prev_index = prev.index,
+          .prev_term = prev.term,
+          .commit = commit_,
+          .round = leader_state().round,
+          .entries = {},
+          .prev_hash = committed_configuration().version >= 2 ? prev.log_hash : Digest{}};
+}
+
 void Raft::send_append(StepContext& ctx,
                        const NodeId& peer,
                        Progress& progress,
@@ -181,11 +190,7 @@ void Raft::send_append(StepContext& ctx,
     with_entries = false;
   }
   const bool probing = progress.state() == Progress::State::probe;
-  AppendRequest request{.prev_index = prev->index,
-                        .prev_term = prev->term,
-                        .commit = commit_,
-                        .round = leader_state().round,
-                        .entries = {}};
+  AppendRequest request = heartbeat_after(*prev);
   if (with_entries) {
     request.entries = log_.slice(
         progress.next(), probing ? 1 : options_.append_entries_max, options_.append_bytes_max);
@@ -211,15 +216,9 @@ void Raft::announce_commit(StepContext& ctx) {
   for (auto& [peer, progress] : leader_state().peers) {
     if (needs_commit_notice(progress)) {
       progress.sent_commit = commit_;
-      send(ctx,
-           peer,
-           AppendRequest{.prev_index = commit_,
-                         .prev_term = log_.last_position().term,
-                         .commit = commit_,
-                         .round = leader_state().round,
-                         .entries = {},
-                         .commit_only = true},
-           false);
+      AppendRequest notice = heartbeat_after(log_.last_position());
+      notice.commit_only = true;
+      send(ctx, peer, std::move(notice), false);
     }
   }
 }
@@ -283,7 +282,7 @@ void Raft::on_append_request(StepContext& ctx,
     reject_message(ctx, message, "log entry cannot be decoded by this version");
     return;
   }
-  diverged_ = false;  // An earlier conflicting request did not come from the real leader.
+  disputed_ = {};  // An earlier conflicting request did not come from the real leader.
   accept_entries(ctx, request);
   // Commit and acknowledge only the entries that this request has shown to match. The log may
   // continue with entries of another leader.

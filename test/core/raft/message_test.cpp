@@ -72,6 +72,15 @@ TEST_CASE("a decoded entry keeps its payload and gets its index from its positio
   CHECK(request.entries[0].payload == std::string("pay\0load", 8));
 }
 
+TEST_CASE("the log hash of a request is optional, because wire version 1 has none") {
+  const std::string bytes = to_bytes(make_message(AppendRequest{.prev_hash = {77}}));
+  const auto hash_in = [](const std::string& encoded) {
+    return std::get<AppendRequest>(decode_message(encoded, {"n0"}, {"n1"}).value().body).prev_hash;
+  };
+  CHECK(hash_in(bytes) == Digest{77});
+  CHECK(hash_in(bytes.substr(0, bytes.size() - 8)) == Digest{});
+}
+
 TEST_CASE("a heartbeat stays small") {
   CHECK(to_bytes(make_message(AppendRequest{{6}, {2}, {5}, 41, {}})).size() < 32);
 }

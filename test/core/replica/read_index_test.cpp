@@ -132,6 +132,15 @@ TEST_CASE_FIXTURE(FollowerReadFixture, "R7: a reply to another process, term or 
 }
 
 TEST_CASE_FIXTURE(FollowerReadFixture,
+                  "a follower that has committed other entries in this term serves no read") {
+  receive({2}, raft::AppendRequest{{2}, {2}, {2}, 0, {}});
+  receive({2}, raft::AppendRequest{.prev_index = {2}, .prev_term = {2}, .prev_hash = {77}});
+  read();
+  receive({2}, raft::ReadIndexReply{identity.incarnation, 1, {2}});
+  CHECK(serve() == 0);
+}
+
+TEST_CASE_FIXTURE(FollowerReadFixture,
                   "a follower that has committed other entries serves no read") {
   receive({2}, raft::AppendRequest{{2}, {2}, {2}, 0, {}});
   receive({3}, raft::AppendRequest{{1}, {1}, {}, 0, {}});

@@ -297,8 +297,7 @@ def majority_rolled_back_while_the_other_was_stopped(cluster):
     keep_copy(rolled_back)
     lagging.kill()
     cluster.at_risk = leader.write()
-    rolled_back.kill()  # Otherwise it would take over, and both histories would use the next term.
-    leader.terminate()
+    leader.terminate()  # The other takes over, so both histories use the next term.
     roll_back(rolled_back).boot()
     lagging.boot().write()
     return Advice(leader.boot())

@@ -313,8 +313,7 @@ void World::answer(Machine& machine,
     return respond(report);
   }
   if (!query.join || query.cluster != machine.cluster) {
-    report.entry_term =
-        machine.node->replica().position_at(query.entry_index).value_or(Position{}).term;
+    formation::set_queried_entry(report, query, machine.node->replica());
     return respond(report);
   }
   if (!machine.formation->admits(view, query, true)) {
