@@ -4,6 +4,8 @@ import bisect
 import re
 
 DIVERGENCE_ALARMS = ("state differs from the majority", "no majority decides", "log has lost writes")
+# vizor corrects each member's times by an estimate of its clock's offset, and a round can begin with the kill.
+CLOCK_ERROR_US = 100_000
 
 
 def check_repairs(cluster, story, damaged_keys):
@@ -30,8 +32,9 @@ def check_stops(incident, members, restarts):
     for step in incident["steps"]:
         # A running leader that has lost its quorum has the same icon.
         if step["icon"] == "stop" and step["states"][members.index(step["member"])]["role"] == "down":
-            assert any(member == step["member"] and begin <= step["to"] and step["at"] <= end
-                       for member, begin, end in restarts), f"vizor invented a stop of {step['member']}: {incident}"
+            assert any(member == step["member"] and begin - CLOCK_ERROR_US <= step["to"] and step["at"] <= end
+                       for member, begin, end in restarts), (
+                f"vizor invented a stop of {step['member']}; the latest were {restarts[-3:]}: {incident}")
 
 
 def check_outage(incident, writes):
