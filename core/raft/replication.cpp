@@ -165,7 +165,6 @@ void Raft::replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress
   }
 }
 
-// A probe carries at most one entry, because it is likely to be rejected.
 AppendRequest Raft::heartbeat_after(const Position& prev) const {
   return {.prev_index = prev.index,
           .prev_term = prev.term,
@@ -175,6 +174,9 @@ AppendRequest Raft::heartbeat_after(const Position& prev) const {
           .prev_hash = committed_configuration().version >= 2 ? prev.log_hash : Digest{}};
 }
 
+// A probe carries at most one entry, because it is likely to be rejected. It carries none before
+// the peer's handshake, which precedes any reply: that handshake may reveal that this server was
+// rolled back, and an entry that waited for the connection would then truncate the only intact log.
 void Raft::send_append(StepContext& ctx,
                        const NodeId& peer,
                        Progress& progress,
@@ -191,7 +193,7 @@ void Raft::send_append(StepContext& ctx,
   }
   const bool probing = progress.state() == Progress::State::probe;
   AppendRequest request = heartbeat_after(*prev);
-  if (with_entries) {
+  if (with_entries && (progress.last_contact || handshakes_.contains(peer))) {
     request.entries = log_.slice(
         progress.next(), probing ? 1 : options_.append_entries_max, options_.append_bytes_max);
   }
