@@ -475,11 +475,9 @@ struct StatusResponse {
   bool caught_up = false;
   // True until a leader has brought this member up to date; see replica::Replica::has_recovered().
   bool is_recovering = false;
-  // The last entry that this member has committed, if the leader's log conflicts with it, and
-  // otherwise 0. That can happen when the data directories of other members revert to older copies
-  // (core/raft/incarnations.cpp).
-  Index disputed_index;
-  Index recent_leader_commit;  // A recent commit index of the leader, or 0 if unknown.
+  bool is_rolled_back = false;  // See raft::Raft::is_rolled_back().
+  Index disputed_index;         // See raft::Raft::disputed_index().
+  Index recent_leader_commit;   // A recent commit index of the leader, or 0 if unknown.
   DiskSpace disk_space = DiskSpace::enough;
   std::uint64_t delete_bytes = 0;  // See Quota::delete_bytes().
   // True if a log write has been in progress for longer than raft::Options::disk_stall_timeout.

@@ -347,6 +347,7 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.write_delay = proposer_.total_delay();
   response.leader_changes = leader_.leader_changes();
   response.rejected_messages = raft_.rejected_messages();
+  response.is_rolled_back = raft_.is_rolled_back();
   response.disputed_index = raft_.disputed_index();
   if (raft_.is_leader()) {
     response.leader_contact_ms = 0;

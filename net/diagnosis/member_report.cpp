@@ -82,6 +82,7 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("address", report.address);
   visit("outside", report.is_outside);
   visit("recovering", report.is_recovering);
+  visit("rolled_back", report.is_rolled_back);
   visit("corrupt_alarm", report.has_corrupt_alarm);
   visit("stalled_us", report.stalled_us);
   visit("settings", report.settings);

@@ -141,6 +141,7 @@ struct MemberReport {
   std::string address{};        // For clients.
   bool is_outside = false;      // The member's own configuration does not list it.
   bool is_recovering = false;   // It has not caught up since its start.
+  bool is_rolled_back = false;  // Its directory is an older copy, and it awaits readmission.
   std::int64_t stalled_us = 0;  // How long its log has had entries of which none was applied.
   std::string settings{};       // "name=value ..." for those that all members should share.
   std::optional<std::int64_t> uptime_us{};

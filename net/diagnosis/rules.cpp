@@ -200,6 +200,7 @@ class RuleEvaluation {
       check_restarts(*report);
       check_incident(*report);
       check_dispute(*report);
+      check_rollback(*report);
     }
     check_losses();
     check_links();
@@ -1107,6 +1108,20 @@ class RuleEvaluation {
                            report.agreed_age_us ? "for " + duration_text(*report.agreed_age_us)
                                                 : "since its start, or longer"),
            .advice = fmt::format("To decide, {}.", dispute_advice)});
+    }
+  }
+
+  // A leader readmits such a member at once.
+  void check_rollback(const MemberReport& report) {
+    if (report.is_rolled_back && report.leader.empty()) {
+      add({.cause = CauseCode::data_corrupt,
+           .severity = Severity::critical,
+           .members = {report.id},
+           .subject = "rollback",
+           .explanation = fmt::format("The data directory of {} is an older copy.", report.id),
+           .consequence = "It may lack acknowledged writes, so its vote does not count.",
+           .advice = "Start all voters. If they elect no leader, the cluster has two histories; "
+                     "choose one as the page on disaster recovery describes."});
     }
   }
 

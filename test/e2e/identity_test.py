@@ -178,6 +178,33 @@ class RolledBackDisks(unittest.TestCase):
                 self.assertIn(b"confirmed 4", exported.read())
             self.assertEqual(lagging.put("other", "2").status, 200)
 
+    def test_M25_two_histories_are_explained_and_the_operator_chooses_one(self):
+        """A majority serves from copies that predate its latest start, until the intact member returns."""
+        with Cluster(3) as cluster:
+            *copied, intact = cluster.start().nodes
+            for node in copied:
+                node.terminate()
+            for node in copied:
+                shutil.copytree(node.directory, node.directory + "-kept")
+                node.start()
+            # The new leader has then connected to both, and has recorded their starts.
+            wait_until("the transfer", lambda: cluster.client("leader", "transfer", intact.id) and intact.is_leader())
+            self.assertEqual(cluster.wait_leader().put("k", "confirmed").status, 200)
+            cluster.wait_caught_up()
+            for node in reversed(cluster.nodes):
+                node.kill()
+            for node in copied:
+                shutil.rmtree(node.directory)
+                shutil.move(node.directory + "-kept", node.directory)
+                node.start()
+            self.assertEqual(cluster.wait_leader().put("k", "other").status, 200)
+            intact.start()
+            wait_until("the finding", lambda: b"is an older copy" in cluster.client("status").stdout)
+            for node in cluster.nodes:
+                node.kill()
+            intact.start("-force-new-cluster")
+            self.assertEqual(cluster.wait_leader().get("k").json(), {"k": "confirmed"})
+
 
 class DuplicateIds(unittest.TestCase):
     def test_M21_the_id_of_a_running_member_is_rejected(self):

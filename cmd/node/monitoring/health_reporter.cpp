@@ -259,6 +259,7 @@ void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport&
   report.leader = status.leader.value_or(NodeId{}).text;
   report.is_outside = !status.is_member;
   report.is_recovering = status.is_recovering;
+  report.is_rolled_back = status.is_rolled_back;
   report.time_us = inputs.now.wall.time_since_epoch().count();
   report.uptime_us = (now - started_at_).count();
   report.running_us = (now - running_since_).count();
