@@ -65,15 +65,13 @@ void add_alarm(pb::AlarmResponse& response, const kv::Alarm& alarm) {
 
 // Responds with the active alarms for which `is_selected` returns true. The request to the leader
 // brings this member up to date, because etcd's list of alarms is linearizable.
-template <class Predicate>
+template <class Select>
 void list_alarms(ServiceContext& context,
-                 Predicate is_selected,
+                 Select select,
                  const Responder<pb::AlarmResponse>& respond) {
-  const auto fill = [is_selected](pb::AlarmResponse& response, const kv::StatusResponse& status) {
-    for (const kv::Alarm& alarm : status.quota.alarms.all()) {
-      if (is_selected(alarm)) {
-        add_alarm(response, alarm);
-      }
+  const auto fill = [select](pb::AlarmResponse& response, const kv::StatusResponse& status) {
+    for (const kv::Alarm& alarm : select(status)) {
+      add_alarm(response, alarm);
     }
   };
   context.submit(
@@ -89,8 +87,25 @@ void list_alarms(ServiceContext& context,
 void find_alarm(ServiceContext& context,
                 const kv::Alarm& wanted,
                 const Responder<pb::AlarmResponse>& respond) {
-  list_alarms(
-      context, [wanted](const kv::Alarm& alarm) { return alarm.has_id_of(wanted); }, respond);
+  const auto select = [wanted](const kv::StatusResponse& status) {
+    std::vector<kv::Alarm> alarms = status.quota.alarms.all();
+    std::erase_if(alarms, [&](const kv::Alarm& alarm) { return !alarm.has_id_of(wanted); });
+    return alarms;
+  };
+  list_alarms(context, select, respond);
+}
+
+// Returns the alarms of `type`, or all for NONE. As in /health, a full disk counts as NOSPACE,
+// because `etcdctl endpoint health` would otherwise call a member healthy that rejects writes.
+std::vector<kv::Alarm> reported_alarms(const kv::StatusResponse& status, pb::AlarmType type) {
+  std::vector<kv::Alarm> alarms = status.quota.alarms.all();
+  if (status.disk_space != DiskSpace::enough && !status.quota.alarms.has(kv::AlarmType::no_space)) {
+    alarms.push_back({kv::AlarmType::no_space, status.member_id});
+  }
+  std::erase_if(alarms, [type](const kv::Alarm& alarm) {
+    return type != pb::NONE && type != static_cast<pb::AlarmType>(alarm.type);
+  });
+  return alarms;
 }
 
 // The response lists `alarm`, unless too many alarms of its type were already active.
@@ -167,10 +182,8 @@ void handle_alarm(ServiceContext& context,
   const pb::AlarmType type = request.alarm();
   const bool activates = request.action() == pb::AlarmRequest::ACTIVATE;
   if (!activates && request.action() != pb::AlarmRequest::DEACTIVATE) {
-    const auto is_selected = [type](const kv::Alarm& active) {
-      return type == pb::NONE || type == static_cast<pb::AlarmType>(active.type);
-    };
-    return list_alarms(context, is_selected, respond);
+    return list_alarms(
+        context, [type](const auto& status) { return reported_alarms(status, type); }, respond);
   }
   if (type != pb::NOSPACE && type != pb::CORRUPT) {
     return with_status(context, respond, [](pb::AlarmResponse&, const kv::StatusResponse&) {});

@@ -59,6 +59,7 @@ class FullDisk(unittest.TestCase):
         disks = [self.enterContext(SmallDisk(member.directory, mebibytes * MIB)) for member in cluster.members]
         member, ports = cluster.start().members[0], [member.client_port for member in cluster.members]
         keys = self.fill_for_good(ports, disks, value_bytes, writers)
+        self.assertIn("alarm:NOSPACE", member.output("alarm", "list"))
         if restarts:
             member.kill()
             member.start().wait_ready()
@@ -66,6 +67,7 @@ class FullDisk(unittest.TestCase):
         member.output("defrag", "--cluster")
         member.output("alarm", "disarm")
         self.wait_writable(ports)
+        self.assertNotIn("NOSPACE", member.output("alarm", "list"))
         for each in cluster.members:
             each.kill()
         cluster.start()
