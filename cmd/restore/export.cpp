@@ -189,9 +189,9 @@ void reject_file_inside(const std::string& directory, const std::string& file) {
   }
 }
 
-// Clients may have seen any revision in the archive, and some that it has missed.
+// Clients may have seen any revision in the archive, some that it has missed, and those of an
+// earlier restore. The bump follows the clock in order to pass them all.
 int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) {
-  constexpr std::uint64_t bump_margin = 1'000'000'000;
   const std::string& file = invocation.operands[1];
   cli::Progress progress(invocation.streams, "Reading " + invocation.operands[0]);
   store::archive::Archive archive(invocation.operands[0], progress.callback());
@@ -202,9 +202,10 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
       export_snapshot(archive, moment, [&](std::string_view bytes) { output.write(bytes); });
   output.commit();
   progress.clear();
-  const Revision highest =
-      std::ranges::max(archive.files(), {}, &store::archive::ArchiveFile::to).to;
-  const std::uint64_t bump = highest.value - moment.revision.value + bump_margin;
+  const auto highest = std::ranges::max(archive.files(), {}, &store::archive::ArchiveFile::to);
+  const Revision unused = kv::restored_revision(
+      highest.to, highest.time.time_since_epoch().count(), node::make_revision_bump(0));
+  const std::uint64_t bump = unused.value - moment.revision.value;
   const std::string time = format_rfc3339_us(moment.time);
   std::cerr << (moment.caveat.empty() ? "" : "graftd export: " + moment.caveat + "\n");
   if (flags.at.is_latest() && archive.spans().size() > 1) {
@@ -231,7 +232,9 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
       "--initial-advertise-peer-urls URL\n"
       "or, for graftd:\n"
       "  graftd restore -id NAME -bump-revision {5} -initial-cluster NAME=URL,... {3} DIR\n"
-      "Then start the members. The bump of the revision makes all clients read their keys again.\n",
+      "Then start the members. The bump of the revision makes all clients read their keys again.\n"
+      "With etcd 3.4, use etcdctl without --bump-revision and --mark-compacted, and restart all "
+      "clients.\n",
       keys,
       keys == 1 ? "key" : "keys",
       moment.revision.value,

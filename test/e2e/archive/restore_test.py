@@ -1,5 +1,6 @@
 """Tests that a moment of an archive is restored exactly, on both stores (tests 1 and 8)."""
 
+import json
 import os
 import random
 import re
@@ -183,6 +184,14 @@ class RestoreFromGraftd(ArchiveCase):
 
     def test_the_printed_command_restores_graftd_beyond_every_archived_revision(self):
         self.follow_printed_command("graftd", GRAFTD, output)
+
+    def test_a_second_export_passes_the_revisions_of_the_first_restore(self):
+        source, archive = self.start_source()
+        source.put(b"key")
+        archive.start().catch_up().stop()
+        first, second = (json.loads(output("export", "-json", archive.path, f"{archive.path}{name}.db"))["bump_revision"]
+                         for name in (1, 2))
+        self.assertGreater(second, first)
 
     def test_the_printed_command_restores_etcd_beyond_every_archived_revision(self):
         if "--bump-revision" not in real_etcdutl("snapshot", "restore", "--help").stdout:
