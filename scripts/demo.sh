@@ -73,8 +73,7 @@ clean_up() {
   deadline=$(($(now_ms) + 5000))
   for pid in "${pids[@]}"; do
     while is_running "$pid" && [ "$(now_ms)" -lt "$deadline" ]; do sleep 0.02; done
-    is_running "$pid" && kill -KILL "$pid" 2>/dev/null
-    wait "$pid" 2>/dev/null
+    while kill -KILL "$pid" 2>/dev/null; do sleep 0.02; done
   done
   [ -z "$temporary" ] || rm -rf "$temporary"
   exit "$code"
@@ -110,6 +109,7 @@ start() {
   shift
   "$graftd" "$@" >"$data/$name.log" 2>"$data/$name.errors" </dev/null &
   pids+=($!)
+  disown # Otherwise the shell reports a killed node as if this script had failed.
 }
 
 # wait_until DESCRIPTION COMMAND...: retries COMMAND until it succeeds. Exits with the end of each

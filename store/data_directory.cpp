@@ -54,7 +54,7 @@ std::string describe_errno(int error) {
       return "the file system is read-only; mount it writable, or use another directory";
     case ENOSPC:
     case EDQUOT:
-      return "the disk is full; free some space, or use another directory";
+      return "the disk is full; free some space or enlarge it";
     case EMFILE:
       return "too many files are open; raise the limit (ulimit -n, or LimitNOFILE)";
     case ELOOP:

@@ -66,15 +66,14 @@ Change to_change(const pb::Event& event) {
 }
 
 // Adds what to do to the errors that a new user meets first.
-std::string with_advice(const std::string& error, const etcdclient::Options& source) {
+std::string with_advice(const std::string& error, bool may_need_tls) {
   const auto has = [&](std::string_view text) { return error.find(text) != std::string::npos; };
-  return error +
-         (has("permission denied") || has("user name is empty")
-              ? "; give the credentials of root with -user, or -cert and -key"
-          : !source.certificates && (has("closed the connection") || has("Connection reset"))
-              ? "; if the source uses TLS, give -cacert, -cert and -key"
-          : has("No space left") ? "; enlarge the disk, or lower -keep or -max-size"
-                                 : "");
+  return error + (has("permission denied") || has("user name is empty")
+                      ? "; give the credentials of root with -user, or -cert and -key"
+                  : may_need_tls && (has("closed the connection") || has("Connection reset"))
+                      ? "; if the source uses TLS, give -cacert, -cert and -key"
+                  : has("No space left") ? "; enlarge the disk, or lower -keep or -max-size"
+                                         : "");
 }
 
 // What outlasts a connection.
@@ -87,6 +86,7 @@ struct Shared {
   // graftd limits the size of a response, and etcd is slow with fragments.
   bool needs_fragments = false;
   bool is_base_damaged = false;
+  bool may_need_tls = !settings.source.certificates;  // Until the source has responded without it.
   Clock::time_point next_base_attempt{};
   Duration base_retry = std::chrono::seconds(1);
   std::optional<std::size_t> newest_base{};  // Its position in the files, if the last span has one.
@@ -110,7 +110,7 @@ struct Shared {
   void report_error(const std::string& text, const HostPort& endpoint, const std::string& error) {
     ++measurements.errors;
     logging::log_persistent_warning(
-        text, {{"endpoint", to_string(endpoint)}, {"error", with_advice(error, settings.source)}});
+        text, {{"endpoint", to_string(endpoint)}, {"error", with_advice(error, may_need_tls)}});
   }
 };
 
@@ -146,6 +146,7 @@ class Session {
       check_files();
       if (follower_->is_verified()) {
         if (!std::exchange(has_followed_, true)) {
+          shared_.may_need_tls = false;
           logging::log_info("following the source",
                             {{"endpoint", to_string(endpoint_)}, {"revision", published_.value}});
         }

@@ -242,10 +242,11 @@ void Reader::note_beginning(Page& page) {
     return;
   }
   if (&span != archive_.spans().data()) {
-    page.notes.push_back(fmt::format("changes may be missing or repeated from {} to {}, because {}",
-                                     format_rfc3339_us((&span - 1)->back().time),
-                                     format_rfc3339_us(span.front().time),
-                                     archive_.describe_gap_before(span)));
+    page.notes.push_back(fmt::format(
+        "changes may be missing from {} to {}, and earlier ones may be listed again, because {}",
+        format_rfc3339_us((&span - 1)->back().time),
+        format_rfc3339_us(span.front().time),
+        archive_.describe_gap_before(span)));
   } else if (!since_.is_latest() && span.changes_after() > Revision{1}) {
     page.notes.push_back(
         fmt::format("{} begins only at revision {}", archive_.path(), span.changes_after().value));

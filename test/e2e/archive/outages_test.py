@@ -29,6 +29,22 @@ class OutagesOfGraftd(ArchiveCase):
         relay.rule = lambda connection, sent_bytes: Relay.HOLD if connection < lost else Relay.PASS
         self.assert_complete()
 
+    def test_a_source_that_needs_tls_is_told_from_one_that_stops(self):
+        source, archive = self.start_source()
+        archive.start().catch_up()
+        source.kill()
+        archive.wait("a warning", lambda: "cannot follow" in archive.log())
+        self.assertNotIn("TLS", archive.log())
+        archive.stop()
+        cluster = self.new_cluster(scheme="https")
+        flags = issue_certificates(cluster)
+        self.source = cluster.run(self.program)
+        self.archive = archive = self.new_archive(cluster)
+        archive.endpoints = archive.endpoints.removeprefix("https://")
+        archive.start().wait("the advice", lambda: "give -cacert, -cert and -key" in archive.log())
+        archive.stop().start(*flags)
+        self.assert_complete()
+
     def test_the_archiver_prefers_a_follower_and_fails_over(self):
         source, archive = self.start_source(size=3)
         source.put(b"before")
