@@ -254,8 +254,8 @@ void add_disk(metrics::TextWriter& out, const MetricsInput& input) {
             "Free space on the file system of the data directory.",
             input.free_bytes);
   out.gauge("graftd_disk_reserve_bytes",
-            "Free space below which the node rejects writes (-disk-reserve, plus the room to "
-            "delete all keys).",
+            "Free space below which the node rejects writes (-disk-reserve, plus the room for "
+            "the deletion of all keys).",
             input.options.replica.disk_reserve + input.status.delete_bytes);
 }
 
