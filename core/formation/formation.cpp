@@ -54,6 +54,7 @@ Formation::Formation(Settings settings, Record record)
 
 Survey Formation::begin_survey(Instant now, const View& view) {
   surveyed_at_ = now;
+  queried_entry_ = view.disputed_entry;
   if (!searching_since_) {
     searching_since_ = hopeful_at_ = now;
   }

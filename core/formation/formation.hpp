@@ -273,7 +273,8 @@ class Formation {
   std::vector<std::string> differing_;
   std::optional<Instant> searching_since_;
   Instant surveyed_at_;
-  Instant hopeful_at_;  // When waiting last had a prospect of success.
+  std::optional<Position> queried_entry_;  // The disputed entry of the latest survey.
+  Instant hopeful_at_;                     // When waiting last had a prospect of success.
   int surveys_due_ = 0;
   bool was_current_ = false;  // At the latest decision.
   bool has_just_forced_ = false;

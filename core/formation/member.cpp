@@ -151,7 +151,8 @@ std::optional<Decision> Formation::check_membership(const View& view,
         view.configuration.voters() == std::vector{settings_.name}) {
       return Decision{Rule::outdated, other};
     }
-    if (view.disputed_entry && other.is_leader && lacks_entry(other, *view.disputed_entry)) {
+    if (view.disputed_entry && queried_entry_ && other.is_leader &&
+        lacks_entry(other, *queried_entry_)) {
       return Decision{Rule::diverged, other};
     }
     if (other.is_current && other.is_committed &&

@@ -306,11 +306,14 @@ bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const Appen
     }
     conflict = entry->index;
   }
-  if (std::exchange(disputed_, std::max(commit, conflict)) == Index{}) {
+  // Unless a majority has the other entry, only the leader may have been rolled back. It gets no
+  // reply, and so steps down.
+  if (request.commit >= conflict &&
+      std::exchange(disputed_, std::max(commit, conflict)) == Index{}) {
     recorder_.record(
         ctx,
         error_log_line("leader's log conflicts with committed entries; a majority was rolled back",
-                       {{"leader", leader.text}, {"commit_index", std::to_string(commit.value)}}));
+                       {{"leader", leader.text}, {"index", std::to_string(conflict.value)}}));
   }
   return true;
 }

@@ -265,12 +265,11 @@ class Raft {
   // by an older copy), and no leader has yet readmitted this server by making it a learner.
   // Meanwhile this server neither votes nor campaigns. See incarnations.cpp.
   bool is_rolled_back() const;
-  // Returns the index of an entry that the leader's log should have but, by its AppendEntries
-  // requests, does not: a committed one, or one whose term the leader's log gives to another entry.
-  // Returns 0 if there is none. This can happen after a disk
-  // rollback, if servers that lack the entry elect a leader. This server cannot follow that leader
-  // and must rejoin with an empty data directory. A later valid AppendEntries clears the condition,
-  // because the conflicting request may have been forged. Always 0 on a leader.
+  // Returns the index of an entry that the leader's committed log contradicts, or 0. The entry is
+  // committed too, or differs from the leader's although their terms are equal. This can happen
+  // after a disk rollback, if servers that lack the entry elect a leader. This server cannot follow
+  // that leader and must rejoin with an empty data directory. A later valid AppendEntries clears
+  // the condition, because the conflicting request may have been forged. Always 0 on a leader.
   Index disputed_index() const;
   // Returns the latest recorded incarnation (process start) of `server`, or null if there is none
   // or it belongs to a data directory other than `storage_id`. The pointer is valid until the next

@@ -155,7 +155,7 @@ void Raft::on_read_reply(StepContext& ctx, const Message& message, const ReadInd
   }
   // The leader's entries from the read index on have the current term. A server that has committed
   // other entries there has diverged (see disputed_index()), and its state is not the cluster's.
-  if (reply.index <= commit_ && (log_.term_at(commit_) != term() || disputed_ != Index{})) {
+  if (disputed_ != Index{} || (reply.index <= commit_ && log_.term_at(commit_) != term())) {
     return;
   }
   learn_commit(ctx, reply.index);

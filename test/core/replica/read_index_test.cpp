@@ -134,10 +134,21 @@ TEST_CASE_FIXTURE(FollowerReadFixture, "R7: a reply to another process, term or 
 TEST_CASE_FIXTURE(FollowerReadFixture,
                   "a follower that has committed other entries in this term serves no read") {
   receive({2}, raft::AppendRequest{{2}, {2}, {2}, 0, {}});
-  receive({2}, raft::AppendRequest{.prev_index = {2}, .prev_term = {2}, .prev_hash = {77}});
+  receive(
+      {2},
+      raft::AppendRequest{.prev_index = {2}, .prev_term = {2}, .commit = {2}, .prev_hash = {77}});
   read();
   receive({2}, raft::ReadIndexReply{identity.incarnation, 1, {2}});
   CHECK(serve() == 0);
+}
+
+TEST_CASE_FIXTURE(FollowerReadFixture,
+                  "a leader's uncommitted conflict does not discredit a follower") {
+  receive({2}, raft::AppendRequest{{2}, {2}, {2}, 0, {}});
+  receive(
+      {2},
+      raft::AppendRequest{.prev_index = {2}, .prev_term = {2}, .commit = {1}, .prev_hash = {77}});
+  CHECK(raft.disputed_index() == Index{});
 }
 
 TEST_CASE_FIXTURE(FollowerReadFixture,
