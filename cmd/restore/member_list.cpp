@@ -41,6 +41,7 @@ std::vector<UnstartedMember> parse_initial_cluster(const std::string& text) {
                                                                        : "");
   }
   std::vector<UnstartedMember> listed;
+  listed.reserve(urls.size());
   for (const auto& [name, peer_urls] : urls) {
     listed.push_back({.name = name, .peer_urls = peer_urls});
   }

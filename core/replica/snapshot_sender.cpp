@@ -133,7 +133,7 @@ void SnapshotSender::finish(StepContext& ctx, NodeId peer, const std::string& er
   transfers_.erase(peer);
   if (error.empty()) {
     integrity_.on_snapshot_sent(peer);
-    catching_up_.insert(peer);
+    catching_up_.insert(std::move(peer));
     return;
   }
   Backoff& backoff = backoffs_[peer];

@@ -122,7 +122,9 @@ void prefetch(std::span<const kv::Value> values) {
 }  // namespace
 
 std::unique_ptr<kv::ValueCell> make_cell(SharedBytes bytes) {
-  return std::make_unique<FileCell>(bytes.size(), bytes.content_hash(), Place{bytes});
+  const std::size_t size = bytes.size();
+  const Digest hash = bytes.content_hash();
+  return std::make_unique<FileCell>(size, hash, Place{std::move(bytes)});
 }
 
 kv::Value unplaced_value(std::size_t size, Digest hash) {

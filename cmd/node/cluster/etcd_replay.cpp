@@ -223,8 +223,8 @@ formation::EtcdHistory make_history(const kv::StateMachine& store, Index applied
 // In etcd 3.4, each member salts the passwords itself. The shortest TTL depends on a member's
 // flags.
 Digest digest_of_leases_and_users(const kv::StateMachine& store, auth::AuthState users) {
-  for (auto& [name, user] : users.users) {
-    user.password_hash.clear();
+  for (auto& user : users.users) {
+    user.second.password_hash.clear();
   }
   Digest digest = digest_of(auth::encode_auth_state(users));
   for (const auto& [id, lease] : store.leases().all()) {
