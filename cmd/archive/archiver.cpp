@@ -86,7 +86,7 @@ struct Shared {
   // graftd limits the size of a response, and etcd is slow with fragments.
   bool needs_fragments = false;
   bool is_base_damaged = false;
-  bool may_need_tls = !settings.source.certificates;  // Until the source has responded without it.
+  bool may_need_tls = !settings.source.certificates;  // Until the source has been followed.
   Clock::time_point next_base_attempt{};
   Duration base_retry = std::chrono::seconds(1);
   std::optional<std::size_t> newest_base{};  // Its position in the files, if the last span has one.

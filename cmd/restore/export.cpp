@@ -205,7 +205,10 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
   const auto highest = std::ranges::max(archive.files(), {}, &store::archive::ArchiveFile::to);
   const Revision unused = kv::restored_revision(
       highest.to, highest.time.time_since_epoch().count(), node::make_revision_bump(0));
-  const std::uint64_t bump = unused.value - moment.revision.value;
+  // A source that is level with the clock may overtake it before the operator has stopped it.
+  constexpr std::uint64_t margin = 1'000'000'000;
+  const std::uint64_t bump = unused.value - moment.revision.value +
+                             (unused.value - highest.to.value < margin ? margin : 0);
   const std::string time = format_rfc3339_us(moment.time);
   std::cerr << (moment.caveat.empty() ? "" : "graftd export: " + moment.caveat + "\n");
   if (flags.at.is_latest() && archive.spans().size() > 1) {

@@ -1113,11 +1113,11 @@ class RuleEvaluation {
 
   // A leader readmits such a member at once.
   void check_rollback(const MemberReport& report) {
-    if (report.is_rolled_back && report.leader.empty()) {
-      add({.cause = CauseCode::data_corrupt,
+    const auto has_leader = [](const auto& other) { return !other.second->leader.empty(); };
+    if (report.is_rolled_back && std::ranges::none_of(current_, has_leader)) {
+      add({.cause = CauseCode::data_lost,
            .severity = Severity::critical,
            .members = {report.id},
-           .subject = "rollback",
            .explanation = fmt::format("The data directory of {} is an older copy.", report.id),
            .consequence = "It may lack acknowledged writes, so its vote does not count.",
            .advice = "Start all voters. If they elect no leader, the cluster has two histories; "

@@ -63,7 +63,7 @@ void add_alarm(pb::AlarmResponse& response, const kv::Alarm& alarm) {
   added.set_alarm(static_cast<pb::AlarmType>(alarm.type));
 }
 
-// Responds with the active alarms for which `is_selected` returns true. The request to the leader
+// Responds with the alarms that `select` takes from the status. The request to the leader
 // brings this member up to date, because etcd's list of alarms is linearizable.
 template <class Select>
 void list_alarms(ServiceContext& context,

@@ -189,7 +189,7 @@ class RolledBackDisks(unittest.TestCase):
                 node.start()
             # The new leader has then connected to both, and has recorded their starts.
             wait_until("the transfer", lambda: cluster.client("leader", "transfer", intact.id) and intact.is_leader())
-            self.assertEqual(cluster.wait_leader().put("k", "confirmed").status, 200)
+            wait_until("a write", lambda: intact.put("k", "confirmed").status == 200)
             cluster.wait_caught_up()
             for node in reversed(cluster.nodes):
                 node.kill()

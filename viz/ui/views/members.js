@@ -83,7 +83,10 @@ function formatPeriod(us) {
  */
 function displayedRole({ id, problem, role }, { now, members }) {
   const latest = now?.states[members.indexOf(id)]?.role ?? "";
-  return sanitize(problem || (["leader", "follower", "down"].includes(latest) ? latest : role));
+  // To the events, a learner is a follower.
+  const isNews = latest === "leader" || latest === "down" ||
+    (latest === "follower" && role === "leader");
+  return sanitize(problem || (isNews ? latest : role));
 }
 
 /**
