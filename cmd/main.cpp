@@ -124,6 +124,10 @@ int run(const std::string& executable, const Arguments& arguments) {
     print_error(error);
     std::cerr << "Try: " << command_line.command().full_name() << " --help\n";
     return exit_usage;
+  } catch (const std::bad_alloc&) {
+    print_error(
+        std::runtime_error("out of memory; raise the limit of this process (ulimit -d and -v)"));
+    return exit_failure;
   } catch (const std::exception& error) {
     print_error(error);
     return exit_failure;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <jemalloc/jemalloc.h>
 #include <pthread.h>
+#include <sys/resource.h>
 
 // Null in programs that are not linked with jemalloc.
 #pragma weak mallctl
@@ -12,14 +13,35 @@
 //    available to all threads and for all sizes.
 //  * dirty_decay_ms: free pages are returned within this time.
 //  * thp: the kernel does not fill returned pages again in order to form transparent huge pages.
+#define GRAFTD_HEAP_OPTIONS                                     \
+  "narenas:1,oversize_threshold:0,lg_extent_max_active_fit:32," \
+  "dirty_decay_ms:1000,muzzy_decay_ms:0,thp:never"
 // NOLINTNEXTLINE(*-avoid-non-const-global-variables): jemalloc declares it.
-[[gnu::used]] const char* malloc_conf =
-    "narenas:1,oversize_threshold:0,lg_extent_max_active_fit:32,"
-    "dirty_decay_ms:1000,muzzy_decay_ms:0,thp:never";
+[[gnu::used]] const char* malloc_conf = GRAFTD_HEAP_OPTIONS;
 
 namespace graftd::store {
 
 namespace {
+
+// Resource limits count address space, which jemalloc keeps when it returns pages. Small objects
+// split that space until large buffers need more, and it grew to three times the resident heap.
+// Unmapping it instead costs a mapping for each gap, and a larger heap could exceed the kernel's
+// limit of 65,530.
+[[gnu::no_sanitize("address", "thread", "undefined")]] void unmap_free_pages_if_limited() {
+  constexpr rlim_t limit_max = rlim_t{1} << 30;
+  rlimit data{};
+  rlimit address_space{};
+  if (&mallctl != nullptr && getrlimit(RLIMIT_DATA, &data) == 0 &&
+      getrlimit(RLIMIT_AS, &address_space) == 0 &&
+      (data.rlim_cur <= limit_max || address_space.rlim_cur <= limit_max)) {
+    malloc_conf = GRAFTD_HEAP_OPTIONS ",retain:false";
+  }
+}
+
+// jemalloc reads its options at the first allocation, which libstdc++ makes before any constructor
+// of this program runs.
+[[gnu::used, gnu::section(".preinit_array")]] void (*const before_first_allocation)() =
+    unmap_free_pages_if_limited;
 
 bool has_jemalloc() { return &mallctl != nullptr; }
 

@@ -69,6 +69,19 @@ class ReturnedMemory(unittest.TestCase):
             self.assertEqual([(kv["key"], kv["value"]) for kv in survivors],
                              [(key_of(i), encode(b"x" * value_bytes)) for i in range(0, 400, 4)])
 
+    def test_address_space_is_returned_if_a_resource_limit_counts_it(self):
+        if is_sanitized():
+            self.skipTest("sanitizers have their own allocator")
+        with Cluster(size=1) as cluster:
+            node, = cluster.nodes
+            node.command = lambda *extra, plain=node.command: ["prlimit", f"--data={512 * MIB}", *plain(*extra)]
+            cluster.start()
+            put_all(node, 80_000, b"x" * 500)
+            full = node.memory_bytes("VmData")
+            revision = run_in_batches(node, [{"request_delete_range": {"key": key_of(0), "range_end": key_of(80_000)}}])
+            call(node, "compaction", {"revision": revision})
+            wait_until("less address space", lambda: node.memory_bytes("VmData") < full - 20 * MIB, 30, 0.1)
+
     def test_a_compaction_at_the_revision_of_a_delete_frees_the_deleted_values(self):
         if is_sanitized():
             self.skipTest("sanitizers have their own allocator")
