@@ -22,7 +22,7 @@ def build(directory):
         raise unittest.SkipTest("needs golang-go and golang-github-hashicorp-raft-dev")
     program = os.path.join(directory, "server")
     subprocess.run(["go", "build", "-o", program, SOURCE], check=True, timeout=240,
-                   env={**clean_environment(), "GO111MODULE": "off", "GOPATH": LIBRARIES,
+                   env={**clean_environment(), "CGO_ENABLED": "0", "GO111MODULE": "off", "GOPATH": LIBRARIES,
                         "GOCACHE": os.path.join(directory, "cache")})
     return program
 
