@@ -189,9 +189,9 @@ class RestoreFromGraftd(ArchiveCase):
         source, archive = self.start_source()
         source.put(b"key")
         archive.start().catch_up().stop()
-        first, second = (json.loads(output("export", "-json", archive.path, f"{archive.path}{name}.db"))["bump_revision"]
+        first, second = (json.loads(output("export", "-json", archive.path, f"{archive.path}{name}.db"))
                          for name in (1, 2))
-        self.assertGreater(second, first)
+        self.assertGreater(second["bump_revision"], first["bump_revision"])
 
     def test_the_printed_command_restores_etcd_beyond_every_archived_revision(self):
         if "--bump-revision" not in real_etcdutl("snapshot", "restore", "--help").stdout:
