@@ -137,7 +137,7 @@ endif()
 if(GRAFTD_MUTANTS)
   set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_viz_sim>
                 $<TARGET_FILE:graftd_sim_search> $<TARGET_FILE:graftd_viz_check>
-                $<TARGET_FILE:graftd_viz_common>)
+                $<TARGET_FILE:graftd_viz_common> $<TARGET_FILE:graftd_net_common>)
   foreach(top core store)
     get_property(modules GLOBAL PROPERTY graftd_modules_${top})
     foreach(module IN LISTS modules)
@@ -149,7 +149,7 @@ if(GRAFTD_MUTANTS)
     COMMAND
       ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/mutants
       ${CMAKE_CXX_COMPILER} "$<JOIN:$<TARGET_OBJECTS:graftd_scenarios>,:>"
-      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:$<TARGET_FILE:graftd_fmt>:-lboost_json:-lsqlite3:-lcrypto:-lz")
+      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:$<TARGET_FILE:graftd_fmt>:-lboost_json:-lsqlite3:-lcrypto:-lcrypt:-lz")
   set(tests "$<JOIN:$<TARGET_OBJECTS:scenarios_test>,:>:$<TARGET_OBJECTS:graftd_test_main>")
   # The simulator is not run on mutants that a scenario has already caught.
   set_tests_properties(mutants PROPERTIES LABELS mutants PROCESSORS 2 TIMEOUT 1800
