@@ -288,7 +288,7 @@ void Raft::on_own_rollback(StepContext& ctx, const NodeId& from, Incarnation inc
 // repair it. A server that still has those entries acknowledges nothing of the new log, and must
 // rejoin with an empty data directory.
 //
-// The new history may reuse a term of the lost one. Only the log hashes then tell the two apart,
+// The new history may reuse a term of the lost one. Only the log hashes then distinguish the two,
 // and their difference proves the rollback even at an entry that is not known to be committed.
 bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request) {
   const Index commit = std::max(commit_, recovered_commit_);

@@ -1121,7 +1121,7 @@ class RuleEvaluation {
            .explanation = fmt::format("The data directory of {} is an older copy.", report.id),
            .consequence = "It may lack acknowledged writes, so its vote does not count.",
            .advice = "Start all voters. If they elect no leader, the cluster has two histories; "
-                     "choose one as the page on disaster recovery describes."});
+                     "choose one as the disaster recovery guide describes."});
     }
   }
 

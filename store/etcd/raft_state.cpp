@@ -173,7 +173,6 @@ etcd_log::Request parse_v3_request(const etcd_log::Entry& entry) {
   return request;
 }
 
-// Takes `entry` by value, so that a long log is not in memory twice.
 void apply_entry(const etcd_log::Entry& entry,
                  Index applied,
                  RaftState& state,
@@ -290,7 +289,8 @@ RaftState replay(const etcd_log::Snapshot& snapshot, Wal wal, const IsKnownMembe
     }
     state.last_index = {entry.index()};
     state.last_term = {entry.term()};
-    apply_entry(std::exchange(entry, {}), wal.applied, state, is_known);  // Frees it.
+    // Frees each entry, so that a long log is not in memory twice.
+    apply_entry(std::exchange(entry, {}), wal.applied, state, is_known);
   }
   if (state.commit_index > state.last_index) {
     throw CorruptionError(fmt::format("its log ends at entry {}, but entry {} was committed",

@@ -29,7 +29,7 @@ class OutagesOfGraftd(ArchiveCase):
         relay.rule = lambda connection, sent_bytes: Relay.HOLD if connection < lost else Relay.PASS
         self.assert_complete()
 
-    def test_a_source_that_needs_tls_is_told_from_one_that_stops(self):
+    def test_tls_is_advised_for_a_source_that_needs_it_but_not_for_one_that_stops(self):
         source, archive = self.start_source()
         archive.start().catch_up()
         source.kill()

@@ -84,9 +84,9 @@ function formatPeriod(us) {
 function displayedRole({ id, problem, role }, { now, members }) {
   const latest = now?.states[members.indexOf(id)]?.role ?? "";
   // To the events, a learner is a follower.
-  const isNews = latest === "leader" || latest === "down" ||
+  const isNewer = latest === "leader" || latest === "down" ||
     (latest === "follower" && role === "leader");
-  return sanitize(problem || (isNews ? latest : role));
+  return sanitize(problem || (isNewer ? latest : role));
 }
 
 /**
