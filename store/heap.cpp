@@ -27,7 +27,7 @@ namespace {
 // split that space until large buffers need more, and it grew to three times the resident heap.
 // Unmapping it instead costs a mapping for each gap, and a larger heap could exceed the kernel's
 // limit of 65,530.
-[[gnu::no_sanitize("address", "thread", "undefined")]] void unmap_free_pages_if_limited() {
+__attribute__((no_sanitize("address", "thread", "undefined"))) void unmap_free_pages_if_limited() {
   constexpr rlim_t limit_max = rlim_t{1} << 30;
   rlimit data{};
   rlimit address_space{};
