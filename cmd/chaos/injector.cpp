@@ -298,18 +298,21 @@ ExitCode Injector::leave_active(const ApplyRequest& request) {
 }
 
 ExitCode Injector::detach_to_watcher(const ApplyRequest& request) {
-  for (FaultRecord record : local_records(false)) {
+  for (const FaultRecord& record : local_records(false)) {
     if (record.fault.id != request.fault.id) {
       continue;
     }
-    const Process watcher = host_.start_watcher([this, id = request.fault.id, record] {
+    emit_event(record, true);
+    const Process watcher = host_.start_watcher([this, record] {
       host_.wait_until(*record.expires_ms);
       undo_if_unchanged(record);
     });
     const RecordLock lock = store_.lock();
-    record.owner = watcher;
-    store_.write(record);
-    emit_event(record, true);
+    // The watcher or another command may have ended the fault already.
+    if (std::optional<FaultRecord> active = find_unchanged(record)) {
+      active->owner = watcher;
+      store_.write(*active);
+    }
     print_line(fmt::format("fault {}: {}, undone by process {} after {}",
                            record.fault.id,
                            describe(record.fault),

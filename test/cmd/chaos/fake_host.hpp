@@ -97,11 +97,15 @@ class FakeHost : public Host {
 
   Process start_watcher(const std::function<void()>& watch) override {
     watcher = watch;
+    if (watcher_runs_first) {
+      watch();
+    }
     live_processes.push_back({200, 2});
     return live_processes.back();
   }
 
-  std::function<void()> watcher;  // Saved by start_watcher(); the test calls it.
+  std::function<void()> watcher;    // Saved by start_watcher(); the test calls it.
+  bool watcher_runs_first = false;  // The watcher ends before start_watcher() returns.
 
   std::vector<Listener> listening;                    // Returned by listeners() for every address.
   std::vector<std::pair<std::int64_t, int>> signals;  // The PID and number of each signal sent.

@@ -96,6 +96,16 @@ TEST_CASE("with detach a watcher owns the fault and undoes it") {
   CHECK(fixture.host.roots.empty());
 }
 
+TEST_CASE("a fault that ends before its watcher owns it stays ended") {
+  InjectorFixture fixture;
+  fixture.host.watcher_runs_first = true;
+  ApplyRequest request = delay_for_30s();
+  request.detach = true;
+  CHECK(fixture.apply(request) == ExitCode::ok);
+  CHECK(fixture.host.roots.empty());
+  CHECK(fixture.records().empty());
+}
+
 TEST_CASE("a watcher leaves a fault alone that was changed in the meantime") {
   InjectorFixture fixture;
   ApplyRequest request = delay_for_30s();

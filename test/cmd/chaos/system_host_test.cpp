@@ -235,8 +235,7 @@ TEST_CASE("a killed injector leaves its fault active, and clear -stale undoes it
   CHECK(tools.records().load().records.empty());
 }
 
-TEST_CASE("with -detach, the command returns and a watcher undoes the fault when it expires" *
-          doctest::test_suite("timing")) {
+TEST_CASE("with -detach, the command returns and a watcher undoes the fault when it expires") {
   if (!require_net_admin()) {
     return;
   }
