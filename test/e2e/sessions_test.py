@@ -6,7 +6,7 @@ import threading
 import time
 import unittest
 
-from harness import Cluster, run_client
+from harness import Cluster, run_client, wait_until
 
 CLIENTS = 4
 KILLS = 4
@@ -182,7 +182,7 @@ class Sessions(unittest.TestCase):
             writer = threading.Thread(target=write, daemon=True)
             writer.start()
             for _ in range(2):
-                time.sleep(0.5)
+                wait_until("three more writes", lambda before=len(results): len(results) >= before + 3)
                 leader = cluster.wait_leader()
                 leader.kill()
                 cluster.wait_leader()

@@ -77,7 +77,8 @@ class StartupErrors(unittest.TestCase):
 
     def test_a_node_exits_when_its_directory_is_deleted(self):
         self.cluster.start()
-        self.cluster.wait_leader()
+        # The writes of the start precede this one. They would otherwise fail first, with their own error.
+        self.assertEqual(self.cluster.wait_leader().put("a", "1").status, 200)
         shutil.rmtree(self.node.directory)
         self.assertNotEqual(self.node.process.wait(10), 0)
         self.assertIn("was deleted while this node was running", self.node.stderr())

@@ -98,9 +98,14 @@ TEST_CASE_FIXTURE(NetworkThreadFixture, "no callback runs after a network thread
 }
 
 TEST_CASE_FIXTURE(NetworkThreadFixture, "an error on the network thread reaches the caller") {
-  CHECK_THROWS_AS(
-      threaded.call([&](Network& network) { network.listen("127.0.0.1", network.port()); }),
-      std::runtime_error);
+  try {
+    threaded.call([&](Network& network) { network.listen("127.0.0.1", network.port()); });
+    FAIL("the port was in use");
+  } catch (const std::runtime_error&) {
+    // The thread still serves calls. It has then released the exception, whose reference count in
+    // libstdc++ ThreadSanitizer cannot see.
+    CHECK(threaded.call(&Network::port) != 0);
+  }
 }
 
 }  // namespace graftd::peers
