@@ -100,7 +100,7 @@ TEST_CASE_FIXTURE(NetworkThreadFixture, "no callback runs after a network thread
 TEST_CASE_FIXTURE(NetworkThreadFixture, "an error on the network thread reaches the caller") {
   try {
     threaded.call([&](Network& network) { network.listen("127.0.0.1", network.port()); });
-    FAIL("the port was in use");
+    FAIL("listening on a port that is in use did not throw");
   } catch (const std::runtime_error&) {
     // The thread still serves calls. It has then released the exception, whose reference count in
     // libstdc++ ThreadSanitizer cannot see.
