@@ -1,6 +1,7 @@
 """Runs graftd and etcd clusters on loopback behind a common interface, for the benchmarks."""
 
 import base64
+import contextlib
 import http.client
 import json
 import os
@@ -270,8 +271,18 @@ class EtcdMembers(Cluster):
             self.launch(node, "new")
         for node in self.running():
             self.wait_for_reads(node)
-        if self.relay and self.leader() == self.DISTANT:
-            self.call(self.DISTANT, "maintenance/transfer-leadership", targetID=self.status(0)["header"]["member_id"])
+        if self.relay:
+            self.wait_for(self.DISTANT, "giving up its leadership", self.lead_from_nearby)
+
+    def lead_from_nearby(self):
+        """Returns whether a near node leads, and otherwise asks the distant node to hand over."""
+        if self.leader() != self.DISTANT:
+            return True
+        # A transfer whose response is lost cannot be repeated, so the next attempt looks for the leader again.
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            request_json(f"{self.url(self.http[self.DISTANT])}/v3/maintenance/transfer-leadership",
+                         {"targetID": self.status(0)["header"]["member_id"]}, 10, self.tls)
+        return False
 
     def start(self, node):
         self.launch(node, "existing")
