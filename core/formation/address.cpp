@@ -2,6 +2,7 @@
 #include "core/formation/formation.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace graftd::formation {
 
@@ -19,13 +20,16 @@ void Formation::update_registration(const View& view,
                                     const Configuration& configuration,
                                     Index index,
                                     bool is_committed) {
-  if (!lists_store(configuration, view) || index < registration_.index || is_restored() ||
-      view.etcd) {
+  // This node's log may have another configuration at the index of a committed one.
+  const bool is_outdated =
+      std::tie(index, is_committed) < std::tie(registration_.index, registration_.is_committed);
+  if (!lists_store(configuration, view) || is_outdated || is_restored() || view.etcd) {
     return;
   }
   const bool was_registered = !registration_.addresses.empty();
   const std::string expected = peer_address();
   registration_ = {index,
+                   is_committed,
                    configuration.find(settings_.name)->peer_addresses(),
                    configuration.members.size() + configuration.unstarted.size() == 1};
   if (registration_.addresses.front() == old_address_) {

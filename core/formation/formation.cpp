@@ -286,6 +286,10 @@ void Formation::forget_store(const View& view, const Report& evidence) {
   if (record_.relies_on_etcd()) {
     remember(record_.outlived, view.cluster);
   }
+  // etcd's log may name no member of that cluster, and would then be converted again and again.
+  if (record_.relies_on_etcd() && evidence.is_established) {
+    etcd_peers_.insert(evidence.endpoint);
+  }
   record_.stage = record_.relies_on_etcd() ? Record::Stage::converting : Record::Stage::discarding;
   record_.created_here = false;
   record_.has_seen_cluster = evidence.is_established && settings_.may_create;

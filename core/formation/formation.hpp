@@ -171,6 +171,7 @@ class Formation {
   // What the newest known configuration says about this node.
   struct Registration {
     Index index{};
+    bool is_committed = false;
     std::vector<std::string> addresses{};  // Empty if none lists it.
     bool is_alone = true;
   };
@@ -267,7 +268,8 @@ class Formation {
   std::string candidate_;
   Instant candidate_seen_at_;
   std::map<std::uint64_t, UnstartedMember> etcd_members_;  // Those of the most advanced log.
-  std::set<Endpoint> etcd_peers_;       // Those of each log that was the most advanced for a while.
+  // Those of each log that was the most advanced for a while, and of a cluster that has prevailed.
+  std::set<Endpoint> etcd_peers_;
   std::optional<Report> mixed_source_;  // Kept, because that member exits too.
   std::vector<std::string> matching_;   // See Report.
   std::vector<std::string> differing_;

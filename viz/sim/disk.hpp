@@ -127,6 +127,9 @@ class Disk {
   // none.
   const ConfigurationEntry& configuration() const { return configurations_.back(); }
 
+  // Forgets LogWrite::commit, which a store need not keep.
+  void lose_commit_index() { commit_ = {}; }
+
  private:
   // Returns true if `position` is base() or matches a stored entry.
   bool in_log(const Position& position) const;

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -113,6 +114,51 @@ TEST_CASE("a name replaces a registered IP address only after a peer has reached
   view.is_running = view.has_leader = true;
   formation.on_query(view, {.address = formation.begin_survey({}, view).query.call_back});
   CHECK(formation.is_moving(self));
+}
+
+TEST_CASE("a member moves again if its move was overwritten by another configuration") {
+  const auto registered_at = [](const std::string& address) {
+    return Configuration{.members = {{{"a"}, {.raft_address = address, .storage_id = {1}}},
+                                     {{"b"}, {.raft_address = "b:2380"}}}};
+  };
+  const View view{.cluster = {"c"},
+                  .storage_id = {1},
+                  .configuration = registered_at("a:2380"),
+                  .has_data = true,
+                  .configuration_index = {9}};
+  Report other{.node = {"b"}, .cluster = view.cluster, .endpoint = {"b:2380"}};
+  other.configuration = registered_at("old:2380");
+  other.configuration_index = view.configuration_index;
+  other.is_committed = true;
+  Settings settings = settings_of("a", "ab");
+  settings.moved_from = "old:2380";
+  Formation formation(settings, {});
+  const auto decide_at = [&](Duration time) {
+    formation.begin_survey(Instant(time), view);
+    return formation.decide(Instant(time), view, {other}).rule;
+  };
+  CHECK(decide_at(1s) == Rule::unreached);  // The original may still run at the old address.
+  CHECK(decide_at(2s) == Rule::suspect);
+  CHECK(decide_at(4s) == Rule::move);
+}
+
+TEST_CASE("a converter that gives way to another cluster keeps asking that cluster") {
+  EtcdLog log{.source_id = 7, .member_id = 1, .members = {{1, listed("a").front()}}};
+  Report forced{.node = {"c"}, .cluster = {"forced"}, .endpoint = {"c:2380"}};
+  forced.lineage.backup_id = log.source_id;
+  forced.configuration.members = {{{"c"}, {.raft_address = "c:2380"}}};
+  forced.is_established = true;
+  Formation formation(settings_of("a", "abc"),
+                      {.stage = Record::Stage::converted, .lineage = {.backup_id = log.source_id}});
+  const Member voter{.role = MemberRole::voter};
+  const View converted{.cluster = {"late"},
+                       .storage_id = {1},
+                       .configuration = {.members = {{{"a"}, voter}, {{"b"}, voter}}},
+                       .has_data = true,
+                       .may_have_writes = false};
+  REQUIRE(decide_after_listening(formation, {forced}, converted) == Rule::leave_forming);
+  CHECK(std::ranges::count(formation.begin_survey(Instant(3s), {.etcd = log}).endpoints,
+                           forced.endpoint) == 1);
 }
 
 TEST_CASE("of two members with equal logs that are forced at once, only one goes ahead") {

@@ -358,6 +358,9 @@ class Episodes {
     for (int start = 0; start < 2; ++start) {
       world_.start(leader);
       await_exit(leader, "a member whose committed entries were lost exits");
+      Directory directory = world_.copy_directory(leader);
+      directory.disk.lose_commit_index();
+      leader.node->replace_disk(std::move(directory.disk), nullptr);
     }
   }
 
