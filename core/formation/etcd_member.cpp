@@ -20,6 +20,9 @@ std::uint64_t source_of(const Report& report) {
 
 bool can_convert(const EtcdLog& log) { return log.is_convertible && has_voter(log, log.member_id); }
 
+// etcd stores its commit index lazily, but the checkpoint is committed too.
+Index known_commit(const EtcdLog& log) { return std::max(log.commit_index, log.checkpoint.index); }
+
 // Compares logs as a Raft election does (thesis §3.6.1).
 auto rank(const EtcdLog& log) {
   return std::tuple(log.last_term, log.last_index, can_convert(log), ~log.member_id);
@@ -134,8 +137,12 @@ std::optional<Decision> find_difference(const Report& leading, const std::vector
     return tie;
   }
   // A compaction is committed, so a majority is never too far behind for a log of its own history.
+  // But a voter that has the entries cannot compare them until it knows that they are committed.
   const auto is_apart = [&](const Report& other) {
-    return other.node != leading.node && !other.matching.empty() &&
+    const EtcdLog& log = *other.etcd;
+    const bool awaits_commit =
+        known_commit(log) < best.checkpoint.index && best.checkpoint.index <= log.last_index;
+    return other.node != leading.node && !other.matching.empty() && !awaits_commit &&
            !either_lists(&Report::matching, leading, other);
   };
   const auto voters = std::ranges::count_if(
@@ -271,11 +278,9 @@ void Formation::compare_data(const EtcdLog& own, const Reports& reports) {
     const EtcdLog& log = *other.etcd;
     const bool ends_alike = log.last_term == own.last_term && log.last_index == own.last_index &&
                             log.leases_and_users != Digest{} && own.leases_and_users != Digest{};
-    // etcd stores its commit index lazily. But the checkpoint is committed, and two logs that end
-    // in one term agree as far as both go (thesis §3.5).
+    // Two logs that end in one term agree as far as both go (thesis §3.5).
     const bool is_committed =
-        log.last_term == own.last_term ||
-        log.checkpoint.index <= std::max(own.commit_index, own.checkpoint.index);
+        log.last_term == own.last_term || log.checkpoint.index <= known_commit(own);
     if (ends_alike && log.leases_and_users != own.leases_and_users) {
       differing_.push_back(other.node.text);
     } else if (const std::optional<bool> matches =

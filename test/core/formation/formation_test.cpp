@@ -99,6 +99,30 @@ TEST_CASE("the checkpoint of an etcd member is compared with earlier and later s
   CHECK(history.matches({{24}, {8}, {81}}) == std::nullopt);  // Beyond the log.
 }
 
+TEST_CASE("voters that have not learned of the latest commits do not count as differing") {
+  const auto log_of = [](std::uint64_t id, std::uint64_t commit, std::uint64_t last) {
+    EtcdLog log{.source_id = 7, .member_id = id, .last_term = {2}, .last_index = {last}};
+    log.checkpoint.index = log.commit_index = {commit};
+    log.is_convertible = true;
+    for (const UnstartedMember& member : listed("abc")) {
+      log.members[static_cast<std::uint64_t>(member.name[0])] = member;
+    }
+    return log;
+  };
+  const auto decide = [&](std::uint64_t last_index_of_others) {
+    const View own{.etcd = log_of('a', 20, 21)};
+    const std::vector<Report> reports = {
+        {.node = {"b"}, .etcd = log_of('b', 10, last_index_of_others), .matching = {"c"}},
+        {.node = {"c"}, .etcd = log_of('c', 10, last_index_of_others), .matching = {"b"}}};
+    Formation formation(settings_of("a", "abc"), {});
+    formation.begin_survey(Instant(1s), own);
+    formation.decide(Instant(1s), own, reports);
+    return formation.decide(Instant(3s), own, reports).rule;
+  };
+  CHECK(decide(20) == Rule::await_conversion);
+  CHECK(decide(19) == Rule::differing_members);  // No majority has what `a` has applied.
+}
+
 TEST_CASE("a name replaces a registered IP address only after a peer has reached it") {
   const Member self{.raft_address = "10.0.0.1:2380", .storage_id = {1}};
   View view{.cluster = {"c"},

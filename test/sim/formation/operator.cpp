@@ -273,8 +273,17 @@ void Operator::follow_warning(Machine& machine) {
                   kv::MemberChangeRequest{.action = kv::MemberChangeRequest::Action::promote,
                                           .member_id = own->member_id},
                   [](const kv::Response&) {});
+  } else if (rule == Rule::await_etcd_members &&
+             std::ranges::all_of(members, [&](const Machine* other) {
+               return other == &machine || (!other->etcd && other->cluster.text.empty());
+             })) {
+    force(machine);
   } else if (rule == Rule::stalled) {
     const Machine* established = leader();
+    if (established != nullptr && established->cluster == machine.cluster &&
+        !established->members().is_forming) {
+      return;  // Its own cluster has just been established.
+    }
     require(established == nullptr || established->members().is_forming ||
                 established->record.lineage.backup_id != machine.record.lineage.backup_id ||
                 world_.history.lists_disagree ||
