@@ -209,13 +209,16 @@ def save_and_compact_log(member):
 def damaged_value(cluster, is_compared=False):
     member, = cluster.form(1)
     member.put(b"doomed", b"doomed" * 100)
-    save_and_compact_log(member).boot("GRAFTD_SNAPSHOT_THRESHOLD=1000")
-    saved = member.file("state.db").read_bytes()
+    store = save_and_compact_log(member).halt().file("")
+    saved = {path: path.read_bytes() for files in ("state.db*", "values-*") for path in store.glob(files)}
+    member.boot("GRAFTD_SNAPSHOT_THRESHOLD=1000")
     if is_compared:
         member.call("kv/txn", compare=[{"key": b"doomed", "target": "VALUE", "value": b"doomed" * 100}],
                     success=[{"request_put": {"key": b"equal"}}])
-    flip_in_files(member.halt().file("").glob("values-*"), b"doomed")
-    member.file("state.db").write_bytes(saved)  # As after a crash within a second of the comparison.
+    member.halt()
+    for path, content in saved.items():  # As after a crash within a second of the comparison.
+        path.write_bytes(content)
+    flip_in_files(store.glob("values-*"), b"doomed")
     return Advice(member.boot())
 
 
