@@ -81,7 +81,7 @@ std::size_t KeyMap::Leaf::find(std::string_view key,
     if (pos == fingerprints.end() || items[index].key == key) {
       return index;
     }
-    if (!items[index].key.is_intact()) {
+    if (is_damaged_neighbor(items[index].key)) {
       is_damaged = true;
       return index;
     }
@@ -294,8 +294,8 @@ KeyMap::Cursor KeyMap::lower_bound(std::string_view key) const {
 KeyMap::Cursor KeyMap::cursor_at(std::size_t leaf, std::vector<Item>::const_iterator pos) const {
   const auto& items = leaf_at(leaf).items;
   // A binary search that a damaged key has misled ends beside that key.
-  is_damaged_ |= (pos != items.begin() && !std::prev(pos)->key.is_intact()) ||
-                 (pos != items.end() && !pos->key.is_intact());
+  is_damaged_ |= (pos != items.begin() && is_damaged_neighbor(std::prev(pos)->key)) ||
+                 (pos != items.end() && is_damaged_neighbor(pos->key));
   if (pos == items.end()) {
     return {*this, leaf + 1, 0};
   }

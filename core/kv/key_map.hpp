@@ -111,6 +111,13 @@ class KeyMap {
   // Returns the length of the longest key that the map has ever held.
   std::size_t longest_key_bytes() const { return longest_key_bytes_; }
 
+  // Returns true if `key`, beside which a search has ended, does not match its hash. A key of more
+  // than 16 KiB is left to the scrubber and to the reads that return it, because one request can
+  // make thousands of searches that end beside it.
+  static bool is_damaged_neighbor(const SharedBytes& key) {
+    return key.size() <= 16 << 10 && !key.is_intact();
+  }
+
   // Returns true once a search has depended on a key that does not match its hash.
   bool is_damaged() const { return is_damaged_; }
 

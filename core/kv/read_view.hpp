@@ -232,7 +232,9 @@ bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callbac
     }
     const SharedBytes& key = is_deleted ? tombstone->first : item->key;
     if (range_->to && key >= *range_->to) {
-      store.verify(key, nullptr);
+      if (KeyMap::is_damaged_neighbor(key)) {
+        store.verify(key, nullptr);
+      }
       return true;
     }
     const Revision last_change = is_deleted ? tombstone->second : item->versioned.mod_revision;

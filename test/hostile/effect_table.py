@@ -106,6 +106,7 @@ CASES = {
     "KV/Txn": [
         write("comparisons above the limit", txn(PUT_X + comparisons(20_000)), INVALID),
         write("comparisons below the limit", txn(PUT_X + comparisons(80, b"a/small/"))),
+        write("comparisons before a long key", txn(PUT_X + comparisons(20_000, b"a/k/"))),
         write("comparisons of values",
               txn(PUT_X + comparisons(800, target=field(2, 3) + field(7, bytes(1000)))), INVALID),
         write("ignore_value", txn([field(2, field(1, key) + field(5, 1)) for key in VALUES])),
