@@ -20,7 +20,7 @@ import sys
 import time
 
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from effect_table import ALL, CASES, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, Case  # noqa: E402
+from effect_table import ALL, CASES, CLOSED, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, Case  # noqa: E402
 from harness import REPOSITORY, Cluster, Node, wait_until  # noqa: E402
 from wire import (TXN, WATCH, Connection, Http2Connection, Tally, field, grpc_message, hpack_literal,  # noqa: E402
                   http_request)
@@ -176,6 +176,7 @@ async def send_calls(member, method, token, message, tally, reads):
         for _ in range(CALLS):
             await connection.write(await connection.open_stream(method, headers=GZIP), message, end=method != WATCH)
         await connection.read_forever()
+    tally.replies[CLOSED] += 1
 
 
 async def send_requests(member, request, tally):
