@@ -191,8 +191,9 @@ std::string describe_body(const raft::InstallSnapshotRequest& request) {
     text += fmt::format(" {}={}", kv.key, kv.versioned.value.view());
   }
   for (const kv::KeyVersion& change : chunk.changes) {
-    text += change.deleted ? fmt::format(" -{}", change.key)
-                           : fmt::format(" {}={}", change.key, change.versioned.value.view());
+    text += change.deleted
+                ? fmt::format(" -{}", change.key.view())
+                : fmt::format(" {}={}", change.key.view(), change.versioned.value.view());
   }
   return text;
 }
