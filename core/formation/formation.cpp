@@ -286,7 +286,8 @@ void Formation::forget_store(const View& view, const Report& evidence) {
   if (record_.relies_on_etcd()) {
     remember(record_.outlived, view.cluster);
   }
-  // etcd's log may name no member of that cluster, and would then be converted again and again.
+  // etcd's log may name no member of the established cluster. Without this endpoint, the node would
+  // lose sight of that cluster and convert again.
   if (record_.relies_on_etcd() && evidence.is_established) {
     etcd_peers_.insert(evidence.endpoint);
   }

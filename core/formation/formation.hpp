@@ -268,7 +268,8 @@ class Formation {
   std::string candidate_;
   Instant candidate_seen_at_;
   std::map<std::uint64_t, UnstartedMember> etcd_members_;  // Those of the most advanced log.
-  // Those of each log that was the most advanced for a while, and of a cluster that has prevailed.
+  // The endpoints to survey while etcd's files have the data: the members of each log that was the
+  // most advanced for a while, and of any established cluster for which a conversion was discarded.
   std::set<Endpoint> etcd_peers_;
   std::optional<Report> mixed_source_;  // Kept, because that member exits too.
   std::vector<std::string> matching_;   // See Report.

@@ -54,7 +54,7 @@ COMMANDS = [
     ("client members add node1 127.0.0.1:1 learner", ""),
     ("client members list", "node1"),
     ("client members remove node1", ""),
-    ("chaos doctor || [[ $? = [34] ]]", "netem"),  # It also judges the privileges and the kernel.
+    ("chaos doctor || [[ $? = [34] ]]", "netem"),  # Exit code 3 means no privilege, and 4 no kernel support.
     ("chaos corrupt 1% -dev lo -force -dry-run", "netem .* corrupt 1%"),
     ("chaos rate 1mbit -dev lo -force -dry-run", "netem .* rate 1mbit"),
     ("chaos delay 1ms -on $NODE", "delay"),

@@ -282,7 +282,7 @@ void Operator::follow_warning(Machine& machine) {
     const Machine* established = leader();
     if (established != nullptr && established->cluster == machine.cluster &&
         !established->members().is_forming) {
-      return;  // Its own cluster has just been established.
+      return;  // The machine's cluster has just been established.
     }
     require(established == nullptr || established->members().is_forming ||
                 established->record.lineage.backup_id != machine.record.lineage.backup_id ||
