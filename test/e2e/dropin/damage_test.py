@@ -36,6 +36,11 @@ def report(member):
     return {}
 
 
+def wait_saved(member):
+    """Waits until no snapshot is due. A snapshot, or its rollback after a crash, can undo damage to state.db."""
+    wait_until("a snapshot", lambda: (now := status(member))["snapshot_index"] == now["last_index"])
+
+
 def probe(member, path):
     return request(member.client_port, "GET", path).status
 
@@ -104,6 +109,7 @@ class OwnCopy(DamageTest):
                 lambda: flip_bit(max(files(member, "raft*.db"), key=os.path.getsize), 59, 1)], 1):
             damage()
             self.assert_repaired_on_disk(member, repairs)
+            wait_saved(member)
 
     @unittest.skipIf(is_sanitized(), "a sanitizer's memory is too large to search")
     def test_damaged_memory_is_never_used_and_is_reloaded(self):
@@ -151,6 +157,7 @@ class OnlyCopy(DamageTest):
             member.put(b"last")
             self.assertTrue(decoded(member.call("kv/range", key=b"v/other")["kvs"])[0][1] == LARGE[::-1])
             self.assertEqual(probe(member, "/readyz"), 200)
+            wait_saved(member)
             member.kill()
             if value == LARGE:
                 flip_in_files(files(member, "state.db"), SMALL)
@@ -160,7 +167,7 @@ class OnlyCopy(DamageTest):
         for key, value in PAIRS.items():
             member.put(key, value)
         member.call("kv/compaction", revision=member.header()["revision"])
-        wait_until("a snapshot", lambda: status(member)["snapshot_index"] == status(member)["last_index"])
+        wait_saved(member)
         self.assert_repaired_on_disk(member)
         member.save()
 
