@@ -211,4 +211,18 @@ TEST_CASE("the neighbors of deleted long keys are still found") {
   }
 }
 
+TEST_CASE("a search verifies the keys beside it, unless they are longer than 16 KiB") {
+  const auto finds_damage = [](std::size_t key_bytes, std::string_view sought) {
+    KeyMap map;
+    map.find_or_insert(std::string(key_bytes, 'k'));
+    const_cast<char&>(map.first().item()->key.view().back()) ^= 1;
+    map.lower_bound(sought);
+    return map.is_damaged();
+  };
+  for (const std::string_view sought : {"k", "l"}) {
+    CHECK(finds_damage(16 << 10, sought));
+    CHECK_FALSE(finds_damage((16 << 10) + 1, sought));
+  }
+}
+
 }  // namespace graftd::kv
