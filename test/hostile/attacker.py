@@ -22,6 +22,9 @@ REPETITION_S = 2
 CONCURRENT_HANDSHAKES = 4
 # The legitimate client uses the first address.
 ADDRESSES = [f"127.0.0.{number}" for number in range(1, 9)]
+# The nodes' limit on open files leaves room for 53 anonymous connections. A flood of them displaces the handshakes
+# of its own address (docs/operations/threat-model.md), so it comes from the other addresses.
+FLOOD_CONNECTIONS = 32
 
 
 @dataclasses.dataclass
@@ -50,8 +53,11 @@ def plan(rng, names, nodes, seconds):
         edges = [0, *itertools.accumulate(rng.uniform(0.7, 1.3) for _ in range(per_lane))]
         for start, end in itertools.pairwise(edge * seconds / edges[-1] for edge in edges):
             addresses = rng.choice([ADDRESSES[:1], [rng.choice(ADDRESSES[1:])], rng.sample(ADDRESSES, 4)])
+            name, user = next(deck)
+            if user == "anonymous" and ATTACKS[name].connections >= FLOOD_CONNECTIONS:
+                addresses = [address for address in addresses if address != ADDRESSES[0]] or ADDRESSES[1:2]
             # Half of the attacks go to the first node, which is the leader.
-            bursts.append(Burst(*next(deck), rng.choice([nodes[0], *nodes]), addresses, start, end))
+            bursts.append(Burst(name, user, rng.choice([nodes[0], *nodes]), addresses, start, end))
     return sorted(bursts, key=lambda burst: burst.start)
 
 

@@ -17,7 +17,6 @@ VALUES = [b"a/value/%d" % number for number in range(16)]
 LONG_NAME = b"a/" + b"n" * 700_000
 OK, INVALID, DENIED = "grpc 0", "grpc 3", "grpc 7"
 STARTED = "http 200"  # The first message of a call, or the response to an HTTP request.
-CLOSED = "closed"  # The member has closed the connection, which may come before any response.
 WAITS = ""  # No reply is expected.
 
 
@@ -97,7 +96,7 @@ LEADER = field(1, field(2, VALUES[0]))
 CASES = {
     "KV/Range": [Case("all keys", ALL, STARTED),
                  Case("sorted by value", ALL + field(3, 1) + field(5, 2) + field(6, 4), STARTED),
-                 Case("sorted without a limit", prefix_range(b"a/small/") + field(5, 2) + field(6, 3), "grpc 8"),
+                 Case("sorted without a limit", prefix_range(b"a/small/") + field(5, 2) + field(6, 3)),
                  Case("all keys", ALL, STARTED, store="huge keys"),
                  Case("filtered", ALL + field(10, 1 << 40), STARTED)],
     "KV/RangeStream": [Case("all keys", ALL, STARTED), Case("a long range", prefix_range(LONG_NAME))],
@@ -140,7 +139,7 @@ CASES = {
         write("a large value", field(1, b"a/value") + field(2, WAITER_LEASE) + field(3, bytes(LARGE)), WAITS)],
     "Election/Proclaim": [write("a large value", LEADER + field(2, bytes(LARGE)), "grpc 2")],
     "Election/Leader": [Case("many candidates", field(1, b"a/small")), Case("a large value", field(1, b"a/value")),
-                        Case("long candidates", field(1, b"a/long"), CLOSED)],
+                        Case("long candidates", field(1, b"a/long"))],
     "Election/Observe": [Case("a long name", field(1, LONG_NAME), STARTED),
                          Case("a large value", field(1, b"a/value"), STARTED),
                          Case("without permission", field(1, bytes(LARGE)), DENIED)],

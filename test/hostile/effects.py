@@ -20,7 +20,7 @@ import sys
 import time
 
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from effect_table import ALL, CASES, CLOSED, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, Case  # noqa: E402
+from effect_table import ALL, CASES, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, Case  # noqa: E402
 from harness import REPOSITORY, Cluster, Node, wait_until  # noqa: E402
 from wire import (TXN, WATCH, Connection, Http2Connection, Tally, field, grpc_message, hpack_literal,  # noqa: E402
                   http_request)
@@ -170,19 +170,18 @@ async def connect(member, token=None, tally=None, **settings):
     return connection
 
 
-async def send_calls(member, method, token, message, tally, reads):
+async def send_calls(member, method, token, messages, tally, reads):
     with contextlib.suppress(OSError), contextlib.closing(
             await connect(member, token, tally, window=1 << 30 if reads else 0)) as connection:
-        for _ in range(CALLS):
+        for message in messages:
             await connection.write(await connection.open_stream(method, headers=GZIP), message, end=method != WATCH)
         await connection.read_forever()
-    tally.replies[CLOSED] += 1
 
 
-async def send_requests(member, request, tally):
+async def send_requests(member, requests, tally):
     with contextlib.suppress(OSError), contextlib.closing(Connection(tally=tally)) as connection:
         await connection.open(member.http_port, None, receive_buffer=4096)
-        await connection.send(request * CALLS)
+        await connection.send(requests)
         await connection.read_status()
         await connection.hold()
 
@@ -202,18 +201,25 @@ def measure(member, case, tally):
 
 
 async def attack(member, method, case, tally):
-    """Half of the gRPC connections read their responses. A write also has watchers on every thread."""
+    """Half of the gRPC connections read their responses. A write also has watchers on every thread.
+
+    A read begins with a single call, because the member may evict every connection that makes several.
+    """
     token = member.tokens[case.store, case.user]
     watch = grpc_message(field(1, ALL + field(6, 1)))
-    senders = [send_calls(member, WATCH, token, watch, Tally(), False) for _ in range(8 * case.writes)]
-    if method.startswith("/"):
-        compressed = gzip.compress(case.body)
-        message = struct.pack(">BI", 1, len(compressed)) + compressed
-        senders += [send_calls(member, method, token, message, tally, n % 2 == 0) for n in range(CONNECTIONS)]
-    else:
-        request = http_request(method.split()[0], case.target, token, case.body)
-        senders += [send_requests(member, request, tally) for _ in range(CONNECTIONS)]
-    tasks = [asyncio.create_task(sender) for sender in senders]
+    compressed = gzip.compress(case.body)
+
+    def send(calls, reads):
+        if method.startswith("/"):
+            message = struct.pack(">BI", 1, len(compressed)) + compressed
+            return send_calls(member, method, token, [message] * calls, tally, reads)
+        return send_requests(member, http_request(method.split()[0], case.target, token, case.body) * calls, tally)
+    tasks = [asyncio.create_task(send_calls(member, WATCH, token, [watch] * CALLS, Tally(), False))
+             for _ in range(8 * case.writes)]
+    if case.reply and not case.writes:
+        tasks.append(asyncio.create_task(send(1, True)))
+        await asyncio.to_thread(wait_until, f"the reply {case.reply}", lambda: tally.replies[case.reply], DEADLINE_S)
+    tasks += [asyncio.create_task(send(CALLS, number % 2 == 0)) for number in range(CONNECTIONS)]
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         result = await asyncio.wrap_future(pool.submit(measure, member, case, tally))
     for task in tasks:
