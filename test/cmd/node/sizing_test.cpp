@@ -1,5 +1,7 @@
 #include "cmd/node/options/sizing.hpp"
 
+#include "core/kv/quota.hpp"
+
 #include <doctest/doctest.h>
 
 #include <filesystem>
