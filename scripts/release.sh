@@ -18,6 +18,8 @@ declare -A package_of=([OpenSSL]=libssl-dev [nghttp2]=libnghttp2-dev [SQLite]=li
   [xxHash]=libxxhash-dev [jemalloc]=libjemalloc-dev [yaml-cpp]=libyaml-cpp-dev)
 runtime_packages=(libstdc++-12-dev libgcc-12-dev)
 notices=container/debian/copyright
+# An updated package keeps the times of its files, so an incremental build may not notice it.
+rebuild=(cmake --build --preset release --clean-first --target graftd graftd-static)
 
 fail() {
   echo "release: $*" >&2
@@ -37,7 +39,8 @@ check_for_updates() {
     $1 == "Candidate:" && $2 != installed { printf " %s", package }')
   rm -r "$staging/lists"
   [ -z "$pending" ] ||
-    fail "statically linked packages have pending updates; run \"apt-get update && apt-get install$pending\" and rebuild"
+    fail "statically linked packages have pending updates; run \"apt-get update && apt-get install$pending\"" \
+      "${binary:+and \"${rebuild[*]}\" }first"
 }
 
 # Fails unless the tarball's binary is self-contained and was built from the installed packages.
@@ -51,7 +54,8 @@ check_static_binary() {
     package=${package_of[$library]:-}
     [ -n "$package" ] || fail "$library is linked statically, but its package is unknown; add it to scripts/release.sh"
     [[ $(dpkg-query -W -f='${Version}' "$package") =~ ^([0-9]+:)?"$library_version"[^0-9] ]] ||
-      fail "$binary-static contains $library $library_version, which is not the version of $package; rebuild it"
+      fail "$binary-static contains $library $library_version, which is not the version of $package;" \
+        "run \"${rebuild[*]}\""
   done < <("$binary-static" version | tail -n +2)
 }
 
@@ -126,8 +130,7 @@ rm -rf "$staging"
 check_for_updates
 if [ -z "$binary" ]; then
   cmake --preset release >/dev/null
-  # An updated package keeps the times of its files, so an incremental build may not notice it.
-  cmake --build --preset release --clean-first --target graftd graftd-static
+  "${rebuild[@]}"
   binary=build/release/graftd
 fi
 for program in "$binary" "$binary-static"; do
