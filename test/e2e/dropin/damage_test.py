@@ -258,9 +258,11 @@ class Divergence(DamageTest):
     def test_an_idle_cluster_compares_without_writing(self):
         members = self.form()
 
-        def changes():
-            return [path.stat().st_mtime_ns for member in members for path in files(member, "*")]
-        wait_until("three idle seconds", lambda: max(changes()) < time.time_ns() - 3e9)
+        def is_idle():
+            with contextlib.suppress(FileNotFoundError):  # A temporary file has just been renamed.
+                return all(path.stat().st_mtime < time.time() - 3 for member in members for path in files(member, "*"))
+            return False
+        wait_until("three idle seconds", is_idle)
         wait_until("an agreement", lambda: all(report(member)["agreed_age_us"] < 2e6 for member in members))
 
 
