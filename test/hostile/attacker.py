@@ -22,8 +22,8 @@ REPETITION_S = 2
 CONCURRENT_HANDSHAKES = 4
 # The legitimate client uses the first address.
 ADDRESSES = [f"127.0.0.{number}" for number in range(1, 9)]
-# The nodes' limit on open files leaves room for 53 anonymous connections. A flood of them displaces the handshakes
-# of its own address (docs/operations/threat-model.md), so it comes from the other addresses.
+# An anonymous attack with this many connections avoids the legitimate client's address, whose handshakes it would
+# displace (docs/operations/threat-model.md): all attacks on a node share only 53 anonymous connections.
 FLOOD_CONNECTIONS = 32
 
 
