@@ -107,7 +107,7 @@ class PageRunner:
         self.tree = os.path.join(directory, "graftd")
         self.make_tree(program)
         self.environment = {"HOME": self.directory, "PATH": os.environ["PATH"] + ":/usr/sbin", "LANG": "C.UTF-8",
-                            "TERM": "dumb", "USER": "reader"}
+                            "TERM": "dumb", "TMPDIR": self.directory, "USER": "reader"}
         self.outputs = 0
         self.servers = []  # (process, output, where) of each running `server` block
         self.has_cluster = False
