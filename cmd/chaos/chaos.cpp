@@ -1,5 +1,6 @@
 #include "cmd/chaos/chaos.hpp"
 
+#include "cmd/chaos/active_faults.hpp"
 #include "cmd/chaos/doctor.hpp"
 #include "cmd/chaos/host.hpp"
 #include "cmd/chaos/injector.hpp"
@@ -7,76 +8,154 @@
 #include "cmd/chaos/options.hpp"
 #include "cmd/chaos/request.hpp"
 #include "cmd/chaos/signals.hpp"
-#include "cmd/chaos/status.hpp"
 #include "cmd/chaos/system_host.hpp"
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
 
+#include <fmt/core.h>
+
+#include <algorithm>
 #include <iostream>
 
 namespace graftd::chaos {
 
 namespace {
 
+// A demo uses its usual ports either for both the web UI and the nodes, or for neither.
+constexpr const char* default_demo_url = "http://127.0.0.1:8090";
+
+// A node that is selected by its address is the only endpoint.
+std::vector<HostPort> endpoints_of(const Options& options) {
+  if (const std::optional<HostPort> address = parse_node_address(options.target)) {
+    return {*address};
+  }
+  if (options.endpoints.empty()) {
+    return {default_endpoint};
+  }
+  return cli::parse_endpoints("-endpoints", options.endpoints, default_endpoint.port);
+}
+
+bool selects_node(const Options& options) {
+  return !options.target.empty() && options.target != target_local;
+}
+
+// Prints the command that ends a fault, with the flags that led this command to the cluster.
+void print_undo(const Options& options, Command undo, const Output& output) {
+  const bool has_ended = !options.duration.empty() && !options.detach;
+  if (has_ended || options.dry_run || output.json) {
+    return;
+  }
+  undo.argv.insert(
+      undo.argv.end(), options.connection_arguments.begin(), options.connection_arguments.end());
+  output.out << "undo:  graftd chaos " << to_shell(undo) << "\n";
+}
+
+ExitCode inject_in_process(const Options& options,
+                           const NodeFaultRequest& request,
+                           Host& host,
+                           const Output& output) {
+  const ExitCode exit_code = apply_on_nodes(host, request, output);
+  Command undo{.argv = {"clear", request.parts.front().link.id}};
+  if (parse_node_address(options.target)) {
+    undo.argv.insert(undo.argv.end(), {"-on", options.target});
+  }
+  print_undo(options, undo, output);
+  return exit_code;
+}
+
+std::string demo_url_of(const Options& options) {
+  if (!options.vizor_url.empty()) {
+    return options.vizor_url;
+  }
+  if (std::ranges::count(endpoints_of(options), default_endpoint) == 0) {
+    throw cli::UsageError(
+        "only `graftd demo` can restart a node; pass the address of its web UI with -vizor, or "
+        "paste the export commands that it printed");
+  }
+  return default_demo_url;
+}
+
+ExitCode run_process_command(const Options& options,
+                             Cluster& cluster,
+                             Host& host,
+                             const Output& output) {
+  if (!selects_node(options)) {
+    throw cli::UsageError(
+        fmt::format("missing node; for example: graftd chaos {} node1", options.subcommand));
+  }
+  if (options.subcommand == "restart") {
+    restart_demo_node(host, demo_url_of(options), options.target, output);
+    return ExitCode::ok;
+  }
+  const std::optional<Nanoseconds> duration = duration_from_flags(options);
+  const Node node = cluster.find(options.target);
+  ProcessFaults faults(host, options.vizor_url, output);
+  if (options.subcommand == "kill") {
+    faults.kill(node);
+    return ExitCode::ok;
+  }
+  if (options.subcommand == "resume") {
+    faults.resume(node);
+    return ExitCode::ok;
+  }
+  const ExitCode exit_code = faults.pause(node, duration);
+  // The name suffices only if it can be found while the node does not respond.
+  const bool can_use_name =
+      !parse_node_address(options.target) && !configured_name(node.local->info).empty();
+  print_undo(options,
+             {.argv = {"resume", can_use_name ? node.name : graftd::to_string(node.address)}},
+             output);
+  return exit_code;
+}
+
 ExitCode run_subcommand(const Options& options, Host& host, const Output& output) {
-  if (options.subcommand == "doctor") {
+  const std::string& name = options.subcommand;
+  Cluster cluster(host, endpoints_of(options));
+  if (name == "doctor") {
     return run_doctor(host, output);
   }
-  const std::optional<NodeTarget> node = parse_node_target(options.target);
-  const RecordStore store(options.records_directory);
-  if (options.subcommand == "status") {
-    return node ? show_node_status(host, *node, output) : show_status(host, store, output);
+  if (name == "status") {
+    show_status(host, cluster, options, output);
+    return ExitCode::ok;
   }
-  if (options.subcommand == "clear" && options.all && !options.operands.empty()) {
-    throw cli::UsageError("clear takes IDs or -all, not both");
+  if (name == "clear") {
+    return clear_faults(host, cluster, options, output);
   }
-  if (options.stale && (options.all || node)) {
-    throw cli::UsageError(
-        "-stale cannot be combined with -all or -on node:; it selects among this machine's kernel "
-        "faults");
+  if (name == "kill" || name == "restart" || name == "pause" || name == "resume") {
+    return run_process_command(options, cluster, host, output);
   }
-  if (options.subcommand == "clear" && node) {
-    if (!options.device.empty()) {
-      throw cli::UsageError(
-          "-on node: cannot be combined with -dev; select in-process faults by ID");
+  if (name == "damage") {
+    if (!selects_node(options) || options.operands.size() != 1) {
+      throw cli::UsageError("damage needs a key and a node: damage user1 -on node1");
     }
-    return options.dry_run ? dry_run_clear_on_node(*node, options.operands, output)
-                           : clear_on_node(host, *node, options.operands, output);
+    damage_on_node(host, cluster.find(options.target), options.operands.front(), output);
+    return ExitCode::ok;
   }
-  if (options.subcommand == "kill" || options.subcommand == "pause" ||
-      options.subcommand == "resume") {
-    return signal_node(host, options, node, output);
+  if (name == "split") {
+    return inject_in_process(options, make_split_request(options, cluster, host), host, output);
   }
-  if (options.subcommand == "damage") {
-    if (!node || options.operands.size() != 1) {
-      throw cli::UsageError("damage needs a key and a node: damage user1 -on node:127.0.0.1:11000");
-    }
-    return damage_on_node(host, *node, options.operands.front(), output);
+  if (selects_node(options)) {
+    return inject_in_process(options, make_node_request(options, cluster, host), host, output);
   }
-  if (node) {
-    return apply_on_node(host, make_node_request(options, *node, host), output);
-  }
-  Injector injector(host, store, output);
-  if (options.subcommand == "clear") {
-    return injector.clear({.ids = options.operands,
-                           .device = options.device,
-                           .stale = options.stale,
-                           .dry_run = options.dry_run});
-  }
+  Injector injector(host, RecordStore(options.records_directory), output);
   return injector.apply(make_apply_request(options, host));
 }
 
 int run_with_host(const Options& options, const cli::Invocation& invocation, Host& host) {
+  if (!options.vizor_url.empty()) {
+    make_vizor_request(options.vizor_url, "");  // An invalid URL must fail before the injection.
+  }
   const std::string token =
       cli::resolve_token(options.credentials, invocation.environment("GRAFTD_TOKEN"));
-  // Inside vizor, the command has no token of its own, and its target comes from an event.
-  const auto node = token.empty() ? std::nullopt : parse_node_target(options.target);
+  // Inside vizor, the command has no token of its own, and vizor decides which nodes receive its
+  // token.
   cli::set_process_credentials(
       {.certificates = cli::load_client_certificates(options.credentials, "graftd chaos"),
        .token = token},
-      node ? std::vector{node->address} : std::vector<HostPort>());
+      token.empty() ? std::vector<HostPort>() : endpoints_of(options));
   const Output output{
       .out = invocation.streams.out, .err = invocation.streams.err, .json = options.json};
   try {
@@ -90,7 +169,7 @@ int run_with_host(const Options& options, const cli::Invocation& invocation, Hos
 }  // namespace
 
 HttpResponse call_http(const HttpRequest& request) {
-  constexpr Duration timeout = std::chrono::seconds(5);
+  const Duration timeout = request.timeout;
   http::Client client =
       request.vizor_url.empty()
           ? cli::make_node_client(request.address, timeout)
@@ -107,9 +186,11 @@ HttpResponse call_http(const HttpRequest& request) {
   if (!response) {
     return {.status = 0, .body = response.error().message};
   }
-  return {.status = response->status,
-          .body = response->body,
-          .from_node = http::is_from_node(*response)};
+  HttpResponse result{.status = response->status, .body = response->body};
+  if (http::is_from_node(*response)) {
+    result.served_by = *response->header(http::served_by_header);
+  }
+  return result;
 }
 
 int run_chaos(std::vector<std::string> arguments,
@@ -126,8 +207,6 @@ int run_chaos(std::vector<std::string> arguments,
                           environment,
                           {.in = std::cin, .out = out, .err = err});
 }
-
-// namespace chaos
 
 void add_chaos_command(cli::Command& graftd) {
   declare_chaos(graftd, [](const Options& options, const cli::Invocation& invocation) {

@@ -11,9 +11,11 @@
 //
 //  * Kernel faults delay, drop, duplicate, corrupt, reorder or rate-limit this machine's packets
 //    with tc and netem, or block them with nftables. They require CAP_NET_ADMIN.
-//  * In-process faults (`-on node:HOST:PORT`) affect the Raft messages of one node that was started
+//  * In-process faults (`-on NODE`, `split`) affect the Raft messages of nodes that were started
 //    with -chaos. They are set through the node's HTTP API and need no privilege (node_links.hpp).
 //  * Process faults kill, pause or resume a node on this machine with a signal (signals.hpp).
+//
+// cluster.hpp finds nodes by name, and active_faults.hpp lists and clears faults of all kinds.
 //
 // A kernel fault passes through these stages:
 //
@@ -42,7 +44,7 @@
 
 namespace graftd::chaos {
 
-// Sends `request` on a new connection and waits for the response with a timeout of 5 seconds. A
+// Sends `request` on a new connection and waits for the response until its timeout. A
 // request to a node uses the process's credentials; a request to vizor uses the token in its URL.
 // If no response arrives, the result has status 0 and the error message as its body. This is the
 // production HTTP handler of SystemHost.

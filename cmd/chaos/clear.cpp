@@ -4,8 +4,6 @@
 #include "cmd/chaos/status.hpp"
 #include "cmd/chaos/tool_errors.hpp"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 
 namespace graftd::chaos {
@@ -71,16 +69,6 @@ void Injector::prune_records() {
 
 std::vector<FaultRecord> Injector::select_records(const ClearRequest& request) const {
   std::vector<FaultRecord> records = local_records(false);
-  for (const std::string& id : request.ids) {
-    if (std::ranges::none_of(records,
-                             [&](const FaultRecord& record) { return record.fault.id == id; })) {
-      throw Error(
-          ExitCode::not_found,
-          fmt::format(
-              "there is no fault {} on this machine; `graftd chaos status` lists the active faults",
-              id));
-    }
-  }
   std::erase_if(records, [&](const FaultRecord& record) {
     const auto* shaping = std::get_if<Shaping>(&record.fault.mechanism);
     const bool id_matches =
@@ -92,31 +80,41 @@ std::vector<FaultRecord> Injector::select_records(const ClearRequest& request) c
   return records;
 }
 
-ExitCode Injector::dry_run_clear(const std::vector<FaultRecord>& records) {
+ClearResult Injector::dry_run_clear(const std::vector<FaultRecord>& records) {
+  ClearResult result;
   for (const FaultRecord& record : records) {
+    result.found.insert(record.fault.id);
     output_.out << join_lines(
         format_steps(plan_undo(record.fault, observe_state(record.fault, false), {})), "");
   }
-  return ExitCode::ok;
+  return result;
 }
 
-ExitCode Injector::clear(const ClearRequest& request) {
+ClearResult Injector::clear(const ClearRequest& request) {
   if (request.dry_run) {
     return dry_run_clear(select_records(request));
   }
+  // A user without privileges, who clears in-process faults, may not even take the lock.
+  if (!host_.has_net_admin() && select_records(request).empty()) {
+    if (store_.is_forbidden()) {
+      output_.err << kernel_faults_forbidden << "\n";
+    }
+    return {};
+  }
   const RecordLock lock = store_.lock();
   prune_records();
-  const std::vector<FaultRecord> records = select_records(request);
-  bool undone = true;
-  for (const FaultRecord& record : records) {
-    undone = undo(record) && undone;
+  ClearResult result;
+  for (const FaultRecord& record : select_records(request)) {
+    result.found.insert(record.fault.id);
+    if (!undo(record)) {
+      result.exit_code = ExitCode::undo_failed;
+    }
   }
   const bool clear_all = request.ids.empty() && request.device.empty() && !request.stale;
-  const bool swept = clear_all && undone && sweep_unrecorded();
-  if (records.empty() && !swept) {
-    print_line("nothing to clear");
+  if (clear_all && result.exit_code == ExitCode::ok && sweep_unrecorded()) {
+    result.found.insert("");
   }
-  return undone ? ExitCode::ok : ExitCode::undo_failed;
+  return result;
 }
 
 }  // namespace graftd::chaos

@@ -118,6 +118,10 @@ RecordLock RecordStore::lock() const {
   return RecordLock(directory_);
 }
 
+bool RecordStore::is_forbidden() const {
+  return ::access(directory_.c_str(), R_OK) != 0 && errno == EACCES;
+}
+
 RecordStore::Contents RecordStore::load() const {
   Contents contents;
   std::error_code error;

@@ -77,6 +77,8 @@ class RecordStore {
   // Reads all records, including those of other network namespaces. The result is empty if the
   // directory is missing or cannot be listed.
   Contents load() const;
+  // Returns true if the directory exists, but the caller may not read it.
+  bool is_forbidden() const;
   // Atomically creates or replaces the record with the same fault ID. The file and the directory
   // are fsynced before this returns.
   void write(const FaultRecord& record) const;

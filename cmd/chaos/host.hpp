@@ -1,7 +1,9 @@
 #pragma once
 
 #include "cmd/chaos/fault.hpp"
+#include "cmd/chaos/process_info.hpp"
 #include "core/host_port.hpp"
+#include "core/types.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -65,8 +67,8 @@ enum class WakeReason { expired, interrupted };
 // A process on this machine that listens on a TCP port.
 struct Listener {
   Process process;
-  std::string executable;         // The path that /proc/PID/exe links to.
-  std::vector<std::string> argv;  // The command line, including argv[0].
+  ProcessInfo info;
+  bool is_stopped = false;  // By a signal such as SIGSTOP.
 };
 
 // An HTTP request with a JSON body, addressed to a node or to vizor, the web UI.
@@ -77,13 +79,14 @@ struct HttpRequest {
   std::string body;
   // For a request to vizor, its URL, which determines the credentials. Empty for a node.
   std::string vizor_url{};
+  Duration timeout = std::chrono::seconds(5);
 };
 
 // The response to an HttpRequest, or the reason why none arrived.
 struct HttpResponse {
-  unsigned status = 0;    // HTTP status; 0 if no response arrived.
-  std::string body;       // The error message if status is 0.
-  bool from_node = true;  // False if the responder was vizor, a proxy or another server.
+  unsigned status = 0;      // HTTP status; 0 if no response arrived.
+  std::string body;         // The error message if status is 0.
+  std::string served_by{};  // The ID of the node that responded; empty for any other server.
 };
 
 // The interface through which `graftd chaos` uses the machine: subprocesses, HTTP, the clock,
@@ -115,8 +118,8 @@ class Host {
   // process. Used to end a fault later. Throws Error if the process cannot be started.
   virtual Process start_watcher(const std::function<void()>& watch) = 0;
 
-  // Returns the local processes that listen on TCP `port`, omitting those that the caller may not
-  // inspect. The result is empty if `host` is not a name or address of this machine.
+  // Returns the local processes that listen at `host` and `port`, omitting those that the caller
+  // may not inspect. The result is empty if `host` is not a name or address of this machine.
   virtual std::vector<Listener> listeners(const std::string& host, std::uint16_t port) = 0;
   // Sends a signal to `process`. Returns false if the process has exited or permission is denied.
   virtual bool send_signal(const Process& process, int signal_number) = 0;

@@ -287,7 +287,7 @@ ExitCode Injector::leave_active(const ApplyRequest& request) {
       record.owner.reset();
       store_.write(record);
       emit_event(record, true);
-      print_line(fmt::format("fault {}: {}", record.fault.id, describe(record.fault)));
+      print_line(fmt::format("kernel fault {}: {}", record.fault.id, describe(record.fault)));
       print_line("undo:  graftd chaos clear " + record.fault.id);
       for (const std::string& line : record.undo_commands) {
         print_line("   or: " + line);
@@ -313,7 +313,7 @@ ExitCode Injector::detach_to_watcher(const ApplyRequest& request) {
       active->owner = watcher;
       store_.write(*active);
     }
-    print_line(fmt::format("fault {}: {}, undone by process {} after {}",
+    print_line(fmt::format("kernel fault {}: {}, undone by process {} after {}",
                            record.fault.id,
                            describe(record.fault),
                            watcher.pid,
@@ -329,7 +329,7 @@ ExitCode Injector::wait_and_undo(const ApplyRequest& request) {
       continue;
     }
     emit_event(record, true);
-    print_line(fmt::format("fault {}: {}, for {}; press Ctrl-C to end it early",
+    print_line(fmt::format("kernel fault {}: {}, for {}; press Ctrl-C to end it early",
                            record.fault.id,
                            describe(record.fault),
                            format_tc_time(*request.duration)));
@@ -357,7 +357,7 @@ ExitCode Injector::undo_if_unchanged(const FaultRecord& original) {
   const RecordLock lock = store_.lock();
   const std::optional<FaultRecord> record = find_unchanged(original);
   if (!record) {
-    print_line(fmt::format("fault {} was already cleared or changed by another process",
+    print_line(fmt::format("kernel fault {} was already cleared or changed by another process",
                            original.fault.id));
     return ExitCode::ok;
   }
@@ -386,7 +386,7 @@ bool Injector::undo(const FaultRecord& record) {
   }
   store_.remove(record.fault.id);
   emit_event(record, false);
-  print_line(fmt::format("fault {} ended: {}", record.fault.id, describe(record.fault)));
+  print_line(fmt::format("kernel fault {} ended: {}", record.fault.id, describe(record.fault)));
   return true;
 }
 

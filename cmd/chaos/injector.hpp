@@ -9,6 +9,7 @@
 
 #include <optional>
 #include <ostream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,13 @@ struct ClearRequest {
   bool dry_run = false;          // Only print the commands.
 };
 
+// The outcome of removing faults.
+struct ClearResult {
+  std::set<std::string>
+      found{};  // The IDs of the selected faults; "" stands for any without an ID.
+  ExitCode exit_code = ExitCode::ok;  // undo_failed if one of them remains.
+};
+
 // Injects and undoes kernel faults in the current network namespace. A fault's record is on disk
 // before the kernel is changed, an injection that fails halfway is rolled back, and only objects
 // that graftd created are removed. The public methods throw Error on failure. Not thread-safe, but
@@ -57,9 +65,8 @@ class Injector {
   // be injected.
   ExitCode apply(const ApplyRequest& request);
   // Undoes the faults that `request` selects. A request without filters also removes graftd's
-  // qdiscs, ifb device and nftables table if they have no record. Returns undo_failed if a recorded
-  // fault could not be undone, otherwise ok. Throws Error if a requested ID is unknown.
-  ExitCode clear(const ClearRequest& request);
+  // qdiscs, ifb device and nftables table if they have no record.
+  ClearResult clear(const ClearRequest& request);
 
  private:
   // Returns the records of the current network namespace, oldest first.
@@ -96,7 +103,7 @@ class Injector {
   // Undoes a fault and deletes its record. On failure, keeps the record, prints the commands for a
   // manual undo and returns false.
   bool undo(const FaultRecord& record);
-  ExitCode dry_run_clear(const std::vector<FaultRecord>& records);
+  ClearResult dry_run_clear(const std::vector<FaultRecord>& records);
   std::vector<FaultRecord> select_records(const ClearRequest& request) const;
   // Removes graftd's kernel objects that have no record. Returns true if there were any.
   bool sweep_unrecorded();

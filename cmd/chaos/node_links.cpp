@@ -1,206 +1,115 @@
 #include "cmd/chaos/node_links.hpp"
 
 #include "cmd/chaos/event.hpp"
-#include "cmd/chaos/host.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "net/json_value.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
-#include <sstream>
+#include <algorithm>
+#include <span>
 
 namespace graftd::chaos {
 namespace {
 
 namespace json = boost::json;
 
-std::string display_name(const NodeTarget& target) {
-  return target.name.empty()
-             ? graftd::to_string(target.address)
-             : fmt::format("{} ({})", target.name, graftd::to_string(target.address));
+using Part = NodeFaultRequest::Part;
+
+// ---- Requests ----
+
+std::string rule_path(const std::string& rule) { return "/chaos/links/" + rule; }
+
+std::string rule_url(const Node& node, const std::string& rule) {
+  const char* scheme = cli::process_credentials().certificates ? "https://" : "http://";
+  return scheme + graftd::to_string(node.address) + rule_path(rule);
 }
 
-std::string node_url(const NodeTarget& target, const std::string& path) {
-  return (cli::process_credentials().certificates ? "https://" : "http://") +
-         graftd::to_string(target.address) + path;
-}
-
-// Reports that the fault `id` has ended, or all faults if `id` is "*".
-void print_cleared(const NodeTarget& target, const std::string& id, const Output& output) {
-  if (output.json) {
-    output.out << json::serialize(
-                      json::object{{"cleared", id}, {"node", graftd::to_string(target.address)}})
-               << "\n";
-  } else {
-    output.out << (id == "*" ? "all faults" : "fault " + id) << " in node " << display_name(target)
-               << " ended\n";
-  }
-}
-
-// Returns the field error.message of a JSON error response, or the entire body if there is none.
-std::string extract_error_message(const std::string& body) {
-  boost::system::error_code error;
-  const json::value value = json::parse(body, error);
-  const json::object* root = error ? nullptr : value.if_object();
-  const json::value* error_value = root == nullptr ? nullptr : root->if_contains("error");
-  const json::object* object = error_value == nullptr ? nullptr : error_value->if_object();
-  const json::value* message = object == nullptr ? nullptr : object->if_contains("message");
-  return message != nullptr && message->is_string() ? json::value_to<std::string>(*message) : body;
-}
-
-[[noreturn]] void throw_chaos_disabled(const NodeTarget& target) {
-  throw Error(ExitCode::no_privilege,
-              fmt::format("node {} has fault injection disabled; start the node with -chaos",
-                          display_name(target)));
-}
-
-// Sends a request to the node. Throws Error if no graftd node responds or if the status is 403.
+// Returns the node's response, whatever its status. Throws Error if there is none.
 HttpResponse call_node(Host& host,
-                       const NodeTarget& target,
+                       const Node& node,
                        const std::string& method,
                        const std::string& path,
-                       const std::string& body) {
+                       const std::string& body = "") {
+  // A paused node would execute the request when it resumes, long after this command has failed.
+  if (node.is_paused()) {
+    throw Error(
+        ExitCode::conflict,
+        fmt::format("{} is paused, so it takes no requests until you resume it", node.name));
+  }
   HttpResponse response =
-      host.send_http({.method = method, .address = target.address, .target = path, .body = body});
+      host.send_http({.method = method, .address = node.address, .target = path, .body = body});
   if (response.status == 0) {
     throw Error(ExitCode::not_found,
-                fmt::format("cannot reach a node at {}: {}; -on node: takes the node's HTTP "
-                            "address, by default port 11000",
-                            graftd::to_string(target.address),
+                fmt::format("cannot reach a node at {}: {}; use the node's name or client address",
+                            graftd::to_string(node.address),
                             response.body));
   }
-  if (!response.from_node) {
-    throw Error(
-        ExitCode::not_found,
-        fmt::format("the server at {} is not a graftd node: a proxy or another server responded "
-                    "with HTTP {}; -on node: takes the node's HTTP address, by default port 11000",
-                    graftd::to_string(target.address),
-                    response.status));
-  }
-  if (response.status == 403) {
-    // A node also responds with 403 if the user lacks the permission.
-    const std::string message = extract_error_message(response.body);
-    if (message == response.body || message.starts_with("fault injection is disabled")) {
-      throw_chaos_disabled(target);
-    }
-    throw Error(ExitCode::no_privilege, fmt::format("{}: {}", display_name(target), message));
+  if (response.served_by.empty()) {
+    throw Error(ExitCode::not_found,
+                fmt::format("the server at {} is not a graftd node: a proxy or another server "
+                            "responded with HTTP {}; use the node's name or client address",
+                            graftd::to_string(node.address),
+                            response.status));
   }
   return response;
 }
 
-void require_success(const NodeTarget& target, const HttpResponse& response) {
-  if (response.status == 404) {
-    throw_chaos_disabled(target);
-  }
-  if (response.status == 409 || response.status == 429) {
-    throw Error(ExitCode::conflict,
-                fmt::format("{}: {}", display_name(target), extract_error_message(response.body)));
-  }
-  if (response.status < 200 || response.status > 299) {
-    throw Error(response.status == 400 ? ExitCode::usage : ExitCode::rolled_back,
-                fmt::format("{} rejected the request with HTTP {}: {}",
-                            display_name(target),
-                            response.status,
-                            extract_error_message(response.body)));
+ExitCode exit_code_for(unsigned status) {
+  switch (status) {
+    case 400:
+      return ExitCode::usage;
+    case 401:
+    case 403:
+      return ExitCode::no_privilege;
+    case 404:
+      return ExitCode::not_found;
+    case 409:
+    case 429:
+      return ExitCode::conflict;
+    default:
+      return ExitCode::rolled_back;
   }
 }
 
-std::string describe(const NodeFaultRequest& request) {
-  const LinkFault& link = request.link;
-  std::string text = link.kind;
-  if (link.delay.count() > 0) {
-    text += " " + format_tc_time(link.delay);
-    text += link.jitter.count() > 0 ? " " + format_tc_time(link.jitter) : "";
-  } else if (link.kind == "loss" || link.kind == "duplicate") {
-    text += " " + format_tc_percent(100 * (link.kind == "loss" ? link.drop : link.duplicate));
+void require_success(const HttpResponse& response) {
+  if (response.status / 100 != 2) {
+    throw Error(exit_code_for(response.status),
+                fmt::format("{}: {}", response.served_by, error_message(response)));
   }
-  const std::string peer = link.peer == "*" ? "every peer" : link.peer;
-  const std::string preposition = link.direction == "out"  ? " to "
-                                  : link.direction == "in" ? " from "
-                                                           : " to and from ";
-  return fmt::format("{}{}{} in node {}", text, preposition, peer, display_name(request.target));
 }
 
-void emit_link_event(Host& host,
-                     const NodeFaultRequest& request,
-                     const Output& output,
-                     bool is_begin) {
-  FaultEvent event{
-      .is_begin = is_begin,
-      .id = request.link.id,
-      .kind = request.link.kind,
-      .description = describe(request),
-      .details = {{"node",
-                   request.target.name.empty() ? graftd::to_string(request.target.address)
-                                               : request.target.name},
-                  {"peer", request.link.peer},
-                  {"direction", request.link.direction}},
-      .expires_ms = {}};
-  if (is_begin && request.link.duration) {
-    event.expires_ms =
-        host.now_ms() +
-        std::chrono::duration_cast<std::chrono::milliseconds>(*request.link.duration).count();
+void remove_rule(Host& host, const Node& node, const std::string& rule) {
+  const HttpResponse response = call_node(host, node, "DELETE", rule_path(rule));
+  if (response.status != 404) {  // The rule may have expired.
+    require_success(response);
   }
-  const std::string line = format_event_line(event, host.now_ms());
-  if (output.json) {
-    output.out << line << "\n" << std::flush;
-  } else {
-    output.out << "fault " << request.link.id << (is_begin ? ": " : " ended: ") << event.description
-               << "\n"
-               << std::flush;
+}
+
+// ---- Rules ----
+
+// Returns the name of the rule for each of `fault.peers`.
+std::vector<std::string> rule_names(const LinkFault& fault) {
+  std::vector<std::string> names = {fault.id};
+  while (names.size() < fault.peers.size()) {
+    names.push_back(fmt::format("{}.{}", fault.id, names.size() + 1));
   }
-  notify_vizor(host, request.vizor_url, line, output.err);
+  return names;
 }
 
-ExitCode wait_and_remove_link_fault(Host& host,
-                                    const NodeFaultRequest& request,
-                                    const Output& output) {
-  const std::int64_t deadline_ms =
-      host.now_ms() +
-      std::chrono::duration_cast<std::chrono::milliseconds>(*request.link.duration).count();
-  const WakeReason wake_reason = host.wait_until(deadline_ms);
-  // If the fault has already expired, the node responds with 404, so the status is not checked.
-  call_node(host, request.target, "DELETE", "/chaos/links/" + request.link.id, "");
-  emit_link_event(host, request, output, false);
-  return wake_reason == WakeReason::interrupted ? ExitCode::interrupted : ExitCode::ok;
-}
-
-// Starts a background process that sends vizor the end event when the fault expires. The node
-// removes the fault by itself, but this command's begin event needs a matching end event.
-void schedule_end_event(Host& host, const NodeFaultRequest& request) {
-  const std::int64_t deadline_ms =
-      host.now_ms() +
-      std::chrono::duration_cast<std::chrono::milliseconds>(*request.link.duration).count();
-  host.start_watcher([&host, request, deadline_ms] {
-    std::ostringstream discarded;
-    if (host.wait_until(deadline_ms) == WakeReason::expired) {
-      emit_link_event(host, request, {.out = discarded, .err = discarded, .json = false}, false);
-    }
-  });
-}
-
-}  // namespace
-
-std::string to_json(const LinkFault& fault) {
-  json::object body = {{"peer", fault.peer}, {"direction", fault.direction}, {"rpc", fault.rpc}};
-  const auto add_duration = [&](const char* key, Nanoseconds duration) {
-    if (duration.count() > 0) {
-      body[key] = duration.count();
+std::string rule_json(const LinkFault& fault, const std::string& peer) {
+  json::object body = {{"peer", peer}, {"direction", fault.direction}, {"rpc", fault.rpc}};
+  const auto add_if_positive = [&](const char* key, auto number) {
+    if (number > 0) {
+      body[key] = number;
     }
   };
-  const auto add_probability = [&](const char* key, double probability) {
-    if (probability > 0) {
-      body[key] = probability;
-    }
-  };
-  add_duration("delay_ns", fault.delay);
-  add_duration("jitter_ns", fault.jitter);
-  add_probability("drop", fault.drop);
-  add_probability("duplicate", fault.duplicate);
-  add_probability("reorder", fault.reorder);
-  if (!fault.mode.empty()) {
-    body["mode"] = fault.mode;
-  }
+  add_if_positive("delay_ns", fault.delay.count());
+  add_if_positive("jitter_ns", fault.jitter.count());
+  add_if_positive("drop", fault.drop);
+  add_if_positive("duplicate", fault.duplicate);
+  add_if_positive("reorder", fault.reorder);
   if (fault.duration) {
     body["ttl_ns"] = fault.duration->count();
   }
@@ -210,81 +119,236 @@ std::string to_json(const LinkFault& fault) {
   return json::serialize(body);
 }
 
-ExitCode apply_on_node(Host& host, const NodeFaultRequest& request, const Output& output) {
-  const std::string path = "/chaos/links/" + request.link.id;
-  const std::string body = to_json(request.link);
-  const std::string url = node_url(request.target, path);
-  const std::string undo_command = "curl -X DELETE " + url;
-  if (request.dry_run) {
-    output.out << "curl -X PUT " << url << " -d '" << body << "'\n# undo:\n"
-               << undo_command << "\n";
-    return ExitCode::ok;
+// Returns the fault to which `rule` belongs, without its peers.
+LinkFault parse_rule(const json::object& rule) {
+  const auto probability = [&](std::string_view field) {
+    const json::value* value = net::find_field(rule, field);
+    return value != nullptr && value->is_number() ? value->to_number<double>() : 0.0;
+  };
+  const std::string_view name = net::get_string(rule, "id");
+  LinkFault fault{.id = std::string(name.substr(0, name.find('.'))),
+                  .peers = {},
+                  .direction = std::string(net::get_string(rule, "direction")),
+                  .rpc = std::string(net::get_string(rule, "rpc")),
+                  .delay = Nanoseconds(net::get_uint(rule, "delay_ns").value_or(0)),
+                  .jitter = Nanoseconds(net::get_uint(rule, "jitter_ns").value_or(0)),
+                  .drop = net::get_bool(rule, "cut") ? 1.0 : probability("drop"),
+                  .duplicate = probability("duplicate"),
+                  .reorder = probability("reorder")};
+  if (const std::optional<std::uint64_t> ttl_ns = net::get_uint(rule, "ttl_ns")) {
+    fault.duration = Nanoseconds(*ttl_ns);
   }
-  require_success(request.target, call_node(host, request.target, "PUT", path, body));
-  emit_link_event(host, request, output, true);
-  if (request.link.duration && !request.detach) {
-    return wait_and_remove_link_fault(host, request, output);
-  }
-  if (request.link.duration && !request.vizor_url.empty()) {
-    schedule_end_event(host, request);
-  }
-  if (!output.json) {
-    output.out << "undo:  graftd chaos clear " << request.link.id
-               << " -on node:" << graftd::to_string(request.target.address)
-               << "\n   or: " << undo_command << "\n";
-  }
-  return ExitCode::ok;
+  return fault;
 }
 
-ExitCode clear_on_node(Host& host,
-                       const NodeTarget& target,
-                       const std::vector<std::string>& ids,
-                       const Output& output) {
-  if (ids.empty()) {
-    require_success(target, call_node(host, target, "DELETE", "/chaos", ""));
-    print_cleared(target, "*", output);
-    return ExitCode::ok;
+void add_rule(std::vector<ActiveLinkFault>& faults, const json::object& rule) {
+  const LinkFault link = parse_rule(rule);
+  auto fault = std::ranges::find_if(
+      faults, [&](const ActiveLinkFault& known) { return known.link.id == link.id; });
+  if (fault == faults.end()) {
+    fault =
+        faults.insert(fault, {.link = link, .kind = std::string(net::get_string(rule, "kind"))});
   }
-  require_success(target, call_node(host, target, "GET", "/chaos", ""));
-  for (const std::string& id : ids) {
-    const HttpResponse response = call_node(host, target, "DELETE", "/chaos/links/" + id, "");
-    if (response.status == 404) {
-      throw Error(ExitCode::not_found,
-                  fmt::format("there is no fault {} in node {}", id, display_name(target)));
+  fault->link.peers.emplace_back(net::get_string(rule, "peer"));
+  fault->rules.emplace_back(net::get_string(rule, "id"));
+  fault->matched += net::get_uint(net::find_path(rule, "counts.seen")).value_or(0);
+  fault->dropped += net::get_uint(net::find_path(rule, "counts.dropped")).value_or(0);
+}
+
+std::string describe_effects(const LinkFault& fault) {
+  if (fault.drop >= 1) {
+    return "partition";
+  }
+  std::vector<std::string> effects;
+  const auto add_time = [&](std::string_view name, Nanoseconds time) {
+    if (time.count() > 0) {
+      effects.push_back(fmt::format("{} {}", name, format_tc_time(time)));
     }
-    require_success(target, response);
-    print_cleared(target, id, output);
-  }
-  return ExitCode::ok;
+  };
+  const auto add_probability = [&](std::string_view name, double probability) {
+    if (probability > 0) {
+      effects.push_back(fmt::format("{} {}", name, format_tc_percent(100 * probability)));
+    }
+  };
+  add_time("delay", fault.delay);
+  add_time("jitter", fault.jitter);
+  add_probability("loss", fault.drop);
+  add_probability("duplicate", fault.duplicate);
+  add_probability("reorder", fault.reorder);
+  return fmt::to_string(fmt::join(effects, ", "));
 }
 
-ExitCode dry_run_clear_on_node(const NodeTarget& target,
-                               const std::vector<std::string>& ids,
-                               const Output& output) {
-  if (ids.empty()) {
-    output.out << "curl -X DELETE " << node_url(target, "/chaos") << "\n";
+// ---- Injection ----
+
+// Removes the rules of the part's fault from its node, except those in `kept`.
+void remove_rules_except(Host& host, const Part& part, const std::vector<std::string>& kept) {
+  for (const ActiveLinkFault& fault : list_on_node(host, part.node)) {
+    for (const std::string& rule : fault.rules) {
+      if (fault.link.id == part.link.id && std::ranges::count(kept, rule) == 0) {
+        remove_rule(host, part.node, rule);
+      }
+    }
   }
-  for (const std::string& id : ids) {
-    output.out << "curl -X DELETE " << node_url(target, "/chaos/links/" + id) << "\n";
-  }
-  return ExitCode::ok;
 }
 
-ExitCode show_node_status(Host& host, const NodeTarget& target, const Output& output) {
-  const HttpResponse response = call_node(host, target, "GET", "/chaos", "");
-  require_success(target, response);
-  output.out << response.body << (response.body.ends_with('\n') ? "" : "\n");
-  return ExitCode::ok;
+// Tries every part, and returns the errors.
+std::vector<std::string> remove_parts(Host& host, std::span<const Part> parts) {
+  std::vector<std::string> errors;
+  for (const Part& part : parts) {
+    try {
+      remove_rules_except(host, part, {});
+    } catch (const Error& error) {
+      errors.emplace_back(error.what());
+    }
+  }
+  return errors;
 }
 
-ExitCode damage_on_node(Host& host,
-                        const NodeTarget& target,
-                        const std::string& key,
-                        const Output& output) {
-  require_success(target, call_node(host, target, "POST", "/chaos/damage", key));
-  output.out << "flipped a bit in the value of " << key << " in node " << display_name(target)
+void remove_or_throw(Host& host, std::span<const Part> parts, const std::string& reason) {
+  const std::vector<std::string> errors = remove_parts(host, parts);
+  if (!errors.empty()) {
+    throw Error(ExitCode::undo_failed,
+                fmt::format("{}, and the fault could not be removed from every node ({}); run "
+                            "`graftd chaos clear {}`",
+                            reason,
+                            fmt::join(errors, "; "),
+                            parts.front().link.id));
+  }
+}
+
+void install_parts(Host& host, std::span<const Part> parts) {
+  std::size_t changed_nodes = 0;
+  try {
+    for (std::size_t n = 0; n < parts.size(); ++n) {
+      const auto& [node, link] = parts[n];
+      const std::vector<std::string> rules = rule_names(link);
+      for (std::size_t i = 0; i < rules.size(); ++i) {
+        const std::string body = rule_json(link, link.peers[i]);
+        require_success(call_node(host, node, "PUT", rule_path(rules[i]), body));
+        changed_nodes = n + 1;
+      }
+      remove_rules_except(host, parts[n], rules);  // A replaced fault may have had more peers.
+    }
+  } catch (const Error& error) {
+    remove_or_throw(host, parts.first(changed_nodes), error.what());
+    throw;
+  }
+}
+
+void print_curl_commands(const NodeFaultRequest& request, const Output& output) {
+  std::string undo = "# undo:\n";
+  for (const auto& [node, link] : request.parts) {
+    const std::vector<std::string> rules = rule_names(link);
+    for (std::size_t i = 0; i < rules.size(); ++i) {
+      const std::string url = rule_url(node, rules[i]);
+      output.out << fmt::format("curl -X PUT {} -d '{}'\n", url, rule_json(link, link.peers[i]));
+      undo += fmt::format("curl -X DELETE {}\n", url);
+    }
+  }
+  output.out << undo;
+}
+
+void print_link_event(Host& host, const FaultEvent& event, const Output& output) {
+  if (output.json) {
+    output.out << format_event_line(event, host.now_ms()) << std::endl;
+    return;
+  }
+  output.out << "in-process fault " << event.id << (event.is_begin ? ": " : " ended: ")
+             << event.description << std::endl;
+}
+
+}  // namespace
+
+std::string describe(const LinkFault& fault, const std::string& name) {
+  std::string effects = describe_effects(fault);
+  if (fault.rpc != "any") {
+    effects += fmt::format(" of {} messages", fault.rpc);
+  }
+  std::string peers = fmt::to_string(fmt::join(fault.peers, ","));
+  if (peers == "*") {
+    peers = "every peer";
+  }
+  if (fault.direction == "out") {
+    return fmt::format("{} from {} to {}", effects, name, peers);
+  }
+  if (fault.direction == "in") {
+    return fmt::format("{} from {} to {}", effects, peers, name);
+  }
+  return fmt::format("{} between {} and {}", effects, name, peers);
+}
+
+ExitCode apply_on_nodes(Host& host, const NodeFaultRequest& request, const Output& output) {
+  if (request.dry_run) {
+    print_curl_commands(request, output);
+    return ExitCode::ok;
+  }
+  install_parts(host, request.parts);
+  const LinkFault& link = request.parts.front().link;
+  FaultEvent event{.id = link.id, .kind = request.kind, .description = request.description};
+  if (link.duration) {
+    event.expires_ms = host.now_ms() + *link.duration / std::chrono::milliseconds(1);
+  }
+  print_link_event(host, event, output);
+  if (!event.expires_ms || request.detach) {
+    return ExitCode::ok;
+  }
+  ExitCode exit_code = ExitCode::ok;
+  if (host.wait_until(*event.expires_ms) == WakeReason::interrupted) {
+    remove_or_throw(host, request.parts, "the command was interrupted");
+    exit_code = ExitCode::interrupted;
+  } else {
+    // Errors do not matter, because a node that is down or paused drops the expired fault itself.
+    remove_parts(host, request.parts);
+  }
+  event.is_begin = false;
+  event.expires_ms.reset();
+  print_link_event(host, event, output);
+  return exit_code;
+}
+
+std::vector<ActiveLinkFault> list_on_node(Host& host, const Node& node) {
+  const HttpResponse response = call_node(host, node, "GET", "/chaos");
+  const json::object body = parse_body(response);
+  if (net::scalar_to_string(net::find_path(body, "error.code")) == "chaos_disabled") {
+    return {};
+  }
+  require_success(response);
+  std::vector<ActiveLinkFault> faults;
+  if (const json::array* rules = net::find_array(body, "faults")) {
+    for (const json::value& rule : *rules) {
+      if (rule.is_object()) {
+        add_rule(faults, rule.get_object());
+      }
+    }
+  }
+  return faults;
+}
+
+void clear_on_node(Host& host,
+                   const Node& node,
+                   const ActiveLinkFault& fault,
+                   bool dry_run,
+                   const Output& output) {
+  if (dry_run) {
+    for (const std::string& rule : fault.rules) {
+      output.out << "curl -X DELETE " << rule_url(node, rule) << "\n";
+    }
+    return;
+  }
+  for (const std::string& rule : fault.rules) {
+    remove_rule(host, node, rule);
+  }
+  const FaultEvent event{.is_begin = false,
+                         .id = fault.link.id,
+                         .kind = fault.kind,
+                         .description = describe(fault.link, node.name)};
+  print_link_event(host, event, output);
+}
+
+void damage_on_node(Host& host, const Node& node, const std::string& key, const Output& output) {
+  require_success(call_node(host, node, "POST", "/chaos/damage", key));
+  output.out << "in-process fault: flipped a bit in the value of " << key << " in " << node.name
              << "\n";
-  return ExitCode::ok;
 }
 
 }  // namespace graftd::chaos

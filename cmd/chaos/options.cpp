@@ -2,8 +2,10 @@
 
 #include "cmd/cli/command.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
-#include <array>
+#include <iterator>
 #include <set>
 #include <string_view>
 
@@ -47,17 +49,18 @@ std::vector<Subcommand> fault_subcommands() {
   return {
       {"delay",
        "TIME [JITTER [CORRELATION%]]",
-       "delay packets",
+       "delay a node's messages, or this machine's packets",
+       "graftd chaos delay 200ms -on node1\n"
        "graftd chaos delay 200ms 20ms -dev eth0 -to 192.168.0.11 -for 30s",
        with_flags(netem_flags, {"distribution"})},
       {"loss",
        "PERCENT [CORRELATION%]",
-       "drop packets",
-       "graftd chaos loss 30% -on node:127.0.0.1:11000 -to node1",
+       "drop messages or packets",
+       "graftd chaos loss 30% -on node0 -to node1",
        with_flags(netem_flags, {"state", "gemodel", "ecn"})},
       {"duplicate",
        "PERCENT",
-       "duplicate packets",
+       "duplicate messages or packets",
        "graftd chaos duplicate 1% -dev eth0",
        netem_flags},
       {"corrupt",
@@ -67,7 +70,7 @@ std::vector<Subcommand> fault_subcommands() {
        netem_flags},
       {"reorder",
        "PERCENT [CORRELATION%] -delay TIME",
-       "reorder packets",
+       "reorder messages or packets",
        "graftd chaos reorder 25% 50% -delay 10ms -dev eth0",
        with_flags(netem_flags, {"delay", "gap"})},
       {"rate",
@@ -77,48 +80,64 @@ std::vector<Subcommand> fault_subcommands() {
        netem_flags},
       {"partition",
        "[PEER...]",
-       "partition this machine from the given peers",
+       "cut the links of a node, or of this machine, to the given peers",
+       "graftd chaos partition node1 -on node0\n"
        "graftd chaos partition -from 192.168.0.11 -raft -for 30s",
        partition_flags},
       {"isolate",
-       "[PEER...]",
-       "partition this machine from all peers on the Raft port",
-       "graftd chaos isolate -direction in -for 15s",
+       "[NODE]",
+       "cut off a node, or this machine's Raft port, from all peers",
+       "graftd chaos isolate node1 -for 15s",
        partition_flags},
+      {"split",
+       "NODE,... [NODE,...]",
+       "partition the cluster into these nodes and the others",
+       "graftd chaos split node0,node1",
+       {"endpoints", "for", "detach", "dry-run", "id", "json"}},
+  };
+}
+
+std::vector<Subcommand> process_subcommands() {
+  return {
+      {"kill",
+       "NODE",
+       "kill a node's process (SIGKILL)",
+       "graftd chaos kill node1\ngraftd chaos kill leader",
+       {"on", "json", "vizor"}},
+      {"restart",
+       "NODE",
+       "start a killed node of `graftd demo` again",
+       "graftd chaos restart node1",
+       {"on", "vizor"}},
+      {"pause",
+       "NODE",
+       "pause a node's process (SIGSTOP)",
+       "graftd chaos pause node1 -for 5s",
+       {"on", "for", "json", "vizor"}},
+      {"resume",
+       "NODE",
+       "resume a paused process (SIGCONT)",
+       "graftd chaos resume node1",
+       {"on", "json", "vizor"}},
   };
 }
 
 std::vector<Subcommand> other_subcommands() {
   return {
-      {"kill",
-       "",
-       "kill a node's process (SIGKILL)",
-       "graftd chaos kill -on node:127.0.0.1:11000",
-       {"on"}},
-      {"pause",
-       "",
-       "pause a node's process (SIGSTOP)",
-       "graftd chaos pause -on node:127.0.0.1:11000 -for 5s",
-       {"on", "for"}},
-      {"resume",
-       "",
-       "resume a paused process (SIGCONT)",
-       "graftd chaos resume -on node:127.0.0.1:11000",
-       {"on"}},
       {"damage",
        "KEY",
        "flip a bit in one node's copy of a value",
-       "graftd chaos damage user1 -on node:127.0.0.1:11000",
+       "graftd chaos damage user1 -on node1",
        {"on"}},
       {"clear",
        "[ID...]",
-       "remove the given faults, or all of them",
-       "graftd chaos clear 7f3a",
-       {"on", "dev", "all", "stale", "dry-run", "json", "records"}},
+       "remove the given faults; without IDs, remove all and resume paused nodes",
+       "graftd chaos clear\ngraftd chaos clear 7f3a\ngraftd chaos clear -on node1",
+       {"on", "dev", "all", "stale", "dry-run", "json", "vizor", "records"}},
       {"status",
        "",
-       "list active faults and their packet counters",
-       "graftd chaos status -json",
+       "list the faults in the nodes and in this machine's kernel",
+       "graftd chaos status",
        {"on", "json", "records"}},
       {"doctor", "", "check which faults this machine supports", "graftd chaos doctor", {"json"}},
   };
@@ -126,12 +145,13 @@ std::vector<Subcommand> other_subcommands() {
 
 const std::vector<Subcommand>& subcommands() {
   static const std::vector<Subcommand> all = [] {
-    std::vector<Subcommand> result = fault_subcommands();
-    const std::vector<Subcommand> others = other_subcommands();
-    result.insert(result.end(), others.begin(), others.end());
+    std::vector<Subcommand> result = process_subcommands();
+    std::ranges::copy(fault_subcommands(), std::back_inserter(result));
+    std::ranges::copy(other_subcommands(), std::back_inserter(result));
     for (Subcommand& subcommand : result) {
-      if (subcommand.flags.contains("on")) {
-        subcommand.flags.insert({"certs", "token", "token-file"});
+      if (subcommand.flags.contains("on") || subcommand.flags.contains("endpoints")) {
+        subcommand.flags.insert(
+            {"endpoints", "certs", "token", "token-file", "cacert", "cert", "key"});
       }
     }
     return result;
@@ -145,9 +165,12 @@ class FlagDeclarer {
   FlagDeclarer(cli::Command& command, const FlagNames& names) : command_(command), names_(names) {}
 
   template <class T>
-  void option(const std::string& name, T& target, const std::string& help) {
+  void option(const std::string& name,
+              const std::string& placeholder,
+              T& target,
+              const std::string& help) {
     if (names_.contains(name)) {
-      command_.option(name, target, help);
+      command_.option(name, target, help).placeholder(placeholder);
     }
   }
 
@@ -163,16 +186,23 @@ class FlagDeclarer {
 };
 
 void declare_target_flags(FlagDeclarer& declarer, Options& options) {
-  declarer.option("dev", options.device, "network device (default: route to the peer, or eth0)");
-  declarer.option("to", options.to, "destination name, address or network; repeatable");
-  declarer.option("from", options.from, "source peer, or \"any\" for all sources");
-  declarer.option("port", options.port, "affect only this TCP port (source or destination)");
-  declarer.flag("raft", options.raft, "affect only the Raft port, 12000");
+  declarer.option("on",
+                  "NODE",
+                  options.target,
+                  "a node's name or HOST:PORT, `leader`, or `local` for this machine's kernel; "
+                  "status and clear also take `cluster`");
   declarer.option(
-      "on",
-      options.target,
-      "local (default) or node:[NAME@]HOST:PORT; the node needs -chaos, except for kill, "
-      "pause and resume");
+      "endpoints",
+      "HOST:PORT,...",
+      options.endpoints,
+      "client addresses of the cluster in which names are looked up (default 127.0.0.1:11000)");
+  declarer.option(
+      "dev", "DEVICE", options.device, "network device (default: route to the peer, or eth0)");
+  declarer.option("to", "PEER", options.to, "destination name, address or network; repeatable");
+  declarer.option("from", "PEER", options.from, "source peer, or \"any\" for all sources");
+  declarer.option(
+      "port", "PORT", options.port, "affect only this TCP port (source or destination)");
+  declarer.flag("raft", options.raft, "affect only the Raft port, 12000");
   declarer.flag(
       "all-frames", options.all_frames, "affect the whole device, including ARP and IPv6");
   declarer.flag("ipv6", options.ipv6, "also affect all IPv6, including neighbor discovery");
@@ -182,25 +212,34 @@ void declare_target_flags(FlagDeclarer& declarer, Options& options) {
 }
 
 void declare_effect_flags(FlagDeclarer& declarer, Options& options) {
-  declarer.option("distribution", options.distribution, "normal, pareto, paretonormal or uniform");
-  declarer.option("state", options.state, "4-state Markov loss: p13[,p31[,p32[,p23[,p14]]]]");
-  declarer.option("gemodel", options.gemodel, "Gilbert-Elliott loss: p[,r[,1-h[,1-k]]]");
-  declarer.flag("ecn", options.ecn, "mark packets with ECN instead of dropping them");
-  declarer.option("delay", options.delay, "delay of the packets that are not reordered");
-  declarer.option("gap", options.gap, "reorder every Nth packet");
-  declarer.option("limit", options.limit, "queue limit in packets; the excess is dropped");
-  declarer.option("seed", options.seed, "random seed (tc requires iproute2 6.6)");
-  declarer.option("rpc", options.rpc, "RPCs to affect in a node: any, append or vote");
-  declarer.option("mode", options.mode, "drop (silently), reject (connection refused) or reset");
   declarer.option(
-      "direction", options.direction, "direction to block for PEER arguments: in, out or both");
-  declarer.option("backend", options.backend, "nft or tc");
+      "distribution", "NAME", options.distribution, "normal, pareto, paretonormal or uniform");
+  declarer.option(
+      "state", "PERCENTS", options.state, "4-state Markov loss: p13[,p31[,p32[,p23[,p14]]]]");
+  declarer.option(
+      "gemodel", "PERCENTS", options.gemodel, "Gilbert-Elliott loss: p[,r[,1-h[,1-k]]]");
+  declarer.flag("ecn", options.ecn, "mark packets with ECN instead of dropping them");
+  declarer.option("delay", "TIME", options.delay, "delay of the packets that are not reordered");
+  declarer.option("gap", "N", options.gap, "reorder every Nth packet");
+  declarer.option("limit", "N", options.limit, "queue limit in packets; the excess is dropped");
+  declarer.option("seed", "N", options.seed, "random seed (tc requires iproute2 6.6)");
+  declarer.option(
+      "rpc", "any|append|vote", options.rpc, "RPCs to affect in a node: any, append or vote");
+  declarer.option("mode",
+                  "drop|reject|reset",
+                  options.mode,
+                  "drop (silently), reject (connection refused) or reset");
+  declarer.option("direction",
+                  "in|out|both",
+                  options.direction,
+                  "direction to block for PEER arguments: in, out or both");
+  declarer.option("backend", "nft|tc", options.backend, "nft or tc");
 }
 
 void declare_control_flags(FlagDeclarer& declarer, Options& options) {
-  declarer.option("for", options.duration, "wait for this duration, then undo the fault");
+  declarer.option("for", "TIME", options.duration, "wait for this duration, then undo the fault");
   declarer.flag("detach", options.detach, "with -for: return now, undo in the background");
-  declarer.option("id", options.id, "fault ID; reuse an ID to change that fault in place");
+  declarer.option("id", "ID", options.id, "fault ID; reuse an ID to change that fault in place");
   declarer.flag("dry-run", options.dry_run, "print the commands and undo commands; run nothing");
   declarer.flag(
       "force",
@@ -209,12 +248,21 @@ void declare_control_flags(FlagDeclarer& declarer, Options& options) {
   declarer.flag("json", options.json, "print one JSON object per line (same as -o json)");
   declarer.flag("all", options.all, "remove all graftd faults (the default without an ID)");
   declarer.flag("stale", options.stale, "remove only expired and orphaned faults");
-  declarer.option("vizor", options.vizor_url, "report the fault to vizor, e.g. http://vizor:8090");
-  declarer.option("certs", options.credentials.certs, cli::certs_help);
-  declarer.option("token", options.credentials.token, cli::token_help);
-  declarer.option("token-file", options.credentials.token_file, cli::token_file_help);
+  declarer.option("vizor",
+                  "URL",
+                  options.vizor_url,
+                  "the web UI that shows kernel and process faults, or that belongs to the demo");
+  declarer.option("certs", "DIR", options.credentials.certs, cli::certs_help);
   declarer.option(
-      "records", options.records_directory, "fault record directory (default /run/graftd-chaos)");
+      "cacert", "FILE", options.credentials.cacert, "use TLS, and verify the nodes with this CA");
+  declarer.option("cert", "FILE", options.credentials.cert, "present this client certificate");
+  declarer.option("key", "FILE", options.credentials.key, "the private key of -cert");
+  declarer.option("token", "TOKEN", options.credentials.token, cli::token_help);
+  declarer.option("token-file", "FILE", options.credentials.token_file, cli::token_file_help);
+  declarer.option("records",
+                  "DIR",
+                  options.records_directory,
+                  "fault record directory (default /run/graftd-chaos)");
 }
 
 void declare_flags(cli::Command& command, const FlagNames& names, Options& options) {
@@ -224,6 +272,55 @@ void declare_flags(cli::Command& command, const FlagNames& names, Options& optio
   declare_control_flags(declarer, options);
 }
 
+// Moves the operand NODE to `target`, where -on would have put it.
+void take_node_operand(Options& options) {
+  if (options.operands.empty()) {
+    return;
+  }
+  if (options.operands.size() > 1 || !options.target.empty()) {
+    throw cli::UsageError(
+        fmt::format("{} takes one node, either as its argument or with -on", options.subcommand));
+  }
+  options.target = options.operands.front();
+  options.operands.clear();
+}
+
+std::vector<std::string> connection_arguments(const cli::Invocation& invocation) {
+  std::vector<std::string> arguments;
+  for (const std::string name : {"endpoints", "certs", "cacert", "cert", "key", "token-file"}) {
+    const cli::Flag* flag = invocation.command.find_flag(name);
+    if (flag == nullptr || !flag->is_set()) {
+      continue;
+    }
+    const std::string& value = flag->values().front();
+    if (invocation.environment(cli::env_var_for_flag(name)) != value) {
+      arguments.insert(arguments.end(), {"-" + name, value});
+    }
+  }
+  return arguments;
+}
+
+void complete_options(Options& options, const cli::Invocation& invocation) {
+  options.subcommand = invocation.command.name();
+  options.operands = invocation.operands;
+  const cli::Flag* on = invocation.command.find_flag("on");
+  bool has_target = on != nullptr && on->is_set();
+  const std::string& usage = invocation.command.spec().operands;
+  if (usage == "NODE" || usage == "[NODE]") {
+    has_target = has_target || !options.operands.empty();
+    take_node_operand(options);
+  }
+  // An unset shell variable must not turn a node's fault into one of the whole machine.
+  if (has_target && options.target.empty()) {
+    throw cli::UsageError("the node's name is empty; pass a name such as node1");
+  }
+  options.connection_arguments = connection_arguments(invocation);
+  cli::resolve_etcdctl_flags(options.credentials, options.endpoints, invocation.environment);
+  cli::require_tls_for("-on", options.target, options.credentials);
+  cli::require_tls_for("-endpoints", options.endpoints, options.credentials);
+  cli::require_tls_for("-vizor", options.vizor_url, options.credentials);
+}
+
 }  // namespace
 
 void declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler) {
@@ -231,21 +328,24 @@ void declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler) {
       {.name = "chaos",
        .operands = "COMMAND ...",
        .summary = "inject and remove faults",
+       .description = "A network fault with a node is an in-process fault, which needs a node with "
+                      "-chaos. Without a node, it is a kernel fault, which changes this machine's "
+                      "packets with tc or nft.",
        .sections =
            {{"Environment",
              "Every flag can also be set in the environment, for example -dev as GRAFTD_CHAOS_DEV. "
-             "GRAFTD_CERTS, GRAFTD_TOKEN and GRAFTD_TOKEN_FILE work as for the client."}},
-       .examples = "graftd chaos delay 10000ms -dev eth0",
+             "The client's variables for endpoints, certificates and tokens work too."}},
+       .examples = "graftd chaos kill node1\n"
+                   "graftd chaos delay 200ms -on node1\n"
+                   "graftd chaos split node0,node1\n"
+                   "graftd chaos clear",
        .env_prefix = "GRAFTD_CHAOS_",
-       .shared_flags = {"certs", "token", "token-file"},
+       .shared_flags = {"endpoints", "certs", "token", "token-file"},
        .defaults_to_help = true});
   Options& options = chaos.make_state<Options>();
   chaos.require_subcommand();
   chaos.set_action([&options, handler = std::move(handler)](const cli::Invocation& invocation) {
-    cli::require_certs_for("-on", options.target, options.credentials.certs);
-    cli::require_certs_for("-vizor", options.vizor_url, options.credentials.certs);
-    options.subcommand = invocation.command.name();
-    options.operands = invocation.operands;
+    complete_options(options, invocation);
     return handler(options, invocation);
   });
   for (const Subcommand& subcommand : subcommands()) {

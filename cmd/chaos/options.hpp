@@ -6,9 +6,14 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace graftd::chaos {
+
+// The values of -on that select this machine's kernel, and all nodes.
+inline constexpr std::string_view target_local = "local";
+inline constexpr std::string_view target_cluster = "cluster";
 
 // The raw command line of `graftd chaos`. Most fields hold the flag of the same name, whose help
 // text is in options.cpp, and are not validated yet; an empty string means that the flag is absent.
@@ -16,8 +21,12 @@ namespace graftd::chaos {
 struct Options {
   std::string subcommand;             // For example "delay", "clear" or "status".
   std::vector<std::string> operands;  // The positional arguments after the subcommand.
-  std::string target = "local";       // -on: "local" or "node:[NAME@]HOST:PORT".
-  std::string device;                 // -dev.
+  // -on, or the operand NODE: a node's name or address, target_local or target_cluster.
+  std::string target;
+  std::string endpoints;
+  // The arguments with which another command reaches the same cluster, except for secrets.
+  std::vector<std::string> connection_arguments;
+  std::string device;  // -dev.
   std::vector<std::string> to;
   std::vector<std::string> from;
   std::optional<std::uint16_t> port;

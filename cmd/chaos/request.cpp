@@ -1,13 +1,15 @@
 #include "cmd/chaos/request.hpp"
 
 #include "cmd/chaos/host.hpp"
-#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/usage_error.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <iterator>
+#include <set>
 
 namespace graftd::chaos {
 namespace {
@@ -42,22 +44,6 @@ std::string fault_id_from_flags(const Options& options, Host& host) {
   return options.id;
 }
 
-std::optional<Nanoseconds> duration_from_flags(const Options& options) {
-  if (options.duration.empty()) {
-    if (options.detach) {
-      throw cli::UsageError(
-          "-detach requires -for TIME; without -for, the command returns immediately and the fault "
-          "stays until `graftd chaos clear`");
-    }
-    return std::nullopt;
-  }
-  const Nanoseconds duration = parse_time("-for", options.duration, "s");
-  if (duration < std::chrono::milliseconds(1)) {
-    throw cli::UsageError(fmt::format("-for \"{}\" must be greater than zero", options.duration));
-  }
-  return duration;
-}
-
 void check_direction(const std::string& direction) {
   if (direction != "in" && direction != "out" && direction != "both") {
     throw cli::UsageError(fmt::format("-direction \"{}\" must be one of in, out, both", direction));
@@ -78,7 +64,10 @@ PacketSelector resolve_selector(Host& host, const std::vector<std::string>& list
       addresses = host.resolve(peer);
     }
     if (addresses.empty()) {
-      throw Error(ExitCode::not_found, fmt::format("cannot resolve {}; use an IP address", peer));
+      throw Error(ExitCode::not_found,
+                  fmt::format("cannot resolve {}; use an IP address for a kernel fault, or add -on "
+                              "NODE for a fault between nodes",
+                              peer));
     }
     selector.peers.insert(selector.peers.end(), addresses.begin(), addresses.end());
   }
@@ -119,8 +108,8 @@ std::optional<std::uint16_t> port_from_flags(const Options& options) {
   if (options.raft && options.port && *options.port != raft_port) {
     throw cli::UsageError("-raft means -port 12000; use only one of them");
   }
-  const bool isolates_all_peers = options.subcommand == "isolate" && options.operands.empty() &&
-                                  options.to.empty() && options.from.empty();
+  const bool isolates_all_peers =
+      options.subcommand == "isolate" && options.to.empty() && options.from.empty();
   if (options.raft || (isolates_all_peers && !options.port)) {
     return raft_port;
   }
@@ -235,7 +224,6 @@ void set_link_effect(const Options& options, LinkFault& link) {
   constexpr double percent_scale = 100;
   if (is_partition(options)) {
     link.drop = 1;
-    link.mode = "drop";
     if (parse_block_mode(options.mode) != BlockMode::drop) {
       throw cli::UsageError(
           fmt::format("-mode {} requires nft on the node's machine; an in-process fault can only "
@@ -249,7 +237,7 @@ void set_link_effect(const Options& options, LinkFault& link) {
     throw cli::UsageError(
         options.subcommand +
         " is a kernel-only fault; use -dev instead of -on. In-process faults are delay, "
-        "loss, duplicate, reorder, partition, isolate");
+        "loss, duplicate, reorder, partition, isolate, split");
   }
   build_netem_args(options);  // Called only to validate the operands and flags.
   if (options.subcommand == "delay") {
@@ -266,31 +254,71 @@ void set_link_effect(const Options& options, LinkFault& link) {
   }
 }
 
-void set_link_peer(const Options& options, LinkFault& link) {
+// Sets the direction of `link`, and returns the peers as the user has named them.
+std::vector<std::string> read_link_peers(const Options& options, LinkFault& link) {
   check_direction(options.direction);
-  std::vector<std::string> peers = split_commas(options.to);
-  link.direction = options.to.empty() ? options.from.empty() ? options.direction : "in" : "out";
-  const std::vector<std::string> from = split_commas(options.from);
-  if (!peers.empty() && !from.empty()) {
-    if (peers != from) {
-      throw cli::UsageError("an in-process fault takes one peer; run one command per peer");
-    }
-    link.direction = "both";
-  } else if (peers.empty()) {
-    peers = from;
+  link.direction = options.direction;
+  std::vector<std::string> to = split_commas(options.to);
+  std::vector<std::string> from = split_commas(options.from);
+  if (to.empty() && from.empty()) {
+    return is_partition(options) ? split_commas(options.operands) : std::vector<std::string>();
   }
   if (is_partition(options) && !options.operands.empty()) {
-    peers = split_commas(options.operands);
+    throw cli::UsageError("name the peers either as arguments or with -to and -from, not both");
   }
-  if (peers.size() > 1) {
-    throw cli::UsageError("an in-process fault takes one peer; run one command per peer");
+  if (from.empty()) {
+    link.direction = "out";
+    return to;
   }
-  if (peers.empty() && options.subcommand == "partition") {
-    throw cli::UsageError(
-        "missing peer; use graftd chaos partition node1 -on node:HOST:PORT; isolate blocks all "
-        "peers");
+  if (to.empty()) {
+    link.direction = "in";
+    return from;
   }
-  link.peer = peers.empty() || peers.front() == "any" ? "*" : peers.front();
+  if (to != from) {
+    throw cli::UsageError("-to and -from name different peers; run one command for each direction");
+  }
+  link.direction = "both";
+  return to;
+}
+
+// Returns the sorted and distinct IDs of the members that `names` select.
+std::vector<std::string> resolve_names(Cluster& cluster, const std::vector<std::string>& names) {
+  std::set<std::string> ids;
+  for (const std::string& name : names) {
+    ids.insert(cluster.resolve_name(name));
+  }
+  return {ids.begin(), ids.end()};
+}
+
+std::vector<std::string> other_members(Cluster& cluster, const std::vector<std::string>& group) {
+  if (!cluster.list_error().empty()) {
+    throw Error(ExitCode::not_found, "a split must know all members, but " + cluster.list_error());
+  }
+  std::vector<std::string> others;
+  std::ranges::set_difference(cluster.names(), group, std::back_inserter(others));
+  return others;
+}
+
+// Adds `link` to `request` for each running node of `group`. Returns why one of the nodes was left
+// out, or an empty string if none was.
+std::string add_group(NodeFaultRequest& request,
+                      Cluster& cluster,
+                      const std::vector<std::string>& group,
+                      const LinkFault& link) {
+  std::string obstacle;
+  for (const std::string& name : group) {
+    try {
+      Node node = cluster.find(name);
+      if (node.is_paused()) {
+        obstacle = name + " is paused";
+      } else {
+        request.parts.push_back({.node = std::move(node), .link = link});
+      }
+    } catch (const Error& error) {
+      obstacle = error.what();
+    }
+  }
+  return obstacle;
 }
 
 void reject_kernel_flags(const Options& options) {
@@ -302,36 +330,22 @@ void reject_kernel_flags(const Options& options) {
   }
 }
 
-// Throws cli::UsageError for an invalid -vizor, so that the command fails before it injects a
-// fault.
-void validate_vizor_url(const std::string& url) {
-  if (!url.empty()) {
-    make_vizor_request(url, "");
-  }
-}
-
 }  // namespace
 
-std::optional<NodeTarget> parse_node_target(const std::string& text) {
-  constexpr std::string_view prefix = "node:";
-  if (text == "local") {
+std::optional<Nanoseconds> duration_from_flags(const Options& options) {
+  if (options.duration.empty()) {
+    if (options.detach) {
+      throw cli::UsageError(
+          "-detach requires -for TIME; without -for, the command returns immediately and the fault "
+          "stays until `graftd chaos clear`");
+    }
     return std::nullopt;
   }
-  if (!text.starts_with(prefix)) {
-    throw cli::UsageError(
-        fmt::format("-on \"{}\" must be local or node:[NAME@]HOST:PORT; for a container, run the "
-                    "command inside it: docker exec NAME graftd chaos ...",
-                    text));
+  const Nanoseconds duration = parse_time("-for", options.duration, "s");
+  if (duration < std::chrono::milliseconds(1)) {
+    throw cli::UsageError(fmt::format("-for \"{}\" must be greater than zero", options.duration));
   }
-  std::string address = text.substr(prefix.size());
-  NodeTarget target;
-  if (const std::size_t at = address.find('@'); at != std::string::npos) {
-    target.name = address.substr(0, at);
-    address = address.substr(at + 1);
-  }
-  constexpr std::uint16_t http_port = 11000;
-  target.address = cli::parse_address_flag("-on", address, http_port);
-  return target;
+  return duration;
 }
 
 ApplyRequest make_apply_request(const Options& options, Host& host) {
@@ -345,26 +359,77 @@ ApplyRequest make_apply_request(const Options& options, Host& host) {
   if (options.rpc != "any") {
     throw cli::UsageError(
         "-rpc applies only to in-process faults, because the kernel cannot distinguish Raft "
-        "messages; use -on node:HOST:PORT");
+        "messages; use -on NODE");
   }
-  validate_vizor_url(request.vizor_url);
   return request;
 }
 
-NodeFaultRequest make_node_request(const Options& options, const NodeTarget& target, Host& host) {
+NodeFaultRequest make_node_request(const Options& options, Cluster& cluster, Host& host) {
   reject_kernel_flags(options);
+  LinkFault link{.id = fault_id_from_flags(options, host),
+                 .rpc = options.rpc,
+                 .duration = duration_from_flags(options),
+                 .seed = options.seed};
+  set_link_effect(options, link);
+  const std::vector<std::string> peers = read_link_peers(options, link);
+  if (peers.empty() && options.subcommand == "partition") {
+    throw cli::UsageError(
+        "missing peer; use graftd chaos partition node1 -on node0; isolate blocks all peers");
+  }
+  const Node node = cluster.find(options.target);
+  if (!peers.empty() && std::ranges::count(peers, "any") == 0) {
+    link.peers = resolve_names(cluster, peers);
+  }
+  if (std::ranges::count(link.peers, node.name) > 0) {
+    throw cli::UsageError(node.name +
+                          " sends no messages to itself; name another node as its peer");
+  }
+  return {.kind = options.subcommand,
+          .description = describe(link, node.name),
+          .parts = {{.node = node, .link = link}},
+          .detach = options.detach,
+          .dry_run = options.dry_run};
+}
+
+NodeFaultRequest make_split_request(const Options& options, Cluster& cluster, Host& host) {
+  if (options.operands.empty() || options.operands.size() > 2) {
+    throw cli::UsageError(
+        "split takes one or two groups of nodes: split node0,node1 node2,node3,node4");
+  }
+  LinkFault link{.id = fault_id_from_flags(options, host),
+                 .drop = 1,
+                 .duration = duration_from_flags(options)};
+  const std::vector<std::string> first =
+      resolve_names(cluster, split_commas({options.operands[0]}));
+  const std::vector<std::string> second = other_members(cluster, first);
+  if (first.empty() || second.empty()) {
+    throw cli::UsageError("a split needs a node on each side; name only some of the members");
+  }
+  if (options.operands.size() == 2 &&
+      resolve_names(cluster, split_commas({options.operands[1]})) != second) {
+    throw cli::UsageError(fmt::format(
+        "every member must be in exactly one group, so the second group must be {}; separate the "
+        "nodes of a group with commas, or use partition to cut single links",
+        fmt::join(second, ",")));
+  }
   NodeFaultRequest request{
-      .target = target,
-      .link = {.id = fault_id_from_flags(options, host), .kind = options.subcommand},
+      .kind = options.subcommand,
+      .description =
+          fmt::format("partition between {} and {}", fmt::join(first, ","), fmt::join(second, ",")),
       .detach = options.detach,
-      .dry_run = options.dry_run,
-      .vizor_url = options.vizor_url};
-  set_link_effect(options, request.link);
-  set_link_peer(options, request.link);
-  request.link.rpc = options.rpc;
-  request.link.duration = duration_from_flags(options);
-  request.link.seed = options.seed;
-  validate_vizor_url(request.vizor_url);
+      .dry_run = options.dry_run};
+  link.peers = second;
+  const std::string first_obstacle = add_group(request, cluster, first, link);
+  link.peers = first;
+  const std::string second_obstacle = add_group(request, cluster, second, link);
+  if (!first_obstacle.empty() && !second_obstacle.empty()) {
+    throw Error(
+        ExitCode::not_found,
+        fmt::format(
+            "a split needs all nodes of one group, but {}, and {}; restart or resume one of them",
+            first_obstacle,
+            second_obstacle));
+  }
   return request;
 }
 

@@ -1,71 +1,45 @@
 #include "cmd/chaos/signals.hpp"
 
-#include "cmd/chaos/host.hpp"
-#include "cmd/cli/usage_error.hpp"
+#include "cmd/cli/credentials.hpp"
+#include "net/json_value.hpp"
+#include "net/url_userinfo.hpp"
 
+#include <boost/json/serialize.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstring>
 #include <signal.h>
+#include <utility>
 
 namespace graftd::chaos {
 namespace {
 
-std::string base_name(const std::string& path) { return path.substr(path.rfind('/') + 1); }
-
-// Returns true if the process runs `graftd node`, or graftd under its link name `raftnode`. The
-// kernel appends " (deleted)" to the path if the executable was replaced after the process started.
-bool is_node(const Listener& listener) {
-  const std::vector<std::string>& argv = listener.argv;
-  const std::string program = base_name(listener.executable);
-  const bool is_graftd = program == "graftd" || program == "graftd (deleted)";
-  return is_graftd && !argv.empty() &&
-         (base_name(argv[0]) == "raftnode" || (argv.size() > 1 && argv[1] == "node"));
-}
-
-Process find_node(Host& host, const NodeTarget& target) {
-  const std::vector<Listener> listeners = host.listeners(target.address.host, target.address.port);
-  for (const Listener& listener : listeners) {
-    if (is_node(listener)) {
-      return listener.process;
-    }
+const Process& verified_process(Host& host, const Node& node) {
+  if (node.local) {
+    return node.local->process;
   }
-  if (!listeners.empty()) {
-    throw Error(
-        ExitCode::conflict,
-        fmt::format("the process listening at {} is not a graftd node and was not signaled; -on "
-                    "node: takes the node's HTTP address, by default port 11000",
-                    graftd::to_string(target.address)));
+  const std::string address = graftd::to_string(node.address);
+  if (!host.listeners(node.address.host, node.address.port).empty()) {
+    throw Error(ExitCode::conflict,
+                fmt::format("the process listening at {} is not a graftd node and was not "
+                            "signaled; run the command on the node's machine or in its container",
+                            address));
   }
   throw Error(ExitCode::not_found,
               fmt::format("no process that you may signal listens at {} on this machine; for a "
                           "container, run the command inside it: docker exec NAME graftd chaos ...",
-                          graftd::to_string(target.address)));
+                          address));
 }
 
-void signal_or_throw(Host& host,
-                     const Process& process,
-                     int signal_number,
-                     const NodeTarget& target) {
-  if (!host.send_signal(process, signal_number)) {
-    throw Error(
-        ExitCode::no_privilege,
-        fmt::format("process {} at {} cannot be signaled: it has exited or belongs to another user",
-                    process.pid,
-                    graftd::to_string(target.address)));
-  }
-}
-
-// Waits up to 5 seconds for the killed process to release its port. A process that is writing to
-// disk takes a moment to exit, and a node restarted in the meantime would fail to bind.
-void wait_for_exit(Host& host, const Process& process, const NodeTarget& target) {
+// A process that is writing to disk takes a moment to exit, and a node restarted in the meantime
+// would fail to bind.
+void wait_for_exit(Host& host, const Node& node) {
   constexpr std::int64_t timeout_ms = 5000;
   constexpr std::int64_t poll_interval_ms = 5;
   const auto holds_port = [&] {
-    const std::vector<Listener> listeners =
-        host.listeners(target.address.host, target.address.port);
-    return std::ranges::any_of(
-        listeners, [&](const Listener& listener) { return listener.process == process; });
+    const std::vector<Listener> listeners = host.listeners(node.address.host, node.address.port);
+    return std::ranges::count(listeners, node.local->process, &Listener::process) > 0;
   };
   const std::int64_t deadline_ms = host.now_ms() + timeout_ms;
   while (holds_port() && host.now_ms() < deadline_ms) {
@@ -75,54 +49,94 @@ void wait_for_exit(Host& host, const Process& process, const NodeTarget& target)
   }
 }
 
-ExitCode wait_and_resume(Host& host,
-                         const Process& process,
-                         const NodeTarget& target,
-                         Nanoseconds duration) {
-  const std::int64_t deadline_ms =
-      host.now_ms() + std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
-  const WakeReason wake_reason = host.wait_until(deadline_ms);
-  signal_or_throw(host, process, SIGCONT, target);
+}  // namespace
+
+ProcessFaults::ProcessFaults(Host& host, std::string vizor_url, Output output)
+    : host_(host), vizor_url_(std::move(vizor_url)), output_(output) {}
+
+std::string ProcessFaults::vizor_url_for(const Node& node) const {
+  if (!vizor_url_.empty()) {
+    return vizor_url_;
+  }
+  std::string url = setting_of("vizor", node.local->info);
+  if (url.starts_with("https://") && !cli::process_credentials().certificates) {
+    return "";  // The token in the URL must not be sent without TLS.
+  }
+  return url;
+}
+
+void ProcessFaults::send_and_report(const Node& node, int signal_number, FaultEvent event) {
+  const Process& process = verified_process(host_, node);
+  const std::string vizor_url = vizor_url_for(node);
+  event.id = fmt::format("{}-{}", event.kind, node.name);
+  event.details = {{"node", node.name}};
+  // The event is stamped first, so that the timeline has the cause before its effects.
+  const std::string line = format_event_line(event, host_.now_ms());
+  if (!host_.send_signal(process, signal_number)) {
+    throw Error(
+        ExitCode::no_privilege,
+        fmt::format("process {} of {} cannot be signaled: it has exited or belongs to another user",
+                    process.pid,
+                    node.name));
+  }
+  if (output_.json) {
+    output_.out << line << std::endl;
+  } else {
+    output_.out << fmt::format("process fault{}: {} (SIG{} to process {})",
+                               event.is_begin ? "" : " ended",
+                               event.description,
+                               ::sigabbrev_np(signal_number),
+                               process.pid)
+                << std::endl;
+  }
+  notify_vizor(host_, vizor_url, line, output_.err);
+}
+
+void ProcessFaults::kill(const Node& node) {
+  send_and_report(node, SIGKILL, {.kind = "kill", .description = "killed " + node.name});
+  wait_for_exit(host_, node);
+}
+
+ExitCode ProcessFaults::pause(const Node& node, std::optional<Nanoseconds> duration) {
+  send_and_report(node, SIGSTOP, {.kind = "pause", .description = "paused " + node.name});
+  if (!duration) {
+    return ExitCode::ok;
+  }
+  const WakeReason wake_reason =
+      host_.wait_until(host_.now_ms() + *duration / std::chrono::milliseconds(1));
+  resume(node);
   return wake_reason == WakeReason::interrupted ? ExitCode::interrupted : ExitCode::ok;
 }
 
-}  // namespace
+void ProcessFaults::resume(const Node& node) {
+  send_and_report(
+      node, SIGCONT, {.is_begin = false, .kind = "pause", .description = "resumed " + node.name});
+}
 
-ExitCode signal_node(Host& host,
-                     const Options& options,
-                     const std::optional<NodeTarget>& target,
-                     const Output& output) {
-  if (!target) {
-    throw cli::UsageError(fmt::format(
-        "missing -on; for example: graftd chaos {} -on node:127.0.0.1:11000", options.subcommand));
+void restart_demo_node(Host& host,
+                       const std::string& demo_url,
+                       const std::string& name,
+                       const Output& output) {
+  const boost::json::object command{{"action", "restart"}, {"node", name}};
+  HttpRequest request = make_vizor_request(demo_url, boost::json::serialize(command));
+  request.target = "/api/command";
+  request.timeout = std::chrono::seconds(90);
+  const HttpResponse response = host.send_http(request);
+  const boost::json::object result = parse_body(response);
+  const std::optional<std::uint64_t> exit_code = net::get_uint(result, "exit");
+  if (!exit_code) {
+    throw Error(ExitCode::not_found,
+                fmt::format("no demo at {} can restart {} ({}); start a node that does not belong "
+                            "to `graftd demo` with its own command",
+                            net::strip_userinfo(demo_url),
+                            name,
+                            error_message(response)));
   }
-  if (!options.operands.empty()) {
-    throw cli::UsageError(options.subcommand + " takes no arguments; select the node with -on");
+  const std::string text(net::get_string(result, "output"));
+  if (*exit_code != 0) {
+    throw Error(static_cast<ExitCode>(*exit_code), text);
   }
-  const bool is_kill = options.subcommand == "kill";
-  const bool is_pause = options.subcommand == "pause";
-  const std::optional<Nanoseconds> duration =
-      options.duration.empty() ? std::nullopt
-                               : std::optional(parse_time("-for", options.duration, "s"));
-  const Process process = find_node(host, *target);
-  signal_or_throw(host, process, is_kill ? SIGKILL : is_pause ? SIGSTOP : SIGCONT, *target);
-  if (is_kill) {
-    wait_for_exit(host, process, *target);
-  }
-  output.out << (is_kill    ? "killed"
-                 : is_pause ? "paused"
-                            : "resumed")
-             << " node " << graftd::to_string(target->address) << ", process " << process.pid
-             << "\n"
-             << std::flush;
-  if (duration) {
-    return wait_and_resume(host, process, *target, *duration);
-  }
-  if (is_pause) {
-    output.out << "undo:  graftd chaos resume -on node:" << graftd::to_string(target->address)
-               << "\n";
-  }
-  return ExitCode::ok;
+  output.out << text << "\n";
 }
 
 }  // namespace graftd::chaos

@@ -122,85 +122,60 @@ bool has_counters(const Fault& fault) {
   return true;
 }
 
-std::string format_time_left(const FaultRecord& record, std::int64_t now_ms) {
-  if (!record.expires_ms) {
-    return "until cleared";
-  }
-  const std::int64_t seconds = (*record.expires_ms - now_ms + 999) / 1000;
-  return seconds <= 0 ? "expired" : fmt::format("{} s left", seconds);
-}
-
-json::object to_json_object(const FaultStatus& status, std::int64_t now_ms) {
-  const FaultRecord& record = status.record;
-  json::object object = {{"id", record.fault.id},
-                         {"kind", record.fault.kind},
-                         {"text", describe(record.fault)},
-                         {"in_force", status.active},
-                         {"here", status.is_local},
-                         {"began_ms", record.started_ms},
-                         {"packets", status.packets},
-                         {"drops", status.drops},
-                         {"waiting", status.queued}};
-  if (!has_counters(record.fault)) {
-    object["in_force"] = nullptr;
-  }
-  if (record.expires_ms) {
-    object["left_ms"] = std::max<std::int64_t>(0, *record.expires_ms - now_ms);
-  }
-  json::array undo;
-  for (const std::string& line : record.undo_commands) {
-    undo.emplace_back(line);
-  }
-  object["undo"] = std::move(undo);
-  return object;
-}
-
-std::string format_status_line(const FaultStatus& status, std::int64_t now_ms) {
-  std::string line = fmt::format("{}  {}, {}",
-                                 status.record.fault.id,
-                                 describe(status.record.fault),
-                                 format_time_left(status.record, now_ms));
+std::string describe_counters(const FaultStatus& status) {
   if (!status.is_local) {
-    return line + ", in another network namespace";
+    return "in another network namespace";
   }
   if (!has_counters(status.record.fault)) {
-    return line + ", kernel state and counters not available for this backend";
+    return "kernel state and counters not available for this backend";
   }
   if (!status.active) {
-    return line + ", NOT found in the kernel (removed externally, or unreadable)";
+    return "NOT found in the kernel (removed externally, or unreadable)";
   }
-  return fmt::format("{}, matched {} packets, dropped {}, queued {}",
-                     line,
-                     status.packets,
-                     status.drops,
-                     status.queued);
+  return fmt::format(
+      "matched {} packets, dropped {}, queued {}", status.packets, status.drops, status.queued);
+}
+
+ListedFault to_listed_fault(const FaultStatus& status, std::int64_t now_ms) {
+  const FaultRecord& record = status.record;
+  ListedFault listed{.id = record.fault.id,
+                     .method = "kernel",
+                     .kind = record.fault.kind,
+                     .text = describe(record.fault),
+                     .effect = describe_counters(status),
+                     .details = {{"in_force", status.active},
+                                 {"here", status.is_local},
+                                 {"began_ms", record.started_ms},
+                                 {"packets", status.packets},
+                                 {"drops", status.drops},
+                                 {"waiting", status.queued},
+                                 {"undo", json::value_from(record.undo_commands)}}};
+  if (!has_counters(record.fault)) {
+    listed.details["in_force"] = nullptr;
+  }
+  if (record.expires_ms) {
+    listed.left_ms = std::max<std::int64_t>(0, *record.expires_ms - now_ms);
+  }
+  return listed;
 }
 
 }  // namespace
 
-ExitCode show_status(Host& host, const RecordStore& store, const Output& output) {
+FaultList list_kernel_faults(Host& host, const RecordStore& store) {
   const KernelState kernel(host);
   const std::vector<FaultStatus> statuses = collect_statuses(kernel, host, store);
-  const std::int64_t now_ms = host.now_ms();
+  FaultList list;
+  for (const FaultStatus& status : statuses) {
+    list.faults.push_back(to_listed_fault(status, host.now_ms()));
+  }
   if (!kernel.error().empty()) {
-    output.err << "graftd chaos: " << kernel.error() << "\n";
+    list.notes.push_back("not checked for qdiscs: " + kernel.error());
+  }
+  if (store.is_forbidden()) {
+    list.notes.emplace_back(kernel_faults_forbidden);
   }
   for (const std::string& path : store.load().unreadable) {
-    output.err << "graftd chaos: " << path << " is not a valid fault record\n";
-  }
-  if (output.json) {
-    json::array faults;
-    for (const FaultStatus& status : statuses) {
-      faults.push_back(to_json_object(status, now_ms));
-    }
-    output.out << json::serialize(json::object{{"faults", faults}}) << "\n";
-    return ExitCode::ok;
-  }
-  for (const FaultStatus& status : statuses) {
-    output.out << format_status_line(status, now_ms) << "\n";
-  }
-  if (statuses.empty()) {
-    output.out << "no active faults\n";
+    list.notes.push_back(path + " is not a valid fault record");
   }
   for (const QdiscStats& stats : kernel.qdiscs()) {
     const bool suspicious = stats.is_root && (is_ours(stats.qdisc) || stats.qdisc.kind == "netem");
@@ -210,14 +185,15 @@ ExitCode show_status(Host& host, const RecordStore& store, const Output& output)
              (shaping->device == stats.device || stats.device == ifb_device);
     });
     if (suspicious && !recorded) {
-      output.out << stats.device << "  " << stats.qdisc.kind << " " << stats.qdisc.handle
-                 << " without a record"
-                 << (is_ours(stats.qdisc) ? "; `graftd chaos clear` removes it"
-                                          : ", not created by graftd")
-                 << "\n";
+      list.notes.push_back(fmt::format(
+          "{}  {} {} without a record{}",
+          stats.device,
+          stats.qdisc.kind,
+          stats.qdisc.handle,
+          is_ours(stats.qdisc) ? "; `graftd chaos clear` removes it" : ", not created by graftd"));
     }
   }
-  return ExitCode::ok;
+  return list;
 }
 
 // ---- Parsing the output of tc and nft ----

@@ -2,8 +2,9 @@
 
 #include "cmd/chaos/fault_record.hpp"
 #include "cmd/chaos/host.hpp"
-#include "cmd/chaos/injector.hpp"
 #include "cmd/chaos/plan.hpp"
+
+#include <boost/json/object.hpp>
 
 #include <cstdint>
 #include <map>
@@ -18,17 +19,37 @@ struct FaultStatus {
   FaultRecord record;
   bool is_local = true;  // The fault is in the caller's network namespace.
   // The fault's netem qdisc or nftables rule was found in the kernel. Always false for tc
-  // partitions of incoming packets only, whose state is not read; show_status() reports their state
-  // as unknown.
+  // partitions of incoming packets only, whose state is not read.
   bool active = false;
   std::uint64_t packets = 0;  // Packets that netem sent or that an nftables rule blocked.
   std::uint64_t drops = 0;    // Packets dropped.
   std::uint64_t queued = 0;   // Packets currently in netem's queue.
 };
 
-// Implements `chaos status` for this machine: prints the recorded faults and their counters. Text
-// output also lists netem and graftd root qdiscs that have no record. Always returns ok.
-ExitCode show_status(Host& host, const RecordStore& store, const Output& output);
+// An active fault of any kind, as `chaos status` shows it.
+struct ListedFault {
+  std::string id{};                       // Empty for a process fault.
+  std::string method;                     // "kernel", "in-process" or "process".
+  std::string kind;                       // For example "delay".
+  std::string node{};                     // Empty for a kernel fault.
+  std::string text;                       // "delay 200ms to 192.168.0.11 on eth0"
+  std::optional<std::int64_t> left_ms{};  // nullopt if the fault stays until it is cleared.
+  std::string effect;                     // The counters, or why there are none.
+  boost::json::object details{};          // Further fields for -json.
+};
+
+struct FaultList {
+  std::vector<ListedFault> faults;
+  std::vector<std::string> notes;  // One line for each reason why `faults` may be incomplete.
+};
+
+// The note for a user who may not read the records.
+inline constexpr const char* kernel_faults_forbidden =
+    "not checked for kernel faults: their records belong to another user; run the command as root";
+
+// Returns the recorded kernel faults of this machine with their counters. The notes include the
+// netem and graftd root qdiscs that have no record.
+FaultList list_kernel_faults(Host& host, const RecordStore& store);
 
 // One qdisc and its counters, from the output of `tc -j -s qdisc show`.
 struct QdiscStats {

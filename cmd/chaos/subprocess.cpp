@@ -3,22 +3,14 @@
 #include "cmd/cli/environment.hpp"
 #include "cmd/cli/system_info.hpp"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <fcntl.h>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <poll.h>
 #include <sched.h>
-#include <set>
 #include <signal.h>
-#include <sstream>
 #include <string>
 #include <string_view>
 #include <sys/mman.h>
@@ -28,8 +20,6 @@
 #include <vector>
 
 namespace graftd::chaos {
-
-// ---- Running a subprocess ----
 
 namespace {
 
@@ -211,99 +201,6 @@ CommandResult run_subprocess(const Command& command, const RunLimits& limits) {
                              : CommandResult::Termination::unshare_failed;
   }
   return result;
-}
-
-// ---- Inspecting processes through /proc ----
-
-namespace {
-
-// Returns the sockets in a /proc/net/tcp table that listen on `port`, in the form in which they
-// appear in /proc/PID/fd: "socket:[INODE]".
-std::set<std::string> listening_sockets(const std::string& table_path, std::uint16_t port) {
-  constexpr std::string_view state_listen = "0A";
-  std::set<std::string> names;
-  std::ifstream file(table_path);
-  std::string line;
-  std::getline(file, line);
-  while (std::getline(file, line)) {
-    std::istringstream fields(line);
-    std::string skipped;
-    std::string local;
-    std::string state;
-    std::string inode;
-    fields >> skipped >> local >> skipped >> state;
-    for (int i = 0; i < 5; ++i) {
-      fields >> skipped;
-    }
-    fields >> inode;
-    const std::size_t colon = local.rfind(':');
-    if (state != state_listen || colon == std::string::npos) {
-      continue;
-    }
-    std::uint16_t local_port = 0;
-    std::from_chars(local.data() + colon + 1, local.data() + local.size(), local_port, 16);
-    if (local_port == port) {
-      names.insert(fmt::format("socket:[{}]", inode));
-    }
-  }
-  return names;
-}
-
-bool owns_any_socket(const std::filesystem::path& process_directory,
-                     const std::set<std::string>& sockets) {
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(process_directory / "fd", error)) {
-    std::error_code ignored;
-    if (sockets.contains(std::filesystem::read_symlink(entry.path(), ignored).string())) {
-      return true;
-    }
-  }
-  return false;
-}
-
-}  // namespace
-
-std::vector<std::int64_t> listening_pids(std::uint16_t port) {
-  std::set<std::string> sockets = listening_sockets("/proc/self/net/tcp", port);
-  sockets.merge(listening_sockets("/proc/self/net/tcp6", port));
-  std::vector<std::int64_t> pids;
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator("/proc", error)) {
-    const std::string name = entry.path().filename().string();
-    std::int64_t pid = 0;
-    const auto parsed = std::from_chars(name.data(), name.data() + name.size(), pid);
-    const bool is_process = parsed.ec == std::errc() && parsed.ptr == name.data() + name.size();
-    if (is_process && owns_any_socket(entry.path(), sockets)) {
-      pids.push_back(pid);
-    }
-  }
-  return pids;
-}
-
-std::string executable_path(std::int64_t pid) {
-  std::error_code ignored;
-  return std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), ignored).string();
-}
-
-namespace {
-
-std::vector<std::string> read_proc_strings(std::int64_t pid, const char* file_name) {
-  std::vector<std::string> strings;
-  std::ifstream file(fmt::format("/proc/{}/{}", pid, file_name), std::ios::binary);
-  for (std::string text; std::getline(file, text, '\0');) {
-    strings.push_back(text);
-  }
-  return strings;
-}
-
-}  // namespace
-
-std::vector<std::string> read_command_line(std::int64_t pid) {
-  return read_proc_strings(pid, "cmdline");
-}
-
-std::vector<std::string> read_environment(std::int64_t pid) {
-  return read_proc_strings(pid, "environ");
 }
 
 }  // namespace graftd::chaos

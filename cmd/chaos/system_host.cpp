@@ -38,7 +38,7 @@ std::uint64_t inode_of(const std::string& path) {
   return ::stat(path.c_str(), &info) == 0 ? info.st_ino : 0;
 }
 
-// The fields of /proc/PID/stat that identify a process and show whether it is a zombie.
+// The fields of /proc/PID/stat that identify a process and show its state.
 struct ProcessStat {
   std::uint64_t start_time = 0;
   char state = '?';
@@ -179,16 +179,15 @@ Process SystemHost::start_watcher(const std::function<void()>& watch) {
 }
 
 std::vector<Listener> SystemHost::listeners(const std::string& host, std::uint16_t port) {
-  const std::vector<Address> addresses = resolve(host);
-  if (std::ranges::none_of(addresses, cli::is_local_address, &Address::host)) {
-    return {};
-  }
+  std::vector<Address> addresses = resolve(host);
+  std::erase_if(addresses,
+                [](const Address& address) { return !cli::is_local_address(address.host); });
   std::vector<Listener> result;
-  for (const std::int64_t pid : listening_pids(port)) {
-    const Process process{.pid = pid,
-                          .start_time = read_process_stat(pid).value_or(ProcessStat{}).start_time};
-    result.push_back(
-        {.process = process, .executable = executable_path(pid), .argv = read_command_line(pid)});
+  for (const std::int64_t pid : listening_pids(addresses, port)) {
+    const ProcessStat stat = read_process_stat(pid).value_or(ProcessStat{});
+    result.push_back({.process = {.pid = pid, .start_time = stat.start_time},
+                      .info = read_process_info(pid),
+                      .is_stopped = stat.state == 'T'});
   }
   return result;
 }

@@ -46,8 +46,8 @@ class SystemHost : public Host {
   // without waiting for it. Used to end a fault later. Throws Error if fork() fails.
   Process start_watcher(const std::function<void()>& watch) override;
 
-  // Returns the local processes that listen on TCP `port`, according to /proc. The result is empty
-  // if `host` is not a name or address of this machine.
+  // Returns the local processes that listen at `host` and `port`, according to /proc. The result is
+  // empty if `host` is not a name or address of this machine.
   std::vector<Listener> listeners(const std::string& host, std::uint16_t port) override;
   // Sends a signal with kill(2). Returns false if `process` has exited or permission is denied.
   bool send_signal(const Process& process, int signal_number) override;

@@ -118,7 +118,7 @@ std::string missing_module_message(const std::string& module) {
       "the host's kernel lacks {}: try `modprobe {}` on the host; it comes with "
       "kernel-modules-extra on RHEL, Rocky and Alibaba Linux and with linux-modules-extra-$(uname "
       "-r) on Ubuntu; WSL2 before its 6.6 kernel, minikube's VM and Firecracker guests have none. "
-      "In-process faults need no kernel: -on node:HOST:PORT",
+      "In-process faults need no kernel: -on NODE",
       module,
       module);
 }
@@ -305,7 +305,7 @@ constexpr std::array error_patterns = {
 std::string missing_privilege_message() {
   return "changing this machine's network requires CAP_NET_ADMIN; start the container with `docker "
          "run --cap-add NET_ADMIN`, or run as root, or use an in-process fault, which needs no "
-         "privilege: -on node:HOST:PORT";
+         "privilege: -on NODE";
 }
 
 std::string missing_tool_message(const std::string& tool) {

@@ -147,6 +147,14 @@ std::vector<HostPort> parse_endpoints(std::string_view flag,
   return endpoints;
 }
 
+std::string format_endpoints(const std::vector<HostPort>& endpoints) {
+  std::string text;
+  for (const HostPort& endpoint : endpoints) {
+    text += (text.empty() ? "" : ",") + to_string(endpoint);
+  }
+  return text;
+}
+
 net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_view text) {
   const auto parsed = net::parse_listen_address(text);
   if (const auto* error = std::get_if<AddressError>(&parsed)) {

@@ -52,6 +52,9 @@ std::vector<HostPort> parse_endpoints(std::string_view flag,
                                       std::string_view text,
                                       std::uint16_t default_port);
 
+// Joins `endpoints` with commas, as parse_endpoints() reads them.
+std::string format_endpoints(const std::vector<HostPort>& endpoints);
+
 // Parses the value of `flag` with net::parse_listen_address(). Throws UsageError if it is invalid.
 net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_view text);
 

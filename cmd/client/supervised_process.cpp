@@ -70,7 +70,7 @@ Instant boottime_now() {
 
 // On a terminal the program stays in our process group, so that it receives Ctrl-C and Ctrl-Z.
 SupervisedProcess::SupervisedProcess(const std::vector<std::string>& argv,
-                                     const EnvVars& env_vars,
+                                     const cli::EnvVars& env_vars,
                                      Duration ttl,
                                      Instant lease_expiry)
     : ttl_(ttl), new_process_group_(::isatty(STDIN_FILENO) == 0) {
@@ -97,12 +97,12 @@ SupervisedProcess::SupervisedProcess(const std::vector<std::string>& argv,
       ::kill(child, SIGKILL);
     }
   };
-  child_pid_ = spawn_program({.argv = argv,
-                              .env_vars = env_vars,
-                              .new_process_group = new_process_group_,
-                              .before_exec = start_watchdog});
+  child_pid_ = cli::spawn_program({.argv = argv,
+                                   .env_vars = env_vars,
+                                   .new_process_group = new_process_group_,
+                                   .before_exec = start_watchdog});
   if (child_pid_ < 0) {
-    exit_code_ = exit_not_found;
+    exit_code_ = cli::exit_not_found;
   } else if (error != 0) {
     throw std::runtime_error("cannot start the watchdog process, so the program did not run: " +
                              std::generic_category().message(error));
@@ -147,7 +147,7 @@ std::optional<int> SupervisedProcess::wait(Duration timeout) {
   }
   int status = 0;
   if (::waitpid(child_pid_, &status, 0) == child_pid_) {
-    exit_code_ = to_exit_code(status);
+    exit_code_ = cli::to_exit_code(status);
   }
   return exit_code_;
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/client/subprocess.hpp"
+#include "cmd/cli/subprocess.hpp"
 #include "core/types.hpp"
 
 #include <optional>
@@ -23,7 +23,7 @@ class SupervisedProcess {
   // is when the lease expires unless it is renewed. If the program cannot be started, wait()
   // returns 127. Throws std::runtime_error if the watchdog cannot be started.
   SupervisedProcess(const std::vector<std::string>& argv,
-                    const EnvVars& env_vars,
+                    const cli::EnvVars& env_vars,
                     Duration ttl,
                     Instant lease_expiry);
   // Blocks until the program and the watchdog have exited.

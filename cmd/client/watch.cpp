@@ -3,9 +3,9 @@
 // seen.
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "cmd/cli/subprocess.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "cmd/client/subprocess.hpp"
 #include "core/json_writer.hpp"
 #include "net/http/client.hpp"
 #include "net/http/message.hpp"
@@ -138,12 +138,13 @@ class Watcher {
       }
       return;
     }
-    const int exit_code = run_program({.argv = command_,
-                                       .env_vars = {{"GRAFTD_EVENT", is_deleted ? "del" : "put"},
-                                                    {"GRAFTD_KEY", key},
-                                                    {"GRAFTD_VALUE", value},
-                                                    {"GRAFTD_REVISION", std::to_string(revision)}}},
-                                      value);
+    const int exit_code =
+        cli::run_program({.argv = command_,
+                          .env_vars = {{"GRAFTD_EVENT", is_deleted ? "del" : "put"},
+                                       {"GRAFTD_KEY", key},
+                                       {"GRAFTD_VALUE", value},
+                                       {"GRAFTD_REVISION", std::to_string(revision)}}},
+                         value);
     if (exit_code != 0) {
       context_.streams.err << "graftd client: " << command_.front() << " exited with code "
                            << exit_code << " after a change to " << key << "; continuing\n";

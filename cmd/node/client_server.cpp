@@ -155,7 +155,7 @@ auth::RequiredPermission permission_for(const http::Request& request,
 http::Response chaos_disabled_response(std::string_view setting) {
   return http::json_error(
       403,
-      "forbidden",
+      "chaos_disabled",
       fmt::format("fault injection is disabled on this node; start it with {}=true to enable it",
                   setting));
 }

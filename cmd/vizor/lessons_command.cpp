@@ -19,8 +19,7 @@
 namespace graftd::lessons {
 namespace {
 
-// Differs from vizor's default port, so that the lessons can run next to a vizor whose web UI
-// refers to them.
+// Differs from vizor's default port, so that the lessons can run next to a vizor.
 constexpr std::uint16_t default_port = 8095;
 constexpr Duration stop_grace = std::chrono::seconds(1);
 
@@ -44,10 +43,7 @@ viz::server::Options make_server_options(const Flags& flags) {
   return {.host = address.host,
           .port = address.port,
           .open_files_max = cli::raise_open_file_limit(),
-          .make_lesson_cluster =
-              [](boost::asio::io_context& loop, viz::sources::Env env) {
-                return std::make_unique<LessonServer>(loop, std::move(env));
-              },
+          .make_lesson_cluster = make_lesson_server,
           .logger = vizor::log_vizor_notice};
 }
 

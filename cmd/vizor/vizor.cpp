@@ -11,6 +11,7 @@
 #include "cmd/vizor/check.hpp"
 #include "cmd/vizor/docker_socket.hpp"
 #include "cmd/vizor/explain.hpp"
+#include "cmd/vizor/lessons/lesson_server.hpp"
 #include "cmd/vizor/local_nodes.hpp"
 #include "cmd/vizor/tail_targets.hpp"
 #include "cmd/vizor/token.hpp"
@@ -80,8 +81,8 @@ void declare_cluster_flags(cli::Command& command, ServeFlags& flags) {
   command
       .option("nodes",
               flags.nodes,
-              "attach to the cluster of these members, and find the others (default: use the keys "
-              "of the current user's local nodes that send events to this vizor)")
+              "attach to the cluster of these members, and find the others (default: the current "
+              "user's local nodes that send events to this vizor, or else 127.0.0.1:11000)")
       .placeholder("HOST:PORT,...");
   command.option("endpoints", flags.nodes, "the same as -nodes (or ETCDCTL_ENDPOINTS)")
       .placeholder("URL,...")
@@ -254,6 +255,14 @@ void parse_cluster_flags(const ServeFlags& flags, viz::server::Options& options)
   } else if (cli::is_loopback_host(options.host) || !flags.credentials.certs.empty()) {
     options.cluster.find_local_nodes = [port = options.port] { return find_local_nodes(port); };
   }
+  // Any user's program may listen at the default address, so it must not receive credentials.
+  const cli::CredentialFlags& credentials = flags.credentials;
+  const bool has_credentials =
+      credentials.uses_tls() || !credentials.token.empty() || !credentials.token_file.empty();
+  const bool has_source = !flags.nodes.empty() || options.docker || !options.tails.empty();
+  if (cli::is_loopback_host(options.host) && !has_credentials && !has_source) {
+    options.default_node = HostPort{"127.0.0.1", node_port_default};
+  }
 }
 
 // Checks that `flag`, which lets viewers act on the cluster, can be used safely.
@@ -281,15 +290,14 @@ void parse_action_flags(const ServeFlags& flags, ServeConfig& config) {
     return;
   }
   check_exposure("-allow-chaos", config);
-  config.server.run_command = run_ui_command;
-  if (flags.nodes.empty()) {
-    config.server.command_targets.verify = [port = config.server.port](const std::string& address) {
-      return reports_to_this_vizor(address, port);
-    };
+  std::string own_url;  // Stays empty if events need a token.
+  if (config.server.token_file.empty()) {
+    own_url = "http://" + to_string(HostPort{config.server.host, config.server.port});
   }
-  for (const HostPort& node : config.server.cluster.nodes) {
-    config.server.command_targets.configured.push_back(to_string(node));
-  }
+  config.server.run_command = [own_url](const viz::server::CommandLine& line,
+                                        const std::vector<HostPort>& endpoints) {
+    return run_ui_command(line, endpoints, own_url);
+  };
 }
 
 void check_archive(const ServeFlags& flags, const ServeConfig& config) {
@@ -308,6 +316,7 @@ int serve(const ServeConfig& config) {
   options.open_files_max = cli::raise_open_file_limit();
   logging::initialize("vizor", logging::Level::info, config.log_format);
   options.logger = log_vizor_notice;
+  options.linked_lessons = lessons::make_lesson_server;
   apply_credentials(config.credentials, config.insecure, options);
   // A recording can be large and the server keeps its own parsed copy, so this text is released
   // after loading.

@@ -29,8 +29,8 @@
 //
 //  * vizor listens only on loopback addresses unless -certs or -insecure is given.
 //  * -allow-chaos and -allow-writes require -certs or a loopback address.
-//  * The web UI controls only the nodes in -nodes or, without that flag, the current user's local
-//    nodes that send their events to this vizor (local_nodes.hpp).
+//  * The web UI controls only the cluster of -nodes or, without that flag, of the current user's
+//    local nodes that send their events to this vizor (local_nodes.hpp) or of the default node.
 
 namespace graftd::vizor {
 

@@ -5,6 +5,7 @@ The end-to-end tests use it, and so do test/bench, test/compat, test/hostile and
 
 import contextlib
 import errno
+import functools
 import hashlib
 import http.client
 import json
@@ -16,6 +17,7 @@ import signal
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -485,7 +487,7 @@ def start_graftd(*arguments):
 
 def chaos(node, *arguments):
     """Runs `graftd chaos` with `node` as the target and returns the CompletedProcess."""
-    return run_graftd("chaos", *arguments, "-on", f"node:{node.id}@127.0.0.1:{node.http_port}",
+    return run_graftd("chaos", *arguments, "-on", f"127.0.0.1:{node.http_port}",
                       *node.cluster.credentials())
 
 
@@ -493,6 +495,24 @@ def serial(case):
     """Marks a timing-sensitive test or test class, which run.py does not run in parallel with others."""
     case.runs_alone = True
     return case
+
+
+def in_own_network(test):
+    """Runs `test` in a child process with a new network namespace, whose loopback has an MTU of 1500."""
+    @functools.wraps(test)
+    def wrapper(self):
+        if os.environ.get("GRAFTD_E2E_OWN_NETWORK"):
+            subprocess.run(["ip", "link", "set", "lo", "mtu", "1500", "up"], check=True)
+            return test(self)
+        if not shutil.which("nft") or subprocess.run(["unshare", "-n", "nft", "list", "tables"],
+                                                     check=False).returncode:
+            self.skipTest("needs nft, and permission to create a network namespace")
+        child = subprocess.run(["unshare", "-n", sys.executable, os.path.join(os.path.dirname(__file__), "run.py"),
+                                self.id()],
+                               env={**os.environ, "GRAFTD_E2E_OWN_NETWORK": "1"}, capture_output=True, text=True,
+                               check=False)
+        return self.assertEqual(child.returncode, 0, child.stdout + child.stderr)
+    return wrapper
 
 
 class Vizor:

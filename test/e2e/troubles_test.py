@@ -12,37 +12,18 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 import unittest
 
 import harness
 from dropin.etcd_cluster import EtcdCluster
-from harness import Cluster, SmallDisk, chaos, request, run_client, serial, wait_until
+from harness import Cluster, SmallDisk, chaos, in_own_network, request, run_client, serial, wait_until
 from secure.grpc_limits_test import call, frame
 
 DETECTION_S = 30
 AGENT = {"User-Agent": "culprit/1.0"}
 CULPRIT = "127.0.0.1 (culprit/1.0)"
-
-
-def in_own_network(test):
-    """Runs `test` in a child process with a new network namespace, whose loopback has an MTU of 1500."""
-    @functools.wraps(test)
-    def wrapper(self):
-        if os.environ.get("GRAFTD_E2E_OWN_NETWORK"):
-            subprocess.run(["ip", "link", "set", "lo", "mtu", "1500", "up"], check=True)
-            return test(self)
-        if not shutil.which("nft") or subprocess.run(["unshare", "-n", "nft", "list", "tables"],
-                                                     check=False).returncode:
-            self.skipTest("needs nft, and permission to create a network namespace")
-        child = subprocess.run(["unshare", "-n", sys.executable, os.path.join(os.path.dirname(__file__), "run.py"),
-                                self.id()],
-                               env={**os.environ, "GRAFTD_E2E_OWN_NETWORK": "1"}, capture_output=True, text=True,
-                               check=False)
-        return self.assertEqual(child.returncode, 0, child.stdout + child.stderr)
-    return wrapper
 
 
 def drop_packets(ports, condition):

@@ -73,7 +73,7 @@ void ClusterView::apply(const ingest::StoredEvent& event) {
     add_violation(event.message, event.description);
   }
   if (event.fault) {
-    faults_.apply(resolve_addresses(*event.fault), event.node);
+    faults_.apply(resolve_addresses(*event.fault), event);
   }
 }
 
@@ -131,9 +131,7 @@ void ClusterView::apply_to_node(const ingest::StoredEvent& event) {
     node.incarnation = event.incarnation;
   }
   apply_change(node, event);
-  if (event.change.started) {
-    faults_.on_node_started(event.node);
-  }
+  faults_.on_member_event(event);
   if (!event.change.voters.empty()) {
     voters_ = event.change.voters;
   }

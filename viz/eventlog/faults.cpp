@@ -5,65 +5,46 @@
 namespace graftd::viz::eventlog {
 namespace {
 
-constexpr const char* injector_name = "chaos";
+// A process fault is stamped before its signal is sent, by the clock of the node's own machine.
+constexpr std::int64_t signal_delay_max_us = 500'000;
+
+bool stops_process(const ingest::FaultChange& fault, const std::string& node) {
+  return (fault.kind == "kill" || fault.kind == "pause") &&
+         std::ranges::count(fault.nodes, node) > 0;
+}
 
 }  // namespace
 
-bool FaultTracker::apply(const ingest::FaultChange& fault, const std::string& reporter) {
-  if (fault.begins) {
-    return activate(fault, reporter);
-  }
-  return std::erase_if(faults_, [&](const ActiveFault& entry) {
-           const bool matches = reporter == injector_name
-                                    ? entry.reported_by_injector &&
-                                          (fault.nodes.empty() || entry.targets == fault.nodes)
-                                    : entry.reporting_node == reporter;
-           return entry.fault.id == fault.id && matches;
-         }) > 0;
-}
-
-// A repeated report from the same reporter replaces the earlier one. Otherwise the report is merged
-// with an entry of the same ID that only the other side (injector or node) has reported.
-bool FaultTracker::activate(const ingest::FaultChange& fault, const std::string& reporter) {
-  const bool from_injector = reporter == injector_name;
-  const auto find = [&](auto predicate) {
-    return std::find_if(faults_.begin(), faults_.end(), [&](const ActiveFault& entry) {
-      return entry.fault.id == fault.id && predicate(entry);
-    });
-  };
-  auto existing = find([&](const ActiveFault& entry) {
-    return from_injector ? entry.reported_by_injector && entry.targets == fault.nodes
-                         : entry.reporting_node == reporter;
+void FaultTracker::apply(const ingest::FaultChange& fault, const ingest::StoredEvent& event) {
+  std::erase_if(faults_, [&](const ActiveFault& entry) {
+    return entry.reporter == event.node && entry.fault.id == fault.id;
   });
-  if (existing == faults_.end()) {
-    existing = find([&](const ActiveFault& entry) {
-      return from_injector ? !entry.reported_by_injector : entry.reporting_node.empty();
-    });
+  if (!fault.begins) {
+    return;
   }
-  const bool is_new = existing == faults_.end();
-  if (is_new) {
-    if (faults_.size() >= faults_max) {
-      return false;
-    }
-    existing = faults_.emplace(faults_.end());
+  if (fault.kind == "kill" && !fault.nodes.empty()) {
+    end_with_process(fault.nodes.front(), event.wall_us);
   }
-  if (from_injector || !existing->reported_by_injector) {
-    existing->fault = fault;
+  if (faults_.size() < faults_max) {
+    faults_.push_back({.reporter = event.node, .began_us = event.wall_us, .fault = fault});
   }
-  if (from_injector) {
-    existing->reported_by_injector = true;
-    existing->targets = fault.nodes;
-  } else {
-    existing->reporting_node = reporter;
-  }
-  if (!existing->reporting_node.empty()) {
-    existing->fault.nodes = {existing->reporting_node};
-  }
-  return is_new;
 }
 
-void FaultTracker::on_node_started(const std::string& node) {
-  std::erase_if(faults_, [&](const ActiveFault& entry) { return entry.reporting_node == node; });
+void FaultTracker::on_member_event(const ingest::StoredEvent& event) {
+  if (event.change.started) {
+    end_with_process(event.node, event.wall_us);
+  }
+  std::erase_if(faults_, [&](const ActiveFault& entry) {
+    return stops_process(entry.fault, event.node) &&
+           event.wall_us - signal_delay_max_us > entry.began_us;
+  });
+}
+
+void FaultTracker::end_with_process(const std::string& node, std::int64_t wall_us) {
+  std::erase_if(faults_, [&](const ActiveFault& entry) {
+    return entry.reporter == node ||
+           (stops_process(entry.fault, node) && entry.began_us <= wall_us);
+  });
 }
 
 std::vector<ingest::FaultChange> FaultTracker::active() const {

@@ -11,7 +11,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -185,6 +185,9 @@ void Server::Impl::handle_request(http::Request request, const http::Responder& 
   if (std::optional<http::Response> rejection = authorize(request)) {
     return respond(*std::move(rejection));
   }
+  if (options.linked_lessons && request.path.starts_with("/lessons/")) {
+    return forward_to_lessons(std::move(request), respond);
+  }
   const Route& route = find_route(request.path);
   if (route.is_post ? request.method == "POST" : is_get_or_head(request)) {
     return route.handler(*this, std::move(request), respond);
@@ -194,6 +197,15 @@ void Server::Impl::handle_request(http::Request request, const http::Responder& 
   }
   respond(request.method == "OPTIONS" ? http::options_response("GET, HEAD")
                                       : method_not_allowed("GET, HEAD"));
+}
+
+// Viewers may operate the simulated cluster, but they may not add events to what others see.
+void Server::Impl::forward_to_lessons(http::Request request, const http::Responder& respond) {
+  request.path.erase(0, std::string_view("/lessons").size());
+  if (find_route(request.path).permission == Permission::ingest) {
+    return respond(http::json_error(404, "not_found", "the lessons take no events; use /ingest"));
+  }
+  open_lessons().handle_request(std::move(request), respond);
 }
 
 // ---- Handlers ----
@@ -458,6 +470,9 @@ void Server::Impl::handle_ingest(http::Request request, const http::Responder& r
 }
 
 void Server::Impl::handle_command(const http::Request& request, const http::Responder& respond) {
+  if (lesson_cluster != nullptr) {
+    return lesson_cluster->handle_command(request.body, respond);
+  }
   if (!accepts_commands()) {
     return respond(
         http::json_error(403,
@@ -474,23 +489,21 @@ void Server::Impl::handle_command(const http::Request& request, const http::Resp
         "forbidden",
         "faults are injected with vizor's credentials; open the link that it printed at startup"));
   }
-  if (lesson_cluster != nullptr) {
-    return lesson_cluster->handle_command(request.body, respond);
-  }
-  CommandOrError parsed = parse_ui_command(request.body, event_log.view(), options.command_targets);
+  CommandOrError parsed = parse_ui_command(request.body, options.is_demo);
   if (auto* rejection = std::get_if<http::Response>(&parsed)) {
     return respond(std::move(*rejection));
   }
   if (authenticator) {
     const CommandLine& line = std::get<CommandLine>(parsed);
-    authenticator->audit_allowed(request, fmt::format("chaos {} -on {}", line.at(1), line.back()));
+    authenticator->audit_allowed(request, fmt::to_string(fmt::join(line, " ")));
   }
   net::Worker::Task task = [line = std::move(std::get<CommandLine>(parsed)),
                             &execute = options.run_command,
+                            &members = cluster,
                             weak = weak_from_this(),
                             respond,
                             &io = loop] {
-    boost::asio::post(io, [weak, respond, outcome = execute(line)] {
+    boost::asio::post(io, [weak, respond, outcome = execute(line, members.addresses())] {
       if (const auto self = weak.lock(); self && !self->stopped) {
         respond(http::json_response(200, to_json(outcome)));
       }

@@ -12,6 +12,7 @@
 #include <fmt/core.h>
 
 #include <random>
+#include <tuple>
 #include <utility>
 
 namespace graftd::viz::server {
@@ -23,6 +24,8 @@ constexpr std::size_t max_unfinished_commands = 8;
 // The fast interval applies while events are waiting to be ordered or sent, the slow one otherwise.
 constexpr Duration fast_tick_interval = std::chrono::milliseconds(8);
 constexpr Duration slow_tick_interval = std::chrono::milliseconds(250);
+
+constexpr Duration lessons_idle_timeout = std::chrono::minutes(10);
 
 constexpr const char* websocket_path = "/ws";
 constexpr std::size_t api_body_bytes_max = 64 << 10;
@@ -87,7 +90,7 @@ Server::Impl::Impl(boost::asio::io_context& io, Options server_options)
       cluster(options.cluster),
       timer(loop) {}
 
-void Server::Impl::start() {
+void Server::Impl::create_http_server() {
   const std::weak_ptr<Impl> weak = weak_from_this();
   if (!options.token_file.empty()) {
     authenticator.emplace(options.token_file, options.port, options.logger, clock.now_us());
@@ -117,6 +120,17 @@ void Server::Impl::start() {
       self->accept_client(std::move(socket));
     }
   });
+  if (options.linked_lessons) {
+    http_server->on_websocket("/lessons/ws", [weak](std::unique_ptr<http::WebSocket> socket) {
+      if (const auto self = weak.lock()) {
+        self->open_lessons().accept_client(std::move(socket));
+      }
+    });
+  }
+}
+
+void Server::Impl::start() {
+  const std::weak_ptr<Impl> weak = weak_from_this();
   ingest::Ingester ingest;
   std::unique_ptr<eventlog::EventFiles> files = options.store ? open_store(ingest) : nullptr;
   ingest_worker = std::make_unique<IngestWorker>(
@@ -157,8 +171,39 @@ std::unique_ptr<eventlog::EventFiles> Server::Impl::open_store(ingest::Ingester&
   return files;
 }
 
+Server::Impl& Server::Impl::open_lessons() {
+  if (linked_lessons == nullptr) {
+    linked_lessons = std::make_shared<Impl>(loop,
+                                            Options{.assets_directory = options.assets_directory,
+                                                    .journal = {.events_max = 100'000},
+                                                    .make_lesson_cluster = options.linked_lessons,
+                                                    .logger = options.logger});
+    linked_lessons->start();
+    linked_lessons->open_sources();
+  }
+  lessons_used_us = clock.now_us();
+  return *linked_lessons;
+}
+
+void Server::Impl::close_idle_lessons() {
+  if (linked_lessons == nullptr) {
+    return;
+  }
+  if (!linked_lessons->ui_clients.empty()) {
+    lessons_used_us = clock.now_us();
+  }
+  if (Duration(clock.now_us() - lessons_used_us) >= lessons_idle_timeout) {
+    linked_lessons->shut_down();
+    linked_lessons.reset();
+  }
+}
+
 void Server::Impl::shut_down() {
   stopped = true;
+  if (linked_lessons != nullptr) {
+    linked_lessons->shut_down();
+  }
+  default_node_finder.reset();
   timer.cancel();
   lesson_cluster = nullptr;
   pull_collector = nullptr;
@@ -171,13 +216,42 @@ void Server::Impl::shut_down() {
   http_server.reset();
 }
 
+sources::Env Server::Impl::source_env() {
+  return {.deliver =
+              [this](std::string documents, std::function<void()> done) {
+                return deliver(std::move(documents), std::move(done));
+              },
+          .logger = options.logger,
+          .now_us = [this] { return clock.now_us(); }};
+}
+
+void Server::Impl::start_pulling() {
+  auto collector = std::make_unique<sources::PullCollector>(loop, cluster, source_env());
+  pull_collector = collector.get();
+  sources.push_back(std::move(collector));
+}
+
+void Server::Impl::look_for_default_node() {
+  default_node_finder =
+      std::make_unique<net::Worker>(net::Worker::Options{.thread_name = "graftd-find"});
+  std::ignore =
+      default_node_finder->submit([this, &finder = *default_node_finder, weak = weak_from_this()] {
+        while (!cluster.has_node_without_vizor(*options.default_node)) {
+          if (!finder.sleep_for(std::chrono::milliseconds(500)) || has_received_events) {
+            return;
+          }
+        }
+        boost::asio::post(loop, [weak] {
+          if (const auto self = weak.lock(); self && !self->stopped && !self->has_received_events) {
+            self->cluster.attach(*self->options.default_node);
+            self->start_pulling();
+          }
+        });
+      });
+}
+
 void Server::Impl::open_sources() {
-  const sources::Env env{.deliver =
-                             [this](std::string documents, std::function<void()> done) {
-                               return deliver(std::move(documents), std::move(done));
-                             },
-                         .logger = options.logger,
-                         .now_us = [this] { return clock.now_us(); }};
+  const sources::Env env = source_env();
   if (options.docker) {
     sources.push_back(std::make_unique<sources::DockerCollector>(loop, *options.docker, env));
   }
@@ -186,9 +260,10 @@ void Server::Impl::open_sources() {
         loop, options.tails, options.journal.bytes_max, env));
   }
   if (!options.cluster.nodes.empty()) {
-    auto collector = std::make_unique<sources::PullCollector>(loop, cluster, env);
-    pull_collector = collector.get();
-    sources.push_back(std::move(collector));
+    start_pulling();
+  }
+  if (options.default_node) {
+    look_for_default_node();
   }
   if (options.make_lesson_cluster) {
     std::unique_ptr<LessonCluster> simulated = options.make_lesson_cluster(loop, env);
@@ -209,6 +284,7 @@ bool Server::Impl::deliver(std::string documents, std::function<void()> done) {
 
 void Server::Impl::on_events(std::vector<ingest::StoredEvent> events) {
   if (!events.empty()) {
+    has_received_events = true;
     event_log.add(std::move(events), clock.now_us());
     tick_soon();
   }
@@ -234,6 +310,7 @@ void Server::Impl::tick() {
   if (authenticator && authenticator->tick(clock.now_us())) {
     disconnect_revoked_clients();
   }
+  close_idle_lessons();
   event_log.flush_ordered(clock.now_us());
   bool busy = event_log.reorder_buffer_size() > 0;
   for (auto& [id, client] : ui_clients) {
@@ -287,6 +364,7 @@ void Server::Impl::accept_client(std::unique_ptr<http::WebSocket> socket) {
       .commands = accepts_commands() && permits(identity.permission, Permission::command),
       .writes = options.allows_writes && permits(identity.permission, Permission::command),
       .lessons = lesson_cluster != nullptr,
+      .demo = options.is_demo,
       .archive = !options.archive.empty(),
       .recorded = is_replay,
       .logout = authenticator.has_value()};
@@ -351,6 +429,7 @@ void Server::Impl::send(std::uint64_t id, std::string message) {
 
 Server::Server(boost::asio::io_context& loop, Options options)
     : impl_(std::make_shared<Impl>(loop, std::move(options))) {
+  impl_->create_http_server();
   impl_->start();
 }
 

@@ -96,10 +96,12 @@ struct Options {
   // Executes the fault injection commands from the web UI. If empty, commands to real nodes are
   // disabled.
   CommandRunner run_command;
-  // The node addresses to which commands from the web UI may be sent.
-  CommandTargets command_targets;
+  bool is_demo = false;  // `run_command` can restart nodes, and the web UI opens on Overview.
   // The cluster whose store the web UI shows. If it has `nodes`, their events are pulled.
   sources::ClusterOptions cluster{};
+  // If a node that pushes its events nowhere responds here before any event has arrived, it is used
+  // as if it were in `cluster.nodes`.
+  std::optional<HostPort> default_node{};
   std::string archive{};       // If not empty, the web UI shows this archive instead of a cluster.
   bool allows_writes = false;  // Whether the web UI may change the store and the leadership.
   // Not empty if vizor has credentials or an archive. It uses them only for a viewer who sends this
@@ -108,6 +110,8 @@ struct Options {
   // If set, creates the simulated cluster for the Raft lessons, which then receives the web UI's
   // commands instead of real nodes.
   LessonClusterFactory make_lesson_cluster;
+  // If set, the paths below /lessons/ lead to a second web UI with such a simulated cluster.
+  LessonClusterFactory linked_lessons{};
   // Receives the server's log messages, including the audit log.
   NoticeLogger logger = [](const LogNotice&) {};
 };

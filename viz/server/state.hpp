@@ -23,6 +23,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -67,10 +68,15 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // Only initializes the members. Call start() once a shared_ptr owns the object.
   Impl(boost::asio::io_context& io, Options server_options);
 
-  // Completes construction: creates the authenticator, the HTTP server and the workers, loads
-  // stored events and starts the tick timer. It is separate from the constructor because it needs
-  // weak_from_this().
+  // Completes construction: creates the workers, loads stored events and starts the tick timer. It
+  // is separate from the constructor because it needs weak_from_this().
   void start();
+  // Creates the authenticator and the HTTP server. The linked lessons use those of their parent.
+  void create_http_server();
+  // Returns the server of the linked lessons, which runs from its first use until it has been idle
+  // for ten minutes.
+  Impl& open_lessons();
+  void close_idle_lessons();
   // Opens the on-disk event store, loads its documents through `ingest` into event_log, and returns
   // the store. Requires: options.store is set. Throws std::runtime_error if the directory cannot be
   // used.
@@ -102,6 +108,8 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // Authorizes `request` and dispatches it to its route's handler. Responds with 405 if the route
   // does not support the method.
   void handle_request(http::Request request, const http::Responder& respond);
+  // Passes an authorized request for a path below /lessons/ to open_lessons().
+  void forward_to_lessons(http::Request request, const http::Responder& respond);
   // Handles GET /api/status: returns the cluster state and vizor's own statistics, such as its
   // uptime, journal size and queue lengths.
   http::Response handle_status() const;
@@ -164,6 +172,10 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // Creates the sources that the options enable: Docker, followed files and the lesson cluster.
   // Throws std::runtime_error if one cannot be started.
   void open_sources();
+  sources::Env source_env();
+  void start_pulling();
+  // Polls Options::default_node in the background, and attaches to it when it responds.
+  void look_for_default_node();
   // Implements sources::Env::deliver. Queues `documents` (JSON, one per line) for the ingest worker
   // and calls `done` when their events have been added to the event log. Returns false, without
   // calling `done`, if the queue is full.
@@ -218,6 +230,10 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   std::vector<std::unique_ptr<sources::Source>> sources;
   sources::PullCollector* pull_collector = nullptr;  // Owned by `sources`; null without -nodes.
   LessonCluster* lesson_cluster = nullptr;           // Owned by `sources`; null without lessons.
+  std::unique_ptr<net::Worker> default_node_finder;
+  std::atomic<bool> has_received_events = false;  // Also read by default_node_finder.
+  std::shared_ptr<Impl> linked_lessons;           // Null while they do not run.
+  std::int64_t lessons_used_us = 0;
   boost::asio::steady_timer timer;
   bool timer_is_slow = false;
   bool stopped = false;

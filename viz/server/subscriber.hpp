@@ -17,6 +17,7 @@ struct UiFeatures {
   bool commands = false;  // The client may inject faults.
   bool writes = false;    // The client may change the store.
   bool lessons = false;   // The Raft lessons are available.
+  bool demo = false;      // The nodes belong to `graftd demo`, and can be restarted.
   bool archive = false;   // The store is an archive, and there is no cluster.
   bool recorded = false;  // The events are a finished recording, not a live cluster.
   bool logout = false;    // Authentication is enabled, so the UI offers to log out.

@@ -1,10 +1,10 @@
 #include "viz/server/ui_commands.hpp"
 
-#include "core/host_port.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
 #include <boost/json/serialize.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -18,64 +18,55 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t argument_bytes_max = 128;
-constexpr std::string_view nodes_flag_hint =
-    "addresses in events are not trusted, so start vizor with -nodes HOST:PORT,...";
-constexpr std::array node_actions = {"kill", "pause", "resume", "isolate", "cut", "delay", "clear"};
-
-// Returns the node's client address if `targets` allows it, otherwise nullopt. The address comes
-// from untrusted events, so it is parsed and formatted again instead of being passed through.
-std::optional<std::string> verified_address(const eventlog::NodeState& node,
-                                            const CommandTargets& targets) {
-  const auto parsed = parse_endpoint(node.http_address);
-  const HostPort* address = std::get_if<HostPort>(&parsed);
-  return address == nullptr || !targets.allows(to_string(*address))
-             ? std::nullopt
-             : std::optional(to_string(*address));
-}
 
 // Rejects arguments that are empty, too long, or would be parsed as a flag.
 bool is_safe_argument(std::string_view argument) {
   return !argument.empty() && argument.size() <= argument_bytes_max && !argument.starts_with('-');
 }
 
-CommandOrError make_fault_command(const std::string& action,
-                                  const json::object& request,
-                                  const eventlog::ClusterView& view,
-                                  const CommandTargets& targets) {
-  const auto node = view.nodes().find(std::string(get_string(request, "node")));
-  const std::optional<std::string> address =
-      node == view.nodes().end() ? std::nullopt : verified_address(node->second, targets);
-  if (!address) {
-    return http::bad_request("vizor has no verified client address for that node; " +
-                             std::string(nodes_flag_hint));
+// `graftd chaos` takes a word with a colon for an address, and "local" for this machine's kernel.
+bool is_node_name(std::string_view name) {
+  return is_safe_argument(name) && name.find(':') == std::string_view::npos && name != "local";
+}
+
+// The faults have fixed IDs, so that a second click replaces the first instead of adding to it.
+CommandOrError make_node_command(const std::string& action, const json::object& request) {
+  const std::string node(get_string(request, "node"));
+  if (!is_node_name(node)) {
+    return http::bad_request(action + " requires the name of a member as node");
   }
-  CommandLine line{"chaos", action};
-  if (action == "cut") {
-    const std::string peer(get_string(request, "peer"));
-    if (!view.nodes().contains(peer) || !is_safe_argument(peer) || peer == node->first) {
-      return http::bad_request("cut requires the name of another node as peer");
-    }
-    line = {"chaos", "partition", peer};
-  } else if (action == "delay") {
-    const std::string_view duration = get_string(request, "time");
-    if (!is_safe_argument(duration)) {
+  if (action == "delay") {
+    const std::string time(get_string(request, "time"));
+    if (!is_safe_argument(time)) {
       return http::bad_request("delay requires a duration as time, such as 200ms");
     }
-    line.emplace_back(duration);
+    return CommandLine{"chaos", "delay", time, "-on", node, "-id", "delay"};
   }
-  line.insert(line.end(), {"-on", "node:" + *address});
-  return line;
+  if (action == "isolate") {
+    return CommandLine{"chaos", "isolate", node, "-id", "isolate"};
+  }
+  if (action == "clear") {
+    return CommandLine{"chaos", "clear", "-on", node};
+  }
+  return CommandLine{"chaos", action, node};
+}
+
+CommandOrError make_split_command(const json::object& request) {
+  std::vector<std::string> names;
+  if (const json::array* nodes = find_array(request, "nodes")) {
+    for (const json::value& node : *nodes) {
+      names.push_back(scalar_to_string(&node));
+    }
+  }
+  if (names.empty() || !std::ranges::all_of(names, is_node_name)) {
+    return http::bad_request("split requires the names of the members of one side as nodes");
+  }
+  return CommandLine{"chaos", "split", fmt::to_string(fmt::join(names, ",")), "-id", "split"};
 }
 
 }  // namespace
 
-bool CommandTargets::allows(const std::string& address) const {
-  return std::ranges::find(configured, address) != configured.end() || (verify && verify(address));
-}
-
-CommandOrError parse_ui_command(std::string_view body,
-                                const eventlog::ClusterView& view,
-                                const CommandTargets& targets) {
+CommandOrError parse_ui_command(std::string_view body, bool is_demo) {
   json::monotonic_resource storage;
   const std::optional<json::value> value = parse_json(body, &storage);
   if (!value || !value->is_object()) {
@@ -84,11 +75,22 @@ CommandOrError parse_ui_command(std::string_view body,
   }
   const json::object& request = value->get_object();
   const std::string action(get_string(request, "action"));
-  if (std::ranges::find(node_actions, action) == node_actions.end()) {
-    return http::bad_request(
-        "action must be one of kill, pause, resume, isolate, cut, delay, clear");
+  if (action == "heal") {
+    return CommandLine{"chaos", "clear", "-on", "cluster"};
   }
-  return make_fault_command(action, request, view, targets);
+  if (action == "split") {
+    return make_split_command(request);
+  }
+  if (action == "restart" && !is_demo) {
+    return http::bad_request("this vizor does not belong to a demo, so it cannot start nodes");
+  }
+  constexpr std::array node_actions = {
+      "kill", "restart", "pause", "resume", "isolate", "delay", "clear"};
+  if (std::ranges::count(node_actions, action) == 0) {
+    return http::bad_request(
+        fmt::format("action must be one of {}, split, heal", fmt::join(node_actions, ", ")));
+  }
+  return make_node_command(action, request);
 }
 
 std::string to_json(const CommandResult& result) {

@@ -33,13 +33,34 @@ json::object get_object(ClusterAccess& cluster, const HostPort& address, std::st
                                   member_list_timeout));
 }
 
+bool pushes_events(const json::object& status) {
+  return !scalar_to_string(find_path(status, "settings.vizor")).empty();
+}
+
 }  // namespace
 
+std::vector<HostPort> ClusterAccess::configured() const {
+  const std::scoped_lock lock(mutex_);
+  return configured_;
+}
+
+void ClusterAccess::attach(const HostPort& address) {
+  const std::scoped_lock lock(mutex_);
+  configured_.push_back(address);
+}
+
+// A node that denies the request counts too, so that the web UI asks for credentials.
+bool ClusterAccess::has_node_without_vizor(const HostPort& address) {
+  const Result status =
+      call(address, {.method = "GET", .target = "/v1/status"}, {}, member_list_timeout);
+  return status && status->status < 500 && !pushes_events(body_object(status));
+}
+
 std::vector<HostPort> ClusterAccess::addresses(bool has_credentials) const {
-  if (options_.nodes.empty() && options_.find_local_nodes) {
+  std::vector<HostPort> all = configured();
+  if (all.empty() && options_.find_local_nodes) {
     return options_.find_local_nodes();
   }
-  std::vector<HostPort> all = options_.nodes;
   const std::scoped_lock lock(mutex_);
   for (const HostPort& address : discovered_) {
     if (std::ranges::count(all, address) == 0 && (!has_credentials || options_.trusted_cas)) {
@@ -68,7 +89,7 @@ ClusterAccess::Discovery ClusterAccess::discover() {
     lock.unlock();
     // Only a configured address says which cluster is meant.
     if (cluster_id.empty() ||
-        (!is_same_cluster && std::ranges::count(options_.nodes, address) == 0)) {
+        (!is_same_cluster && std::ranges::count(configured(), address) == 0)) {
       continue;
     }
     const json::object body = get_object(*this, address, "/v1/members?level=local");
@@ -76,7 +97,7 @@ ClusterAccess::Discovery ClusterAccess::discover() {
     if (members == nullptr) {
       continue;
     }
-    Discovery discovery{.pushes = !scalar_to_string(find_path(status, "settings.vizor")).empty()};
+    Discovery discovery{.pushes = pushes_events(status)};
     std::vector<HostPort> found;
     for (std::size_t i = 0; i < std::min(members->size(), discovered_max); ++i) {
       const json::object member =
@@ -170,12 +191,12 @@ ClusterAccess::Result ClusterAccess::send(const HostPort& address,
   }
   auto idle = idle_.extract(key);
   lock.unlock();
+  const std::vector<HostPort> named = configured();
   const http::Credentials credentials{
       .certificates = is_vizor ? options_.own.certificates : options_.trusted_cas,
       .allows_plaintext = is_vizor && options_.own.allows_plaintext,
       // Without configured addresses, vizor knows only the local nodes that its own user started.
-      .is_endpoint_named =
-          options_.nodes.empty() || std::ranges::count(options_.nodes, address) > 0};
+      .is_endpoint_named = named.empty() || std::ranges::count(named, address) > 0};
   http::Client client = idle ? std::move(idle.mapped())
                              : http::Client(address, member_connect_timeout, {}, credentials);
   Result result = client.call(request, timeout);

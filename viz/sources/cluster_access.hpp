@@ -48,6 +48,11 @@ class ClusterAccess {
   // request that `has_credentials`, the latter require TLS.
   std::vector<HostPort> addresses(bool has_credentials = false) const;
 
+  // Returns true if a node responds at `address`, and does not push its events to any vizor.
+  bool has_node_without_vizor(const HostPort& address);
+  // Adds `address` to the configured addresses.
+  void attach(const HostPort& address);
+
   // What discover() has learned besides the addresses.
   struct Discovery {
     bool pushes = false;  // The member that was asked pushes its events to some vizor.
@@ -69,6 +74,7 @@ class ClusterAccess {
   etcdclient::Options etcd_options(const Caller& caller) const;
 
  private:
+  std::vector<HostPort> configured() const;
   bool is_member_at(const HostPort& address,
                     std::string_view name,
                     std::string_view cluster_id,
@@ -80,6 +86,7 @@ class ClusterAccess {
 
   const ClusterOptions options_;
   mutable std::mutex mutex_;
+  std::vector<HostPort> configured_ = options_.nodes;
   std::string cluster_id_;
   std::vector<HostPort> discovered_;
   // nullopt before the first login.

@@ -164,7 +164,7 @@ void LessonServer::handle_command(std::string_view body, const Responder& respon
         http::json_error(409,
                          "conflict",
                          "the simulated cluster has reached its limit of 10000 commands; "
-                         "stop graftd vizor lessons with Ctrl-C and start it again"));
+                         "restart the program that serves this page"));
   }
   boost::json::monotonic_resource storage;
   const std::optional<boost::json::value> value = viz::parse_json(body, &storage);
@@ -267,6 +267,11 @@ http::Response LessonServer::apply_node_action(std::string_view action,
   }
   node_action->apply(cluster_, *node_index);
   return command_response(command, fmt::format("{} {}", node, node_action->result));
+}
+
+std::unique_ptr<viz::server::LessonCluster> make_lesson_server(boost::asio::io_context& loop,
+                                                               viz::sources::Env env) {
+  return std::make_unique<LessonServer>(loop, std::move(env));
 }
 
 }  // namespace graftd::lessons

@@ -83,4 +83,8 @@ class LessonServer final : public viz::server::LessonCluster {
   boost::asio::steady_timer timer_;
 };
 
+// Creates a LessonServer. This is a viz::server::LessonClusterFactory.
+std::unique_ptr<viz::server::LessonCluster> make_lesson_server(boost::asio::io_context& loop,
+                                                               viz::sources::Env env);
+
 }  // namespace graftd::lessons

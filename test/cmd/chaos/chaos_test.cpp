@@ -145,7 +145,7 @@ TEST_CASE("partition and isolate are translated to nft or tc rules") {
   CHECK(testing::contains(shell.out,
                           "chain output {\n    type filter hook output priority -300; policy "
                           "accept;\n  }"));
-  CHECK(shell({"isolate", "10.0.0.1", "-mode", "reset", "-dry-run"}) == 0);
+  CHECK(shell({"partition", "10.0.0.1", "-mode", "reset", "-dry-run"}) == 0);
   CHECK(testing::contains(shell.out, "reject with tcp reset"));
   CHECK(shell({"partition", "10.0.0.1", "-backend", "tc", "-dry-run"}) == 0);
   CHECK(testing::contains(shell.out, "loss 100%"));
@@ -173,7 +173,10 @@ TEST_CASE("an invalid command line is rejected before anything is changed") {
       {{"delay", "1s", "-raft", "-port", "80"}, "use only one of them"},
       {{"delay", "1s", "-port", "70000"}, "port"},
       {{"delay", "1s", "-gap", "5"}, "-gap does not apply to delay"},
-      {{"delay", "1s", "-on", "container:node0"}, "docker exec"},
+      {{"delay", "1s", "-on", "container:node0"}, "the node's address"},
+      {{"delay", "1s", "-on", ""}, "name is empty"},
+      {{"isolate", ""}, "name is empty"},
+      {{"kill", "a", "b"}, "takes one node"},
       {{"delay", "1s", "-rpc", "append"}, "-rpc applies only to in-process faults"},
       {{"delay", "1s", "-vizor", "http://"}, "-vizor"},
       {{"delay", "1s", "-too", "x"}, "did you mean -to?"},
@@ -206,6 +209,7 @@ TEST_CASE("an invalid command line is rejected before anything is changed") {
 TEST_CASE("each kind of failure has its own exit code") {
   Shell shell;
   CHECK(shell({"clear"}) == 0);
+  CHECK(shell.out == "nothing to clear\n");
   CHECK(shell({"clear", "x"}) == 5);
   CHECK(shell({"delay", "1s", "-dev", "eth9"}) == 5);
   CHECK(shell({"delay", "1s", "-dev", "lo"}) == 6);
@@ -269,12 +273,13 @@ TEST_CASE("-json prints one event per line") {
 TEST_CASE("status reports the kernel's packet counters") {
   Shell shell;
   CHECK(shell({"status"}) == 0);
-  CHECK(shell.out == "no active faults\n");
+  CHECK(shell.out.starts_with("no active faults found\nnot checked for in-process faults: "));
   CHECK(shell({"delay", "1s", "-id", "a", "-all-frames"}) == 0);
-  CHECK(shell({"status"}) == 0);
-  CHECK(
-      shell.out ==
-      "a  delay 1s to all hosts on eth0, until cleared, matched 7 packets, dropped 2, queued 1\n");
+  CHECK(shell({"status", "-on", "local"}) == 0);
+  CHECK(shell.out ==
+        "ID  KIND    NODE  FAULT                          DURATION       EFFECT\n"
+        "a   kernel  -     delay 1s to all hosts on eth0  until cleared  matched 7 packets, "
+        "dropped 2, queued 1\n");
   CHECK(shell({"status", "-json"}) == 0);
   const auto faults = boost::json::parse(shell.out).at("faults").as_array();
   REQUIRE(faults.size() == 1);
@@ -297,9 +302,9 @@ TEST_CASE("status finds the band of a fault among several") {
   ])"}}};
   CHECK(shell({"status"}) == 0);
   CHECK(testing::contains(shell.out,
-                          "a  delay 1s to 10.0.0.1 on eth0, until cleared, matched 11 packets"));
+                          "delay 1s to 10.0.0.1 on eth0  until cleared  matched 11 packets"));
   CHECK(testing::contains(shell.out,
-                          "b  delay 2s to 10.0.0.2 on eth0, until cleared, matched 22 packets"));
+                          "delay 2s to 10.0.0.2 on eth0  until cleared  matched 22 packets"));
 }
 
 TEST_CASE("status sums the nft counters of a partition") {

@@ -27,7 +27,7 @@ TEST_CASE("a fault stays until it is cleared, and the output shows how to clear 
   CHECK(contains(fixture.out.str(), "tc qdisc del dev eth0 root handle 6a10:"));
   REQUIRE(fixture.records().size() == 1);
   CHECK_FALSE(fixture.records()[0].owner);
-  CHECK(fixture.injector().clear({}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({}).exit_code == ExitCode::ok);
   CHECK(fixture.host.command_log.back() == "tc qdisc del dev eth0 root handle 6a10:");
   CHECK(fixture.records().empty());
 }
@@ -293,7 +293,7 @@ TEST_CASE("clear -stale undoes expired faults and keeps active ones") {
   request.detach = true;
   fixture.apply(request);
   fixture.host.command_log.clear();
-  CHECK(fixture.injector().clear({.stale = true}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({.stale = true}).exit_code == ExitCode::ok);
   CHECK(fixture.host.command_log.empty());
   CHECK(fixture.records().size() == 2);
   FaultRecord expired =
@@ -301,7 +301,7 @@ TEST_CASE("clear -stale undoes expired faults and keeps active ones") {
   expired.owner.reset();
   expired.expires_ms = fixture.host.now - 1;
   fixture.store.write(expired);
-  CHECK(fixture.injector().clear({.stale = true}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({.stale = true}).exit_code == ExitCode::ok);
   REQUIRE(fixture.records().size() == 1);
   CHECK(fixture.records()[0].fault.id == "stays");
 }
@@ -310,11 +310,11 @@ TEST_CASE("clear -stale deletes another namespace's record only when that namesp
   InjectorFixture fixture;
   fixture.apply(delay_request());
   fixture.host.netns = 7;
-  CHECK(fixture.injector().clear({.stale = true}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({.stale = true}).exit_code == ExitCode::ok);
   CHECK(fixture.records().size() == 1);
   fixture.host.existing_netns = {7};
   fixture.host.command_log.clear();
-  CHECK(fixture.injector().clear({.stale = true}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({.stale = true}).exit_code == ExitCode::ok);
   CHECK(fixture.records().empty());
   CHECK(fixture.host.command_log.empty());
 }
@@ -332,7 +332,7 @@ TEST_CASE("a failed undo exits with code 8 and keeps the record") {
   fixture.apply(delay_request());
   fixture.host.stubs = {
       {.pattern = "tc qdisc del", .result = {.exit_status = 2, .err = "Error: something worse."}}};
-  CHECK(fixture.injector().clear({}) == ExitCode::undo_failed);
+  CHECK(fixture.injector().clear({}).exit_code == ExitCode::undo_failed);
   CHECK(contains(fixture.err.str(),
                  "to undo it manually, run:\n  tc qdisc del dev eth0 root handle 6a10:"));
   CHECK(fixture.records().size() == 1);
@@ -342,25 +342,25 @@ TEST_CASE("clearing one of two partitions keeps the other") {
   InjectorFixture fixture;
   fixture.apply(partition_request("a", "10.0.0.1"));
   fixture.apply(partition_request("b", "10.0.0.2"));
-  CHECK(fixture.injector().clear({.ids = {"a"}}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({.ids = {"a"}}).exit_code == ExitCode::ok);
   CHECK(contains(fixture.host.command_log.back(), "10.0.0.2"));
   CHECK_FALSE(contains(fixture.host.command_log.back(), "10.0.0.1"));
-  CHECK(fixture.injector().clear({.ids = {"b"}}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({.ids = {"b"}}).exit_code == ExitCode::ok);
   CHECK(fixture.host.command_log.back() ==
         "nft 'add table inet graftd_chaos; delete table inet graftd_chaos'");
 }
 
-TEST_CASE("clearing an unknown id fails and clears nothing") {
+TEST_CASE("clearing an unknown id finds and clears nothing") {
   InjectorFixture fixture;
   fixture.apply(partition_request("a", "10.0.0.1"));
-  CHECK_THROWS_AS(fixture.injector().clear({.ids = {"a", "x"}}), Error);
+  CHECK(fixture.injector().clear({.ids = {"x"}}).found.empty());
   CHECK(fixture.records().size() == 1);
 }
 
 TEST_CASE("clearing succeeds when there are no faults") {
   InjectorFixture fixture;
-  CHECK(fixture.injector().clear({}) == ExitCode::ok);
-  CHECK(contains(fixture.out.str(), "nothing to clear"));
+  CHECK(fixture.injector().clear({}).exit_code == ExitCode::ok);
+  CHECK(fixture.host.command_log.empty());
 }
 
 TEST_CASE("clearing all faults also removes graftd's unrecorded leftovers, and nothing else") {
@@ -368,7 +368,7 @@ TEST_CASE("clearing all faults also removes graftd's unrecorded leftovers, and n
   fixture.host.roots["eth0"] = {.kind = "prio", .handle = "6a10:"};
   fixture.host.roots["eth1"] = {.kind = "tbf", .handle = "1:"};
   fixture.host.device_names.push_back("gc-ifb0");
-  CHECK(fixture.injector().clear({}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({}).exit_code == ExitCode::ok);
   CHECK(fixture.host.command_log ==
         std::vector<std::string>{"tc qdisc del dev eth0 root handle 6a10:", "ip link del gc-ifb0"});
   CHECK(fixture.host.roots.count("eth1") == 1);
@@ -379,7 +379,7 @@ TEST_CASE("a fault on a deleted device is cleared successfully") {
   fixture.apply(delay_request());
   fixture.host.stubs = {{.pattern = "qdisc show",
                          .result = {.exit_status = 1, .err = "Cannot find device \"eth0\""}}};
-  CHECK(fixture.injector().clear({.ids = {"7f3a"}}) == ExitCode::ok);
+  CHECK(fixture.injector().clear({.ids = {"7f3a"}}).exit_code == ExitCode::ok);
   CHECK(fixture.records().empty());
 }
 

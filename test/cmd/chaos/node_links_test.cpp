@@ -59,7 +59,7 @@ class FakeNode {
     node_header_.clear();
   }
 
-  // Returns the requests received so far, each in the form "PUT /chaos/links/a {...}".
+  // Returns the requests other than GET, each in the form "PUT /chaos/links/a {...}".
   std::vector<std::string> requests() {
     const std::lock_guard lock(mutex_);
     return requests_;
@@ -97,7 +97,9 @@ class FakeNode {
       headers_end = text.find("\r\n\r\n");
     }
     const std::lock_guard lock(mutex_);
-    requests_.push_back(text.substr(0, text.find(" HTTP/")) + " " + text.substr(headers_end + 4));
+    if (!text.starts_with("GET")) {
+      requests_.push_back(text.substr(0, text.find(" HTTP/")) + " " + text.substr(headers_end + 4));
+    }
     const std::string response = "HTTP/1.1 " + std::to_string(status_) +
                                  " Whatever\r\nContent-Length: " + std::to_string(body_.size()) +
                                  "\r\nConnection: close\r\n" + node_header_ + "\r\n" + body_;
@@ -118,7 +120,14 @@ class FakeNode {
 // stores the output in `out` and `err`.
 struct NodeShell {
   struct Host : testing::FakeHost {
-    HttpResponse send_http(const HttpRequest& request) override { return call_http(request); }
+    HttpResponse send_http(const HttpRequest& request) override {
+      if (request.target.starts_with("/v1/")) {
+        return {.status = 200,
+                .body = R"({"members":[{"id":"node0"},{"id":"node1"},{"id":"node2"}]})",
+                .served_by = "node0"};
+      }
+      return call_http(request);
+    }
   } host;
 
   FakeNode node;
@@ -159,6 +168,11 @@ struct NodeShell {
   }
 };
 
+// A node's response to GET /chaos, with one fault for two peers.
+constexpr const char* fault_a = R"({"faults":[
+  {"id":"a","peer":"node1","direction":"out","rpc":"any","drop":3E-1,"counts":{"seen":9,"dropped":3}},
+  {"id":"a.2","peer":"node2","direction":"out","rpc":"any","drop":3E-1,"counts":{"seen":1}}]})";
+
 }  // namespace
 
 TEST_CASE("a delay to a peer is sent to the node as a PUT request") {
@@ -195,7 +209,6 @@ TEST_CASE("loss, duplicate, reorder, partition and isolate are sent to the node"
   CHECK(shell.last_body().at("reorder") == 0.25);
   CHECK(shell({"partition", "node1"}) == 0);
   CHECK(shell.last_body().at("drop") == 1.0);
-  CHECK(shell.last_body().at("mode") == "drop");
   CHECK(shell.last_body().at("direction") == "both");
   CHECK(shell({"partition", "-to", "node1"}) == 0);
   CHECK(shell.last_body().at("direction") == "out");
@@ -206,6 +219,7 @@ TEST_CASE("loss, duplicate, reorder, partition and isolate are sent to the node"
 
 TEST_CASE("a fault with a duration has a TTL in the node and is deleted when it ends") {
   NodeShell shell;
+  shell.node.set_response(200, R"({"faults":[{"id":"a"}]})");
   CHECK(shell({"delay", "1s", "-id", "a", "-for", "30s"}) == 0);
   REQUIRE(shell.node.requests().size() == 2);
   CHECK(testing::contains(shell.node.requests()[0], "\"ttl_ns\":30000000000"));
@@ -216,37 +230,39 @@ TEST_CASE("a fault with a duration has a TTL in the node and is deleted when it 
   CHECK(shell.last_request() == "PUT /chaos/links/b");
 }
 
-TEST_CASE("with -detach, the watcher process notifies vizor of the end of the fault") {
+TEST_CASE("a fault has a rule for each peer, and replaces all rules with its ID") {
   NodeShell shell;
-  const std::string vizor = "http://" + shell.node.target().substr(5);
-  CHECK(shell({"delay", "1s", "-for", "30s", "-detach", "-vizor", vizor}) == 0);
-  CHECK(testing::contains(shell.node.requests().back(), "fault.begin"));
-  REQUIRE(shell.host.watcher);
-  shell.host.watcher();
-  CHECK(testing::contains(shell.node.requests().back(), "fault.end"));
+  shell.node.set_response(200, fault_a);
+  CHECK(shell({"loss", "30%", "-to", "node1,node2", "-id", "a"}) == 0);
+  CHECK(shell.last_request() == "PUT /chaos/links/a.2");
+  CHECK(shell.last_body().at("peer") == "node2");
+  CHECK(shell({"loss", "30%", "-to", "node1", "-id", "a"}) == 0);
+  CHECK(shell.last_request() == "DELETE /chaos/links/a.2 ");
 }
 
 TEST_CASE("faults in a node are listed and cleared") {
   NodeShell shell;
-  shell.node.set_response(200, "{\"faults\":[]}");
+  shell.node.set_response(200, fault_a);
   CHECK(shell({"status"}) == 0);
-  CHECK(shell.last_request() == "GET /chaos ");
-  CHECK(shell.out == "{\"faults\":[]}\n");
-  CHECK(shell({"clear"}) == 0);
-  CHECK(shell.last_request() == "DELETE /chaos ");
+  CHECK(testing::contains(shell.out, "loss 30% from"));
+  CHECK(testing::contains(shell.out,
+                          "to node1,node2  until cleared  matched 10 messages, dropped 3"));
+  CHECK(shell({"clear", "b"}) == 5);
+  CHECK(shell.node.requests().empty());
   CHECK(shell({"clear", "a"}) == 0);
-  CHECK(shell.last_request() == "DELETE /chaos/links/a ");
+  CHECK(shell.node.requests() ==
+        std::vector<std::string>{"DELETE /chaos/links/a ", "DELETE /chaos/links/a.2 "});
+  CHECK(shell({"clear"}) == 0);
+  CHECK(shell.node.requests().size() == 4);
 }
 
-TEST_CASE("the error for a node without -chaos names that flag") {
+TEST_CASE("a node without -chaos takes no fault and has none") {
   NodeShell shell;
-  for (const unsigned status : {403U, 404U}) {
-    shell.node.set_response(status, "{}");
-    CHECK(shell({"delay", "1s"}) == 3);
-    CHECK(testing::contains(shell.err, "start the node with -chaos"));
-    CHECK(shell({"status"}) == 3);
-    CHECK(shell({"clear", "a"}) == 3);
-  }
+  shell.node.set_response(403, R"({"error":{"code":"chaos_disabled","message":"set -chaos"}})");
+  CHECK(shell({"delay", "1s"}) == 3);
+  CHECK(testing::contains(shell.err, "node0: set -chaos"));
+  CHECK(shell({"status"}) == 0);
+  CHECK(shell.out == "no active faults found\n");
 }
 
 TEST_CASE("a node's error message is shown to the user") {
@@ -265,7 +281,7 @@ TEST_CASE("the error for an unreachable node names its address and the cause") {
   std::ostringstream out;
   std::ostringstream err;
   CHECK(run_chaos(
-            {"delay", "1s", "-on", "node:node0@localhost"},
+            {"delay", "1s", "-on", "node:localhost"},
             [](const std::string&) { return std::nullopt; },
             host,
             out,
@@ -279,7 +295,8 @@ TEST_CASE("faults that a node does not support are rejected without a request") 
   CHECK(testing::contains(shell.usage_error({"rate", "1mbit"}), "is a kernel-only fault"));
   CHECK(testing::contains(shell.usage_error({"delay", "1s", "-dev", "eth0"}),
                           "cannot be combined with -dev"));
-  CHECK(testing::contains(shell.usage_error({"delay", "1s", "-to", "a,b"}), "one peer"));
+  CHECK(testing::contains(shell.usage_error({"delay", "1s", "-to", "a", "-from", "b"}),
+                          "different peers"));
   CHECK(testing::contains(shell.usage_error({"partition"}), "missing peer"));
   CHECK(testing::contains(shell.usage_error({"partition", "a", "-mode", "reset"}),
                           "can only drop messages silently"));
@@ -297,14 +314,13 @@ TEST_CASE("a dry run for a node prints the request and does not send it") {
 
 TEST_CASE("clear on a node honors -dry-run and -json, and rejects -dev") {
   NodeShell shell;
-  CHECK(shell({"clear", "-dry-run"}) == 0);
-  CHECK(shell.out.ends_with("/chaos\n"));
+  shell.node.set_response(200, fault_a);
   CHECK(shell({"clear", "a", "-dry-run"}) == 0);
-  CHECK(shell.out.ends_with("/chaos/links/a\n"));
+  CHECK(shell.out.ends_with("/chaos/links/a.2\n"));
   CHECK(testing::contains(shell.usage_error({"clear", "-dev", "eth0"}), "cannot be combined"));
   CHECK(shell.node.requests().empty());
   CHECK(shell({"clear", "a", "-json"}) == 0);
-  CHECK(boost::json::parse(shell.out).at("cleared") == "a");
+  CHECK(boost::json::parse(shell.out).at("id") == "a");
 }
 
 TEST_CASE("an invalid -vizor is rejected before the fault is injected") {
@@ -319,6 +335,7 @@ TEST_CASE("a missing permission is not reported as disabled fault injection") {
   shell.node.set_response(403, R"({"error":{"code":"forbidden","message":"ann may not do that"}})");
   CHECK(shell({"delay", "1s"}) == 3);
   CHECK(testing::contains(shell.err, "ann may not do that"));
+  CHECK(shell({"status"}) == 3);
 }
 
 }  // namespace graftd::chaos

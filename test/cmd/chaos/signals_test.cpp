@@ -23,8 +23,9 @@ namespace {
 
 using Signals = std::vector<std::pair<std::int64_t, int>>;
 
-Listener listener(const std::string& program, std::vector<std::string> argv) {
-  return {.process = {.pid = 100, .start_time = 1}, .executable = program, .argv = std::move(argv)};
+// `argv` is empty for a program that is not graftd.
+Listener listener(std::vector<std::string> argv) {
+  return {.process = {.pid = 100, .start_time = 1}, .info = {.command_line = std::move(argv)}};
 }
 
 // Runs `graftd chaos` on a FakeHost on which a node with PID 100 is listening. Calling the object
@@ -34,7 +35,7 @@ struct SignalShell {
   std::string out;
   std::string err;
 
-  SignalShell() { host.listening = {listener("/usr/bin/graftd", {"graftd", "node", "-id", "n1"})}; }
+  SignalShell() { host.listening = {listener({"graftd", "node", "-id", "n1"})}; }
 
   int operator()(const std::vector<std::string>& arguments) {
     std::ostringstream out_stream;
@@ -53,11 +54,11 @@ TEST_CASE("kill, pause and resume signal the process that listens on the node's 
   SignalShell shell;
   const std::int64_t begin = shell.host.now_ms();
   CHECK(shell({"kill", "-on", "node:127.0.0.1:11000"}) == 0);
-  CHECK(testing::contains(shell.out, "killed node 127.0.0.1:11000, process 100"));
+  CHECK(testing::contains(shell.out, "process fault: killed n1 (SIGKILL to process 100)"));
   // kill waits for the port to be released, which never happens on the fake host.
   CHECK(shell.host.now_ms() - begin >= 5000);
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 0);
-  CHECK(testing::contains(shell.out, "undo:  graftd chaos resume -on node:127.0.0.1:11000"));
+  CHECK(testing::contains(shell.out, "undo:  graftd chaos resume 127.0.0.1:11000"));
   CHECK(shell({"resume", "-on", "node:127.0.0.1:11000"}) == 0);
   CHECK(shell.host.signals == Signals{{100, SIGKILL}, {100, SIGSTOP}, {100, SIGCONT}});
 }
@@ -74,10 +75,10 @@ TEST_CASE("a pause with -for resumes the node when it expires or is interrupted"
 
 TEST_CASE("a process that is not a graftd node is not signaled") {
   SignalShell shell;
-  shell.host.listening = {listener("/usr/sbin/nginx", {"nginx"})};
+  shell.host.listening = {listener({})};
   CHECK(shell({"kill", "-on", "node:127.0.0.1:80"}) == 6);
   CHECK(testing::contains(shell.err, "is not a graftd node and was not signaled"));
-  shell.host.listening = {listener("/usr/bin/graftd", {"graftd", "vizor", "serve"})};
+  shell.host.listening = {listener({"graftd", "vizor", "serve"})};
   CHECK(shell({"kill", "-on", "node:127.0.0.1:8090"}) == 6);
   shell.host.listening = {};
   CHECK(shell({"kill", "-on", "node:127.0.0.1:11000"}) == 5);
@@ -85,11 +86,11 @@ TEST_CASE("a process that is not a graftd node is not signaled") {
   CHECK(shell.host.signals.empty());
 }
 
-TEST_CASE("a node is recognized when run as raftnode or after its executable was replaced") {
+TEST_CASE("a node is recognized when run as raftnode or with etcd's flags") {
   SignalShell shell;
-  shell.host.listening = {listener("/opt/graftd", {"/usr/local/bin/raftnode", "-id", "n1"})};
+  shell.host.listening = {listener({"/usr/local/bin/raftnode", "-id", "n1"})};
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 0);
-  shell.host.listening = {listener("/opt/graftd (deleted)", {"./graftd", "node"})};
+  shell.host.listening = {listener({"./graftd", "etcd"})};
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 0);
 }
 
@@ -107,8 +108,8 @@ TEST_CASE("SystemHost finds the process that listens on a port and detects reuse
   const std::vector<Listener> listeners = host.listeners("127.0.0.1", listener.port);
   const auto self = std::ranges::find(listeners, host.self(), &Listener::process);
   REQUIRE(self != listeners.end());
-  CHECK(testing::contains(self->executable, "cmd_chaos_test"));
-  CHECK(!self->argv.empty());
+  CHECK(testing::contains(self->info.command_line.at(0), "cmd_chaos_test"));
+  CHECK(host.listeners("127.0.0.2", listener.port).empty());
   // 192.0.2.0/24 is reserved for documentation (RFC 5737), so it is never local.
   CHECK(host.listeners("192.0.2.1", listener.port).empty());
   ::close(listener.socket);

@@ -1,7 +1,5 @@
 #include "cmd/vizor/local_nodes.hpp"
 
-#include "test/cmd/loopback_listener.hpp"
-
 #include <doctest/doctest.h>
 
 #include <cstdlib>
@@ -47,14 +45,4 @@ TEST_CASE("a node belongs to this vizor if its configuration file names it") {
       configured({"graftd", "node", "-config", "x.conf", "-vizor", "http://127.0.0.1:8091"}));
   CHECK_FALSE(configured({"graftd", "node", "-config", "none.conf"}));
   std::filesystem::remove_all(directory);
-}
-
-TEST_CASE("an address without a local node process does not belong to this vizor") {
-  const auto listener = chaos::testing::listen_on_loopback();
-  const std::string port = std::to_string(listener.port);
-  CHECK_FALSE(reports_to_this_vizor("127.0.0.1:" + port, 8090));
-  CHECK_FALSE(reports_to_this_vizor("192.0.2.1:" + port, 8090));
-  CHECK_FALSE(reports_to_this_vizor("127.0.0.1:1", 8090));
-  CHECK_FALSE(reports_to_this_vizor("", 8090));
-  ::close(listener.socket);
 }

@@ -57,14 +57,29 @@ TEST_CASE("web UI commands require -allow-chaos and a loopback address") {
 }
 
 TEST_CASE("a web UI command returns its command line, exit code and output") {
-  const viz::server::CommandResult usage = run_ui_command({"chaos", "kill"});
+  const std::vector<HostPort> endpoints = {{"127.0.0.1", 1}};  // Nothing listens on port 1.
+  const viz::server::CommandResult usage = run_ui_command({"chaos", "kill"}, endpoints, "");
   CHECK(usage.command == "graftd chaos kill");
   CHECK(usage.exit_code == 2);
-  CHECK(usage.output.find("missing -on") != std::string::npos);
-  // Nothing listens on port 1.
+  CHECK(usage.output.find("missing node") != std::string::npos);
   const viz::server::CommandResult unreachable =
-      run_ui_command({"chaos", "clear", "-on", "node:127.0.0.1:1"});
+      run_ui_command({"chaos", "clear", "-on", "node0"}, endpoints, "");
   CHECK(unreachable.exit_code == 5);
-  CHECK(unreachable.output.find("cannot reach a node at 127.0.0.1:1") != std::string::npos);
-  CHECK(run_ui_command({"chaos", "it's"}).command == R"(graftd chaos 'it'\''s')");
+  CHECK(unreachable.output.find("127.0.0.1:1") != std::string::npos);
+  CHECK(run_ui_command({"chaos", "it's"}, endpoints, "").command == R"(graftd chaos 'it'\''s')");
+}
+
+TEST_CASE("a web UI command does not fall back to the default endpoint") {
+  const viz::server::CommandResult result = run_ui_command({"chaos", "status"}, {}, "");
+  CHECK(result.exit_code == 2);
+  CHECK(result.output.find("start vizor with -nodes") != std::string::npos);
+}
+
+TEST_CASE("only a local vizor without sources or credentials looks for the default node") {
+  CHECK(parse_vizor_args({"serve"}).server.default_node == HostPort{"127.0.0.1", 11000});
+  for (const char* flag :
+       {"-insecure", "-nodes=:1", "-docker=/socket", "-token=a.b", "-certs=x", "-user=a:b"}) {
+    CHECK_MESSAGE(!parse_vizor_args({"serve", flag}).server.default_node, flag);
+  }
+  CHECK(!parse_vizor_args({"replay", "run.ndjson"}).server.default_node);
 }

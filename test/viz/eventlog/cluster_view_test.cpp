@@ -211,14 +211,9 @@ TEST_CASE("a fault is active from fault.begin until fault.end") {
   CHECK(cluster.view.faults().empty());
 }
 
-TEST_CASE("a fault reported by a node and by the injector is shown once, with node names") {
+TEST_CASE("a fault belongs to its reporter, and ends with the process that has it") {
   ViewFixture cluster;
-  cluster.emit("node0", "node.start", 0, R"("http":"10.0.0.1:11000","raft":"10.0.0.1:12000")");
   cluster.emit("node1", "node.start", 0, R"("http":"10.0.0.2:11000","raft":"10.0.0.2:12000")");
-  const std::string by_node =
-      R"("id":"f1","kind":"partition","params":{"peer":"10.0.0.1:12000","drop":"1.000000"})";
-  const std::string by_injector =
-      R"("id":"f1","kind":"isolate","params":{"node":"10.0.0.2:11000","peer":"10.0.0.1:12000"})";
   const auto descriptions = [&] {
     std::string texts;
     for (const viz::ingest::FaultChange& fault : cluster.view.faults()) {
@@ -226,70 +221,20 @@ TEST_CASE("a fault reported by a node and by the injector is shown once, with no
     }
     return texts;
   };
-  for (const bool injector_first : {false, true}) {
-    CAPTURE(injector_first);
-    cluster.emit(injector_first ? "chaos" : "node1",
-                 "fault.begin",
-                 0,
-                 injector_first ? by_injector : by_node);
-    cluster.emit(injector_first ? "node1" : "chaos",
-                 "fault.begin",
-                 0,
-                 injector_first ? by_node : by_injector);
-    CHECK(descriptions() == "node1 partitioned from node0;");
-    // A different fault on another node may have the same ID.
+  const std::string partition = R"("id":"f1","kind":"partition","params":{"drop":"1.0"})";
+  cluster.emit("node1", "fault.begin", 3, partition).emit("node2", "fault.begin", 3, partition);
+  CHECK(descriptions() == "node1 partitioned;node2 partitioned;");
+  SUBCASE("the same ID on another node is another fault") {
+    cluster.emit("node1", "fault.end", 3, partition);
+  }
+  SUBCASE("a restart ends an in-process fault") { cluster.emit("node1", "node.start", 3); }
+  SUBCASE("a kill ends an in-process fault, and a restart ends the kill") {
     cluster.emit(
-        "node0", "fault.begin", 0, R"("id":"f1","kind":"delay","params":{"delay_us":"9"})");
-    CHECK(cluster.view.faults().size() == 2);
-    cluster.emit("node0", "fault.end", 0, R"("id":"f1","kind":"delay")");
-    cluster.emit("node1", "fault.end", 0, R"("id":"f1","kind":"partition")");
-    CHECK(descriptions().empty());
-  }
-}
-
-TEST_CASE("reports of one fault by the injector and by its node are merged") {
-  ViewFixture cluster = three_nodes();
-  const auto emit_from_injector = [&](const std::string& type, const std::string& node) {
-    cluster.emit(
-        "chaos", type, 0, R"("id":"f1","kind":"isolate","params":{"node":")" + node + R"("})");
-  };
-  const auto emit_from_node = [&](const std::string& type, const std::string& node) {
-    cluster.emit(node, type, 3, R"("id":"f1","kind":"partition","params":{"drop":"1.0"})");
-  };
-  const auto describe_faults = [&] {
-    std::string text;
-    for (const viz::ingest::FaultChange& fault : cluster.view.faults()) {
-      text += fault.kind + " " + fault.nodes.at(0) + " " + fault.description + ";";
-    }
-    return text;
-  };
-  SUBCASE("regardless of which report arrives first") {
-    emit_from_node("fault.begin", "node1");
-    emit_from_injector("fault.begin", "node1");
-    CHECK(describe_faults() == "isolate node1 node1 partitioned;");
-    emit_from_node("fault.end", "node1");
-    CHECK(describe_faults().empty());
-    emit_from_injector("fault.end", "node1");
-    emit_from_injector("fault.begin", "node1");
-    emit_from_node("fault.begin", "node1");
-    CHECK(describe_faults() == "isolate node1 node1 partitioned;");
-    emit_from_injector("fault.end", "node1");
-    CHECK(describe_faults().empty());
-  }
-  SUBCASE("a fault with the same ID on another node is a separate fault") {
-    emit_from_node("fault.begin", "node1");
-    emit_from_injector("fault.begin", "node1");
-    emit_from_node("fault.begin", "node2");
-    emit_from_injector("fault.begin", "node2");
-    CHECK(describe_faults() == "isolate node1 node1 partitioned;isolate node2 node2 partitioned;");
-    emit_from_injector("fault.end", "node1");
-    CHECK(describe_faults() == "isolate node2 node2 partitioned;");
-  }
-  SUBCASE("an in-process fault ends when its node restarts") {
-    emit_from_node("fault.begin", "node1");
+        "chaos", "fault.begin", 0, R"("id":"k","kind":"kill","params":{"node":"10.0.0.2:11000"})");
+    CHECK(descriptions() == "node2 partitioned;node1 killed;");
     cluster.emit("node1", "node.start", 3);
-    CHECK(describe_faults().empty());
   }
+  CHECK(descriptions() == "node2 partitioned;");
 }
 
 TEST_CASE("a removed member is shown until it stops") {

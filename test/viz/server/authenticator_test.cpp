@@ -111,14 +111,21 @@ TEST_CASE("every route requires the view permission, with these exceptions") {
   CHECK(paths[Permission::none] == " /livez /style.css /login /logout");
   CHECK(paths[Permission::ingest] == " /log /ingest");
   CHECK(paths[Permission::command] == " /api/command");
-  for (const char* path : {"", "*", "/livez/../api/events", "//log", "/style.css/", "/new"}) {
+  for (const char* path : {"",
+                           "*",
+                           "/livez/../api/events",
+                           "//log",
+                           "/style.css/",
+                           "/lessons/ws",
+                           "/lessons/livez",
+                           "/new"}) {
     CHECK(find_route(path).permission == Permission::view);
   }
 }
 
 TEST_CASE("every route serves authorized clients as it does without auth, and denies others") {
   const TokenFile file;
-  const auto run_command = [](const CommandLine&) { return CommandResult(); };
+  const auto run_command = [](const CommandLine&, const auto&) { return CommandResult(); };
   const TestServer without_auth({.run_command = run_command});
   const TestServer with_auth({.token_file = file.path, .run_command = run_command});
   for (const Route& route : all_routes()) {

@@ -12,7 +12,7 @@ using namespace graftd::test;
 
 TEST_CASE("cross-origin browser requests are rejected on every path") {
   Options options;
-  options.run_command = [](const CommandLine&) { return CommandResult{}; };
+  options.run_command = [](const CommandLine&, const auto&) { return CommandResult{}; };
   const TestServer server(options);
   const auto status_for = [&](const std::string& method_and_path, const std::string& headers) {
     RawClient client(server.port);

@@ -54,6 +54,17 @@ TEST_CASE("commands reach the lesson cluster, and its events reach the event log
   CHECK(status_of(server.get("/api/command")) == 405);
 }
 
+TEST_CASE("the linked lessons have their own events, and enable no command on real nodes") {
+  const TestServer server({.linked_lessons = with_lessons().make_lesson_cluster});
+  CHECK(body_of(server.get("/lessons/")) == body_of(server.get("/")));
+  CHECK(body_of(server.post("/lessons/api/command", "{}")) == "{}\n");
+  CHECK(body_of(server.get("/lessons/api/lessons")).find("one") != std::string::npos);
+  CHECK(status_of(server.post("/lessons/ingest", event_batch("node0", 1, 1))) == 404);
+  CHECK(status_of(server.get("/lessons/lessons/")) == 404);
+  CHECK(status_of(server.post("/api/command", "{}")) == 403);
+  CHECK(body_of(server.get("/api/events")) == "[]\n");
+}
+
 TEST_CASE("without lessons, vizor explains how to start them and rejects commands") {
   const TestServer server;
   CHECK(body_of(server.get("/api/lessons")).find("graftd vizor lessons") != std::string::npos);

@@ -22,8 +22,10 @@ class CommandRecorder {
  public:
   Options options() {
     Options options;
-    options.command_targets.configured = {"127.0.0.1:11000"};
-    options.run_command = [this](const CommandLine& line) {
+    options.cluster.find_local_nodes = [] { return std::vector<HostPort>{{"127.0.0.1", 1}}; };
+    options.run_command = [this](const CommandLine& line, const std::vector<HostPort>& endpoints) {
+      // The address in start_event could be forged, so it must not be among them.
+      CHECK(endpoints == std::vector<HostPort>{{"127.0.0.1", 1}});
       const std::lock_guard lock(mutex_);
       lines_.push_back(line);
       return CommandResult{.command = "graftd " + line.front(), .exit_code = 3, .output = "no\n"};
@@ -41,32 +43,9 @@ class CommandRecorder {
   std::vector<CommandLine> lines_;
 };
 
-// Returns a view of the nodes given as (name, HTTP address) pairs.
-viz::eventlog::ClusterView view_of_nodes(
-    const std::vector<std::pair<std::string, std::string>>& nodes) {
-  viz::eventlog::ClusterView view;
-  for (const auto& [name, http] : nodes) {
-    viz::ingest::StoredEvent event;
-    event.node = name;
-    event.from_member = true;
-    event.change.http_address = http;
-    view.apply(event);
-  }
-  return view;
-}
-
-viz::eventlog::ClusterView two_nodes() {
-  return view_of_nodes({{"n1", "127.0.0.1:11000"}, {"n2", "[::1]:11001"}});
-}
-
-bool accept_any(const std::string& /*address*/) { return true; }
-
 // Returns the command line for `body` joined by spaces, or the HTTP status if `body` is rejected.
-std::string parse_command(const std::string& body,
-                          const viz::eventlog::ClusterView& view,
-                          const CommandTargets& targets = {.configured = {},
-                                                           .verify = accept_any}) {
-  const CommandOrError result = parse_ui_command(body, view, targets);
+std::string parse_command(const std::string& body, bool is_demo = false) {
+  const CommandOrError result = parse_ui_command(body, is_demo);
   if (const auto* error = std::get_if<http::Response>(&result)) {
     return std::to_string(error->status);
   }
@@ -83,61 +62,37 @@ const std::string start_event =
 
 }  // namespace
 
-TEST_CASE("each UI command maps to a graftd chaos or graftd client command line") {
-  const viz::eventlog::ClusterView view = two_nodes();
-  CHECK(parse_command(R"({"action":"kill","node":"n1"})", view) ==
-        "chaos kill -on node:127.0.0.1:11000");
-  CHECK(parse_command(R"({"action":"pause","node":"n2"})", view) ==
-        "chaos pause -on node:[::1]:11001");
-  CHECK(parse_command(R"({"action":"resume","node":"n1"})", view) ==
-        "chaos resume -on node:127.0.0.1:11000");
-  CHECK(parse_command(R"({"action":"isolate","node":"n1"})", view) ==
-        "chaos isolate -on node:127.0.0.1:11000");
-  CHECK(parse_command(R"({"action":"cut","node":"n1","peer":"n2"})", view) ==
-        "chaos partition n2 -on node:127.0.0.1:11000");
-  CHECK(parse_command(R"({"action":"delay","node":"n1","time":"200ms"})", view) ==
-        "chaos delay 200ms -on node:127.0.0.1:11000");
-  CHECK(parse_command(R"({"action":"clear","node":"n1"})", view) ==
-        "chaos clear -on node:127.0.0.1:11000");
+TEST_CASE("each UI command maps to a graftd chaos command line") {
+  CHECK(parse_command(R"({"action":"kill","node":"n1"})") == "chaos kill n1");
+  CHECK(parse_command(R"({"action":"restart","node":"n1"})", true) == "chaos restart n1");
+  CHECK(parse_command(R"({"action":"pause","node":"n2"})") == "chaos pause n2");
+  CHECK(parse_command(R"({"action":"resume","node":"n1"})") == "chaos resume n1");
+  CHECK(parse_command(R"({"action":"isolate","node":"n1"})") == "chaos isolate n1 -id isolate");
+  CHECK(parse_command(R"({"action":"split","nodes":["n1","n2"]})") ==
+        "chaos split n1,n2 -id split");
+  CHECK(parse_command(R"({"action":"delay","node":"n1","time":"200ms"})") ==
+        "chaos delay 200ms -on n1 -id delay");
+  CHECK(parse_command(R"({"action":"clear","node":"n1"})") == "chaos clear -on n1");
+  CHECK(parse_command(R"({"action":"heal"})") == "chaos clear -on cluster");
 }
 
-TEST_CASE("an invalid command is rejected") {
-  const viz::eventlog::ClusterView view = two_nodes();
+TEST_CASE("a command that is invalid, or that names an address or the kernel, is rejected") {
   for (const char* body : {"",
                            "[]",
                            "{}",
                            R"({"action":"rm","node":"n1"})",
                            R"({"action":"kill"})",
-                           R"({"action":"kill","node":"n9"})",
-                           R"({"action":"cut","node":"n1"})",
-                           R"({"action":"cut","node":"n1","peer":"n1"})",
-                           R"({"action":"cut","node":"n1","peer":"-for"})",
+                           R"({"action":"kill","node":"127.0.0.1:2379"})",
+                           R"({"action":"kill","node":"node:localhost"})",
+                           R"({"action":"restart","node":"n1"})",
+                           R"({"action":"isolate","node":"local"})",
+                           R"({"action":"isolate","node":"-force"})",
+                           R"({"action":"split","nodes":[]})",
+                           R"({"action":"split","nodes":["n1",{}]})",
                            R"({"action":"delay","node":"n1"})",
                            R"({"action":"delay","node":"n1","time":"-for"})"}) {
-    CHECK_MESSAGE(parse_command(body, view) == "400", body);
+    CHECK_MESSAGE(parse_command(body) == "400", body);
   }
-  // Node addresses are untrusted: any client that can post events can set them.
-  const viz::eventlog::ClusterView malformed =
-      view_of_nodes({{"n1", "-x y"}, {"n2", ""}, {"n3", "http://a/b?c"}});
-  CHECK(parse_command(R"({"action":"kill","node":"n1"})", malformed) == "400");
-  CHECK(parse_command(R"({"action":"kill","node":"n3"})", malformed) == "400");
-}
-
-TEST_CASE("an event cannot direct a UI command to an unverified address") {
-  const viz::eventlog::ClusterView view =
-      view_of_nodes({{"forged", "10.6.6.6:80"}, {"n1", "127.0.0.1:11000"}, {"n2", "n2:11000"}});
-  const std::string kill_forged = R"({"action":"kill","node":"forged"})";
-  const CommandTargets configured{.configured = {"n1:11000", "n2:11000"}, .verify = {}};
-  CHECK(parse_command(kill_forged, view, configured) == "400");
-  CHECK(parse_command(R"({"action":"kill","node":"n2"})", view, configured) ==
-        "chaos kill -on node:n2:11000");
-  const CommandTargets verified{.configured = {}, .verify = [](const std::string& address) {
-                                  return address == "127.0.0.1:11000";
-                                }};
-  CHECK(parse_command(kill_forged, view, verified) == "400");
-  CHECK(parse_command(R"({"action":"kill","node":"n1"})", view, verified) ==
-        "chaos kill -on node:127.0.0.1:11000");
-  CHECK(parse_command(R"({"action":"kill","node":"n1"})", view, {}) == "400");
 }
 
 TEST_CASE("without -allow-chaos, commands are rejected with a hint") {
@@ -156,8 +111,7 @@ TEST_CASE("with -allow-chaos, a UI command runs and the response shows its comma
   CHECK(status_of(response) == 200);
   CHECK(body_of(response) == R"({"command":"graftd chaos","exit":3,"output":"no\n"})"
                              "\n");
-  CHECK(recorder.lines() ==
-        std::vector<CommandLine>{{"chaos", "kill", "-on", "node:127.0.0.1:11000"}});
+  CHECK(recorder.lines() == std::vector<CommandLine>{{"chaos", "kill", "n1"}});
   CHECK(status_of(server.get("/api/command")) == 405);
   CHECK(status_of(server.post("/api/command", "{}")) == 400);
 }

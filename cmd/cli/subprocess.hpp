@@ -3,13 +3,14 @@
 #include <cstddef>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <sys/types.h>
 #include <utility>
 #include <vector>
 
-// Starts the user's program for the subcommands watch, lock and elect.
+// Starts the user's program for `client watch`, `lock`, `elect` and `demo`, and the demo's nodes.
 
-namespace graftd::client {
+namespace graftd::cli {
 
 // Environment variables for a child process, as (name, value) pairs. They are added to the
 // inherited environment and override variables of the same name.
@@ -21,19 +22,28 @@ constexpr std::size_t env_var_bytes_max = 128 << 10;
 
 // The exit code for a program that could not be started, as in a POSIX shell.
 constexpr int exit_not_found = 127;
+// A program that a signal has killed gets this exit code plus the number of the signal.
+constexpr int signal_exit_base = 128;
 
 // The program that spawn_program() or run_program() starts, and how to start it.
 struct SpawnOptions {
-  std::vector<std::string> argv;   // The program and its arguments. Must not be empty.
-  EnvVars env_vars;                // Added to the environment of this process.
-  int stdin_fd = -1;               // The child's standard input; -1 to inherit ours.
+  std::vector<std::string> argv;  // The program and its arguments. Must not be empty.
+  EnvVars env_vars;               // Added to the environment of this process.
+  // Selects by name which variables of this process the child inherits. By default, all.
+  std::function<bool(std::string_view)> inherits = [](std::string_view) { return true; };
+  int stdin_fd = -1;  // The child's standard input; -1 to inherit ours.
+  // Its standard output and error; -1 to inherit ours. If set, it inherits no descriptor above 2.
+  int output_fd = -1;
   bool new_process_group = false;  // Lets one signal reach the child and its descendants.
+  // The signal that the child receives when the calling thread ends, however it ends; 0 for none.
+  int parent_death_signal = 0;
   // Called in the parent while the child exists but has not run the program yet. Must not throw.
   std::function<void(pid_t child)> before_exec{};
 };
 
-// Starts a child process, searching PATH for the program, and returns its PID; the caller must reap
-// the child. If the program cannot be started, prints the reason to standard error and returns -1.
+// Starts a child process, searching the child's PATH for the program, and returns its PID; the
+// caller must reap the child. If the program cannot be started, prints the reason to standard error
+// and returns -1.
 pid_t spawn_program(const SpawnOptions& options);
 
 // Converts a waitpid() status to an exit code as a shell does: the process's own exit code, or 128
@@ -44,4 +54,4 @@ int to_exit_code(int status);
 // (128 plus the signal number if it was killed), or 127 if it could not be started.
 int run_program(SpawnOptions options, const std::string& input);
 
-}  // namespace graftd::client
+}  // namespace graftd::cli

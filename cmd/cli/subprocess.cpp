@@ -1,14 +1,14 @@
-#include "cmd/client/subprocess.hpp"
+#include "cmd/cli/subprocess.hpp"
 
-#include "cmd/cli/output.hpp"
 #include "cmd/cli/system_info.hpp"
 
 #include <fmt/core.h>
 
 #include <array>
 #include <cerrno>
+#include <csignal>
 #include <iostream>
-#include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <system_error>
@@ -16,7 +16,7 @@
 
 extern char** environ;
 
-namespace graftd::client {
+namespace graftd::cli {
 namespace {
 
 std::string errno_message(int error) { return std::generic_category().message(error); }
@@ -32,12 +32,15 @@ std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
   return pointers;
 }
 
-std::vector<std::string> environment_with(const EnvVars& env_vars) {
+std::vector<std::string> child_environment(const SpawnOptions& options) {
   std::vector<std::string> entries;
   for (char** entry = environ; *entry != nullptr; ++entry) {
-    entries.emplace_back(*entry);
+    const std::string_view text = *entry;
+    if (options.inherits(text.substr(0, text.find('=')))) {
+      entries.emplace_back(text);
+    }
   }
-  for (const auto& [name, value] : env_vars) {
+  for (const auto& [name, value] : options.env_vars) {
     const std::string prefix = name + "=";
     std::erase_if(entries, [&](const std::string& old) { return old.starts_with(prefix); });
     if (value.size() + name.size() + 2 < env_var_bytes_max &&
@@ -58,22 +61,34 @@ int receive_int(int socket) {
 
 void send_int(int socket, int number) { ::send(socket, &number, sizeof number, MSG_NOSIGNAL); }
 
+bool redirect(int from, int to) { return from < 0 || ::dup2(from, to) >= 0; }
+
 // Runs in the child. Waits for the parent's permission, and sends errno if the exec fails.
-[[noreturn]] void exec_when_released(int socket,
-                                     int stdin_fd,
-                                     char** arguments,
-                                     char** environment) {
-  if (receive_int(socket) != 0) {
-    if (stdin_fd < 0 || ::dup2(stdin_fd, STDIN_FILENO) >= 0) {
-      ::execvpe(arguments[0], arguments, environment);
-    }
-    send_int(socket, errno);
+[[noreturn]] void exec_when_released(
+    int socket, pid_t parent, const SpawnOptions& options, char** arguments, char** environment) {
+  ::prctl(PR_SET_PDEATHSIG, options.parent_death_signal);
+  // A parent that has ended before the line above sends no signal.
+  if (::getppid() != parent || receive_int(socket) == 0) {
+    ::_exit(exit_not_found);
   }
+  sigset_t no_signals;
+  sigemptyset(&no_signals);
+  ::pthread_sigmask(SIG_SETMASK, &no_signals, nullptr);
+  if (options.output_fd >= 0) {
+    // Asio opens its sockets without O_CLOEXEC.
+    ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  }
+  if (redirect(options.stdin_fd, STDIN_FILENO) && redirect(options.output_fd, STDOUT_FILENO) &&
+      redirect(options.output_fd, STDERR_FILENO)) {
+    environ = environment;
+    ::execvp(arguments[0], arguments);
+  }
+  send_int(socket, errno);
   ::_exit(exit_not_found);
 }
 
 pid_t report_spawn_failure(const SpawnOptions& options, int error) {
-  std::cerr << "graftd client: cannot run " << options.argv.front() << ": " << errno_message(error)
+  std::cerr << "graftd: cannot run " << options.argv.front() << ": " << errno_message(error)
             << "\n";
   return -1;
 }
@@ -82,7 +97,7 @@ pid_t report_spawn_failure(const SpawnOptions& options, int error) {
 
 pid_t spawn_program(const SpawnOptions& options) {
   std::vector<std::string> argv = options.argv;
-  std::vector<std::string> env_vars = environment_with(options.env_vars);
+  std::vector<std::string> env_vars = child_environment(options);
   std::vector<char*> arguments = to_c_strings(argv);
   std::vector<char*> environment = to_c_strings(env_vars);
   std::array<int, 2> sockets{};
@@ -90,10 +105,11 @@ pid_t spawn_program(const SpawnOptions& options) {
     return report_spawn_failure(options, errno);
   }
   const auto [parent_end, child_end] = sockets;
+  const pid_t parent = ::getpid();
   const pid_t child = ::fork();
   if (child == 0) {
     ::close(parent_end);
-    exec_when_released(child_end, options.stdin_fd, arguments.data(), environment.data());
+    exec_when_released(child_end, parent, options, arguments.data(), environment.data());
   }
   int error = child < 0 ? errno : 0;
   ::close(child_end);
@@ -116,14 +132,13 @@ pid_t spawn_program(const SpawnOptions& options) {
 }
 
 int to_exit_code(int status) {
-  constexpr int signal_exit_base = 128;
   return WIFEXITED(status) ? WEXITSTATUS(status) : signal_exit_base + WTERMSIG(status);
 }
 
 int run_program(SpawnOptions options, const std::string& input) {
-  options.stdin_fd = cli::make_memfd(input);
+  options.stdin_fd = make_memfd(input);
   if (options.stdin_fd < 0) {
-    std::cerr << "graftd client: cannot buffer the value for the program: " << errno_message(errno)
+    std::cerr << "graftd: cannot buffer the value for the program: " << errno_message(errno)
               << "\n";
     return exit_not_found;
   }
@@ -138,4 +153,4 @@ int run_program(SpawnOptions options, const std::string& input) {
   return to_exit_code(status);
 }
 
-}  // namespace graftd::client
+}  // namespace graftd::cli
