@@ -19,6 +19,7 @@
 // selected command. Each command lives in its own directory under cmd/ and adds itself through a
 // function declared in cmd/subcommands.hpp:
 //
+//   graftd demo         cmd/demo      runs a disposable cluster with the web UI
 //   graftd node         cmd/node      runs a cluster member
 //   graftd etcd         cmd/etcd      runs a cluster member from etcd's flags
 //   graftd client       cmd/client    reads and writes keys, and administers a cluster
@@ -91,6 +92,7 @@ int run(const std::string& executable, const Arguments& arguments) {
                    "graftd client put user kj\n"
                    "graftd help client put"});
   graftd.require_subcommand();
+  demo::add_demo_command(graftd);
   node::add_node_command(graftd);
   const cli::Command& etcd = etcdmain::add_etcd_command(graftd);
   if (executable == "etcd") {

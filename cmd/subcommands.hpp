@@ -10,6 +10,11 @@ namespace graftd::cli {
 class Command;
 }
 
+namespace graftd::demo {
+// Adds `graftd demo`, which runs a disposable cluster with the web UI, to the root command.
+void add_demo_command(cli::Command& graftd);
+}  // namespace graftd::demo
+
 namespace graftd::node {
 // Adds `graftd node`, which runs a cluster member, and `graftd node check` to the root command.
 void add_node_command(cli::Command& graftd);

@@ -17,7 +17,8 @@ from pages import Finding
 REFERENCE_PAGES = {"etcd": "docs/guides/replacing-etcd.md",
                    "node": "docs/reference/configuration.md", "client": "docs/guides/command-line-client.md",
                    "archive": "docs/guides/archive.md",
-                   "vizor": "docs/guides/web-ui.md", "chaos": "docs/guides/fault-injection.md"}
+                   "vizor": "docs/guides/web-ui.md", "chaos": "docs/guides/fault-injection.md",
+                   "demo": "docs/guides/fault-injection.md"}
 INVARIANTS = "docs/reference/invariants.md"
 LIMITS = "docs/reference/limits.md"
 UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}

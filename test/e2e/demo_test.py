@@ -1,76 +1,191 @@
-"""Tests scripts/demo.sh, which starts a three-node cluster and vizor."""
+"""Tests `graftd demo`, and the other commands that rely on the usual ports."""
 
+import contextlib
+import json
 import os
+import pathlib
 import re
+import shutil
 import signal
 import socket
 import subprocess
 import tempfile
 import unittest
 
-import harness
-from harness import Ports, clean_environment, serial
+from harness import Cluster, Vizor, clean_environment, graftd, in_own_network, request, run_graftd, wait_until
 
-LEADER_IN_UI_MS_MAX = 5000
+NOBODY = 65534
+USUAL_ENDPOINTS = "127.0.0.1:11000,127.0.0.1:11001,127.0.0.1:11002"
 
 
-class Demo(unittest.TestCase):
-    def setUp(self):
-        self.base_port = Ports.allocate(3, offsets=(0, 1000))  # The client ports and the peer ports.
-        self.vizor_port = Ports.allocate()
-        self.command = [os.path.join(harness.REPOSITORY, "scripts", "demo.sh"),
-                        "--build", os.path.dirname(os.path.abspath(harness.graftd())),
-                        "--base-port", str(self.base_port), "--vizor-port", str(self.vizor_port)]
+def processes_in(directory):
+    """Returns the PIDs of the processes whose command line mentions `directory`."""
+    return subprocess.run(["pgrep", "-f", directory], capture_output=True, text=True, check=False).stdout.split()
 
-    @serial
-    def test_the_demo_works_twice_in_a_row_on_the_same_data(self):
-        data = tempfile.TemporaryDirectory()
-        self.addCleanup(data.cleanup)
-        for _ in range(2):
-            run = subprocess.run([*self.command, "--exit", "--data", data.name], stdin=subprocess.DEVNULL,
-                                 capture_output=True, text=True, timeout=60,
-                                 env=clean_environment())
-            self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
-            self.assertIn("\nkj\n", run.stdout)
-            self.assertIn(f"http://127.0.0.1:{self.vizor_port}/", run.stdout)
-            elapsed = int(re.search(r"(\d+) ms after the start", run.stdout).group(1))
-            print(f"         demo: a leader in the web UI after {elapsed} ms")
-            self.assertLess(elapsed, LEADER_IN_UI_MS_MAX)
-            self.assertTrue(Ports.is_free(self.base_port), "a node outlived the demo")
 
-    def test_a_port_in_use_is_reported_and_no_files_remain(self):
-        with socket.socket() as occupied, tempfile.TemporaryDirectory() as directory:
-            occupied.bind(("127.0.0.1", self.base_port + 1))
-            occupied.listen()
-            run = subprocess.run([*self.command, "--exit"], stdin=subprocess.DEVNULL,
-                                 capture_output=True, text=True, timeout=30,
-                                 env={**clean_environment(), "TMPDIR": directory})
-            self.assertEqual(run.returncode, 1)
-            self.assertIn(f"port {self.base_port + 1} is in use", run.stderr)
-            self.assertEqual(os.listdir(directory), [])
+class Demo:
+    """A context manager that runs `graftd demo` until its output has a line with `last`."""
 
-    def test_ctrl_c_stops_everything(self):
+    def __init__(self, *arguments, last="Ctrl-C", environment=None):
+        self.directory = tempfile.mkdtemp(prefix="graftd-e2e-")
+        self.environment = {**clean_environment(), "TMPDIR": self.directory, **(environment or {})}
+        self.process = subprocess.Popen([graftd(), "demo", *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                        stderr=subprocess.STDOUT, text=True, env=self.environment)
+        self.last = last
+        self.output = ""
+
+    def __enter__(self):
+        while self.last not in self.output:
+            line = self.process.stdout.readline()
+            assert line, f"the demo exited: {self.output}"
+            self.output += line
+        self.port = int(re.search(r"Web UI: http://127.0.0.1:(\d+)/", self.output)[1])
+        return self
+
+    def __exit__(self, *_):
+        self.process.terminate()
+        self.process.communicate(timeout=30)
+        shutil.rmtree(self.directory, ignore_errors=True)
+
+    def shell(self, script):
+        """Runs `script` in a shell into which the demo's variables were pasted, and returns its output."""
+        setup = "\n".join(re.findall(r"(?m)^  (?:export|unset) .*", self.output))
+        run = subprocess.run(["sh", "-ec", f"{setup}\n{script}"], capture_output=True, text=True, timeout=90,
+                             env=self.environment, check=False)
+        assert run.returncode == 0, run.stdout + run.stderr
+        return run.stdout
+
+    def command(self, headers=None, **body):
+        return request(self.port, "POST", "/api/command", json.dumps(body), timeout=60, headers=headers)
+
+    def faults(self):
+        return [fault["text"] for fault in request(self.port, "GET", "/api/status").json()["state"]["faults"]]
+
+
+def idle_demo():
+    """Returns a Demo on free ports, whose program prints its variables as the interactive demo does."""
+    return Demo("--", "sh", "-c", "export -p | grep -E ' (PATH|GRAFTD_.*)=' | sed 's/^/  /'; echo ready.; exec cat",
+                last="ready.")
+
+
+def run_script(script, *flags, environment=None):
+    return run_graftd("demo", *flags, "--", "sh", "-ec", script, environment=environment, timeout=120)
+
+
+class WithProgram(unittest.TestCase):
+    def test_a_program_keeps_its_data_through_the_restart_of_every_node(self):
+        run = run_script("""
+            test "$ETCDCTL_ENDPOINTS" = "$GRAFTD_ENDPOINTS"
+            graftd client put color blue
+            for node in node0 node1 node2; do graftd chaos kill $node >&2; done
+            for node in node2 node1 node0; do graftd chaos restart $node >&2; done
+            graftd client get color
+            exit 42""")
+        self.assertEqual((run.returncode, run.stdout), (42, b"OK\nblue\n"), run.stderr)
+
+    def test_exit_codes_follow_the_shell(self):
+        self.assertEqual(run_script("kill -KILL $$", "-nodes", "1").returncode, 137)
+        self.assertEqual(run_graftd("demo", "-nodes", "1", "--", "no-such-program").returncode, 127)
+        for arguments in (["-nodes", "0"], ["-nodes", "10"], ["5"]):
+            self.assertEqual(run_graftd("demo", *arguments).returncode, 2, arguments)
+
+    def test_the_settings_of_another_cluster_are_ignored(self):
+        with Cluster(1) as other:
+            other.start()
+            inherited = {"GRAFTD_JOIN": other.endpoints(), "GRAFTD_ENDPOINTS": other.endpoints(),
+                         "GRAFTD_CHAOS_ENDPOINTS": other.endpoints(), "GRAFTD_NODES": other.endpoints(),
+                         "GRAFTD_CERTS": "/none", "GRAFTD_CONFIG": "/none", "ELECTION_TIMEOUT": "never"}
+            run = run_script("graftd client put color blue; graftd chaos kill node0", environment=inherited)
+            self.assertEqual(run.returncode, 0, run.stderr)
+            self.assertEqual(len(other.members()), 1)
+            self.assertEqual(other.nodes[0].status()["keys"], 0)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root to become another user")
+    def test_the_binary_alone_suffices_for_a_user_without_privileges(self):
         with tempfile.TemporaryDirectory() as directory:
-            process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, text=True,
-                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                       start_new_session=True,
-                                       # A background job inherits SIGINT as ignored.
-                                       preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
-                                       env={**clean_environment(), "TMPDIR": directory})
-            output = ""
-            for line in process.stdout:
-                output += line
-                if "Ctrl-C" in line:
-                    break
-            os.killpg(process.pid, signal.SIGINT)
-            process.stdout.close()
-            self.assertEqual(process.wait(15), 130, output)
-            self.assertEqual(os.listdir(directory), [])
-            self.assertTrue(Ports.is_free(self.base_port), "a node outlived the demo")
+            os.chown(directory, NOBODY, NOBODY)
+            script = "graftd chaos isolate node1; graftd chaos pause node2; graftd chaos clear; graftd client put a b"
+            run = subprocess.run([shutil.copy(graftd(), directory), "demo", "--", "sh", "-ec", script], user=NOBODY,
+                                 env={"TMPDIR": directory}, cwd="/", capture_output=True, timeout=60, check=False)
+            self.assertEqual(run.returncode, 0, run.stderr)
 
-    def test_a_usage_error_exits_with_2(self):
-        for arguments in (["--nonsense"], ["--base-port", "x"], ["--base-port"], ["-p", "65000"]):
-            run = subprocess.run([self.command[0], *arguments], stdin=subprocess.DEVNULL,
-                                 capture_output=True, text=True, timeout=10)
-            self.assertEqual(run.returncode, 2, arguments)
-            self.assertIn("Try: scripts/demo.sh --help", run.stderr)
+    def test_no_node_outlives_the_demo(self):
+        for number, code in ((signal.SIGTERM, 143), (signal.SIGKILL, -9)):
+            with self.subTest(number), idle_demo() as demo:
+                demo.shell("graftd chaos kill node0; graftd chaos restart node0; graftd chaos pause node1")
+                self.assertEqual(len(processes_in(demo.directory)), 3)
+                demo.process.send_signal(number)
+                self.assertEqual(demo.process.wait(30), code)
+                wait_until("the end of all nodes", lambda: not processes_in(demo.directory))
+
+    def test_only_its_own_page_operates_the_demo_and_only_on_its_own_nodes(self):
+        with idle_demo() as demo:
+            for headers in ({"Origin": "http://evil.example"}, {"Origin": "http://127.0.0.1:1"},
+                            {"Sec-Fetch-Site": "same-site"}, {"Host": "rebound.example"}):
+                self.assertIn(demo.command(headers, action="kill", node="node0").status, (403, 421), headers)
+            for name in ("node3", "../node0"):
+                self.assertEqual(demo.command(action="restart", node=name).json()["exit"], 5)
+            refusal = demo.command(action="restart", node="node0").json()
+            self.assertEqual((refusal["exit"], len(processes_in(demo.directory))), (6, 3))
+            demo.shell(re.search("`(.*)`", refusal["output"])[1])
+            self.assertEqual(demo.command(action="restart", node="node0").json()["exit"], 0)
+
+    def test_a_process_fault_is_shown_until_the_node_runs_again(self):
+        with idle_demo() as demo:
+            demo.shell("graftd chaos delay 1ms -on node1")
+            wait_until("the delay", demo.faults)
+            demo.shell("graftd chaos kill node1")
+            wait_until("the kill, which ends the delay", lambda: demo.faults() == ["node1 killed"])
+            output = demo.shell("graftd chaos restart node1; GRAFTD_CHAOS_VIZOR= graftd chaos pause node2")
+            wait_until("the pause", lambda: demo.faults() == ["node2 paused"])
+            os.kill(int(re.search(r"SIGSTOP to process (\d+)", output)[1]), signal.SIGCONT)
+            wait_until("the end of the pause", lambda: not demo.faults())
+
+    def test_a_node_that_cannot_restart_is_explained_by_its_log(self):
+        with idle_demo() as demo:
+            demo.shell("graftd chaos kill node1")
+            data = next(pathlib.Path(demo.directory).glob("*/node1"))
+            shutil.rmtree(data)
+            data.touch()
+            result = demo.command(action="restart", node="node1").json()
+            self.assertEqual(result["exit"], 5)
+            self.assertIn(str(data), result["output"].splitlines()[-1])
+
+
+class UsualPorts(unittest.TestCase):
+    @in_own_network
+    def test_the_printed_commands_work_after_any_node_is_killed(self):
+        with Demo(environment={"GRAFTD_CERTS": "/none"}) as demo:
+            self.assertEqual(demo.port, 8090)
+            self.assertIn(USUAL_ENDPOINTS, demo.output)
+            commands = "\n".join(re.findall(r"(?m)^  graftd .*", demo.output))
+            for node in ("node0", "node1", "node2"):
+                self.assertIn("\nkj\n", demo.shell(f"graftd chaos kill {node}\n{commands}"))
+                run_graftd("chaos", "restart", node).check_returncode()
+            demo.process.send_signal(signal.SIGINT)
+            self.assertEqual(demo.process.wait(30), 0)
+            self.assertEqual((os.listdir(demo.directory), processes_in(demo.directory)), ([], []))
+        with Demo() as again:
+            self.assertEqual(again.port, 8090)
+
+    @in_own_network
+    def test_demos_share_a_machine_with_each_other_and_with_other_programs(self):
+        with socket.create_server(("", 12001)), Demo() as demo:
+            self.assertNotIn(":11000", demo.output)
+        with contextlib.ExitStack() as stack:
+            starting = [Demo("-nodes", "1") for _ in range(3)]
+            demos = [stack.enter_context(demo) for demo in starting]
+            for demo in demos:
+                demo.shell(f"graftd client put port {demo.port}; graftd chaos kill node0")
+            stack.enter_context(Demo("-nodes", "1"))  # It must not take the ports of a killed node.
+            for demo in demos:
+                self.assertEqual(demo.shell("graftd chaos restart node0 >&2; graftd client get port"), f"{demo.port}\n")
+
+    @in_own_network
+    def test_a_plain_vizor_shows_the_cluster_of_a_default_node_whichever_starts_first(self):
+        with Cluster(2) as cluster, Vizor(cluster.directory) as early:
+            cluster.nodes[0].http_port = 11000
+            cluster.start()
+            with Vizor(cluster.directory) as late:
+                for vizor in (early, late):
+                    wait_until("both nodes", lambda: len(vizor.get_json("/api/status")["state"]["nodes"]) == 2)

@@ -53,18 +53,19 @@ COMMANDS = [
     ("client leader", "node0"),
     ("client members add node1 127.0.0.1:1 learner", ""),
     ("client members list", "node1"),
+    ("chaos partition node1 -on node0", "partition between node0 and node1"),
+    ("chaos split node0", "partition between node0 and node1"),
     ("client members remove node1", ""),
     ("chaos doctor || [[ $? = [34] ]]", "netem"),  # Exit code 3 means no privilege, and 4 no kernel support.
     ("chaos corrupt 1% -dev lo -force -dry-run", "netem .* corrupt 1%"),
     ("chaos rate 1mbit -dev lo -force -dry-run", "netem .* rate 1mbit"),
-    ("chaos delay 1ms -on $NODE", "delay"),
-    ("chaos loss 1% -on $NODE", "loss"),
-    ("chaos duplicate 1% -on $NODE", "duplicate"),
-    ("chaos reorder 1% -delay 1ms -on $NODE", "reorder"),
-    ("chaos partition node1 -on $NODE", "partition"),
-    ("chaos isolate -on $NODE", "isolate"),
-    ("chaos status -on $NODE", "delay"),
-    ("chaos clear -on $NODE", "ended"),
+    ("chaos delay 1ms -on node0", "delay"),
+    ("chaos loss 1% -on node0", "loss"),
+    ("chaos duplicate 1% -on node0", "duplicate"),
+    ("chaos reorder 1% -delay 1ms -on node0", "reorder"),
+    ("chaos isolate node0", "partition between node0 and every peer"),
+    ("chaos status -on cluster", "delay"),
+    ("chaos clear -on cluster", "ended"),
     ("client user set admin admin", ""),
     ("client role set reader read=app/", ""),
     ("client role list", "reader"),
@@ -79,15 +80,16 @@ COMMANDS = [
     ("client user remove ann", ""),
     ("client role remove reader", ""),
     ("vizor token tokens ann view && cat tokens", "ann"),
-    ("chaos pause -on $NODE", "pause"),
-    ("chaos resume -on $NODE", "resume"),
-    ("chaos kill -on $NODE", "kill"),
+    ("chaos pause node0", "pause"),
+    ("chaos resume node0", "resume"),
+    ("chaos kill node0", "kill"),
     ("vizor check node0.out", "violat"),
     ("vizor explain node0.err", "node0"),
 ]
 
 # The subcommands that keep running, or that need several nodes.
 SUBCOMMANDS = {
+    **dict.fromkeys(("demo", "chaos restart"), "a_program_keeps_its_data_through_the_restart_of_every_node"),
     "node": "a_single_node_bootstraps_a_cluster_and_persists_writes",
     "etcd": "a_link_named_etcd_runs_from_a_yaml_file_and_notifies_systemd",
     **dict.fromkeys(("archive run", "archive status", "archive verify"),
@@ -153,7 +155,7 @@ class Short(unittest.TestCase):
         with Cluster(1, EVENTS, secure=True) as cluster:
             cluster.start()
             environment = {**clean_environment(), "HOME": cluster.directory, "XDG_STATE_HOME": cluster.directory,
-                           "NODE": f"node:{cluster.endpoints()}", "GRAFTD_ENDPOINTS": cluster.endpoints(),
+                           "GRAFTD_ENDPOINTS": cluster.endpoints(),
                            "GRAFTD_CERTS": cluster.certs("admin"), "GRAFTD_TIMEOUT": "30s"}
             for command, pattern in COMMANDS:
                 with self.subTest(command):

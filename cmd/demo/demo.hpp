@@ -1,0 +1,61 @@
+#pragma once
+
+#include "cmd/demo/nodes.hpp"
+#include "viz/server/server.hpp"
+
+#include <boost/asio/io_context.hpp>
+
+#include <cstddef>
+#include <string>
+#include <thread>
+
+// `graftd demo` runs a disposable cluster on loopback: one child process for each node, and the web
+// UI in the demo's own process.
+//
+//   command.cpp  the flags, the instructions for the user, the user's program, and signals
+//   demo.hpp     the nodes together with the web UI
+//   nodes.hpp    the child processes and their directory
+//   ports.hpp    the reservation that keeps a killed node's ports for its restart
+//
+// The demo injects no faults itself. The page runs `graftd chaos` commands, as any vizor with
+// -allow-chaos does. Only `chaos restart` needs the demo, and reaches it through the web UI's
+// POST /api/command. Such a request can only name a node, whose command line is fixed.
+
+namespace graftd::demo {
+
+struct Options {
+  std::size_t nodes = 3;
+  bool slow_motion = false;
+  std::string assets_directory;  // See viz::server::Options.
+};
+
+// A running demo. Create and destroy it on the main thread.
+class Demo {
+ public:
+  // Opens all ports, but starts nothing. Throws std::runtime_error if a port is taken.
+  Demo(const Options& options, Ports ports);
+  ~Demo();
+  Demo(const Demo&) = delete;
+  Demo& operator=(const Demo&) = delete;
+
+  // Starts the nodes and the thread of the web UI, and does not wait for an election.
+  void start();
+
+  // Returns the address of the web UI, such as "http://127.0.0.1:8090".
+  const std::string& url() const { return url_; }
+
+  Nodes& nodes() { return nodes_; }
+
+ private:
+  viz::server::Options server_options(Ports ports);
+  viz::server::CommandResult restart(const std::string& name);
+
+  const Options options_;
+  Nodes nodes_;
+  std::string url_;
+  boost::asio::io_context loop_{1};
+  viz::server::Server server_;
+  std::thread server_thread_;
+};
+
+}  // namespace graftd::demo
