@@ -126,8 +126,11 @@ void print_instructions(Demo& demo, const std::string& leader, std::ostream& out
                               "chaos status"}) {
     out << "  " << program << " " << command << "\n";
   }
-  out << "\n`chaos kill NODE` and `chaos restart NODE` stop and start a node; `chaos --help` has "
-         "more faults.\n"
+  out << fmt::format(
+             "\nKill a node with `{0} chaos kill {1}`, and start it again with `{0} chaos restart "
+             "{1}`.\n",
+             program,
+             leader)
       << "Every user of this machine can use the cluster. Its data and logs are in "
       << demo.nodes().directory().string() << ".\n"
       << "Ctrl-C stops everything and deletes the data." << std::endl;
