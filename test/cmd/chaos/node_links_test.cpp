@@ -170,7 +170,8 @@ struct NodeShell {
 
 // A node's response to GET /chaos, with one fault for two peers.
 constexpr const char* fault_a = R"({"faults":[
-  {"id":"a","peer":"node1","direction":"out","rpc":"any","drop":3E-1,"counts":{"seen":9,"dropped":3}},
+  {"id":"a","peer":"node1","direction":"out","rpc":"any","drop":3E-1,
+   "counts":{"seen":9,"dropped":3}},
   {"id":"a.2","peer":"node2","direction":"out","rpc":"any","drop":3E-1,"counts":{"seen":1}}]})";
 
 }  // namespace
