@@ -90,7 +90,8 @@ int run(const std::string& executable, const Arguments& arguments) {
        .summary = "a distributed key-value store built on Raft, compatible with etcd's API",
        .examples = "graftd node -id node0 ~/node0\n"
                    "graftd client put user kj\n"
-                   "graftd help client put"});
+                   "graftd help client put",
+       .main_commands = {"demo", "node", "client", "vizor", "chaos"}});
   graftd.require_subcommand();
   demo::add_demo_command(graftd);
   node::add_node_command(graftd);

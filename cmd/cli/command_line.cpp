@@ -55,7 +55,7 @@ class ArgumentTranslator {
     while (!remaining_.empty()) {
       parse_argument();
     }
-    if (wants_help_ && command_->spec().operands_are_data && !operands_.empty()) {
+    if (help_ && command_->spec().operands_are_data && !operands_.empty()) {
       throw UsageError(
           fmt::format("nothing was done: -h requests help; to use it as a key or value, put -- "
                       "before the operands: {} -- ...",
@@ -63,8 +63,11 @@ class ArgumentTranslator {
     }
   }
 
-  bool wants_help() const {
-    return wants_help_ || (command_->spec().defaults_to_help && flags_.empty());
+  std::optional<HelpForm> help() const {
+    if (!help_ && command_->spec().defaults_to_help && flags_.empty()) {
+      return HelpForm::brief;
+    }
+    return help_;
   }
 
   // Returns the arguments for CLI11. Throws UsageError if the command does not accept a flag.
@@ -114,7 +117,9 @@ class ArgumentTranslator {
     } else if (argument == "--") {
       flags_ended_ = true;
     } else if (flag->name == "h" || flag->name == "help") {
-      wants_help_ = true;
+      help_ = HelpForm::brief;
+    } else if (flag->name == "help-all") {
+      help_ = HelpForm::all;
     } else if (flag->name == "o" && command_->find_flag("o") == nullptr &&
                find_flag("json") != nullptr) {
       parse_output_format(*flag);
@@ -192,7 +197,7 @@ class ArgumentTranslator {
   std::vector<std::pair<std::string, std::string>> flags_;
   std::vector<std::string> operands_;
   bool flags_ended_ = false;
-  bool wants_help_ = false;
+  std::optional<HelpForm> help_;
 };
 
 // Passes the settings of a configuration file to CLI11. Unknown and repeated names are rejected
@@ -245,12 +250,12 @@ class ConfigFormat : public CLI::Config {
     }
     if (flag == nullptr) {
       const std::string similar = similar_flag(selected_, setting.name);
-      throw UsageError(fmt::format("{}: unknown setting \"{}\"{}",
-                                   setting.location,
-                                   setting.name,
-                                   similar.empty()
-                                       ? "; settings are the flags listed by --help, without dashes"
-                                       : fmt::format("; did you mean {}?", similar)));
+      throw UsageError(fmt::format(
+          "{}: unknown setting \"{}\"{}",
+          setting.location,
+          setting.name,
+          similar.empty() ? "; settings are the flags listed by --help-all, without dashes"
+                          : fmt::format("; did you mean {}?", similar)));
     }
     return *flag;
   }
@@ -287,8 +292,8 @@ CommandLine::CommandLine(Command& root, Environment environment)
 // override the environment and ignores the configuration file of a subcommand.
 void CommandLine::parse(const std::vector<std::string>& arguments) {
   const ArgumentTranslator translator(command_, arguments);
-  wants_help_ = translator.wants_help();
-  if (wants_help_) {
+  help_ = translator.help();
+  if (help_) {
     return;
   }
   if (command_->parser_->get_require_subcommand_min() > 0) {
@@ -361,8 +366,8 @@ std::string CommandLine::with_origin(const std::string& message) const {
 }
 
 int CommandLine::run(const Streams& streams) const {
-  if (wants_help_) {
-    streams.out << help_text(*command_);
+  if (help_) {
+    streams.out << help_text(*command_, *help_);
     return 0;
   }
   const Command* owner = command_;

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "cmd/cli/command_spec.hpp"
+#include "cmd/cli/help_text.hpp"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,9 +33,9 @@ class CommandLine {
   // Returns the selected command; after an error in parse(), the innermost one that was recognized.
   const Command& command() const { return *command_; }
 
-  // Returns true if run() will print the help instead of running the action: parse() found -h or
-  // -help, or a command with CommandSpec::defaults_to_help was given no arguments.
-  bool wants_help() const { return wants_help_; }
+  // Returns true if run() will print the help instead of running the action: parse() found -h,
+  // -help or -help-all, or a command with CommandSpec::defaults_to_help was given no arguments.
+  bool wants_help() const { return help_.has_value(); }
 
  private:
   void read_environment(const Command& command);
@@ -44,7 +46,7 @@ class CommandLine {
   Command& root_;
   const Environment environment_;
   const Command* command_;
-  bool wants_help_ = false;
+  std::optional<HelpForm> help_;
   // For each flag that was not set on the command line: "set in line 3 of node0.conf".
   std::map<std::string, std::string> origins_;
 };

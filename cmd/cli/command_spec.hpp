@@ -19,6 +19,12 @@ struct HelpSection {
   std::string text;
 };
 
+// A flag that the short help lists, with a description that fits on one line.
+struct MainFlag {
+  std::string name;
+  std::string summary;
+};
+
 // The constructor argument of a Command: everything about a command except its flags and action.
 struct CommandSpec {
   std::string name;
@@ -31,6 +37,11 @@ struct CommandSpec {
   bool standalone = false;              // Does not inherit the parent's flags and sections.
   std::string examples{};               // One command per line.
   std::vector<CommandSpec> commands{};  // Subcommands without flags or an action.
+
+  // The subcommands with which the help leads, in this order. The others follow separately.
+  std::vector<std::string> main_commands{};
+  // If not empty, --help lists only these of a top-level command's flags, and --help-all lists all.
+  std::vector<MainFlag> main_flags{};
 
   // Returns the operands that shell completion offers. `typed` has the complete words after the
   // top-level command, such as {"members", "remove"} for `graftd client members remove`.

@@ -15,6 +15,11 @@ Flag& Flag::make_value_optional() {
   return *this;
 }
 
+Flag& Flag::set_group(const std::string& title) {
+  group_ = title;
+  return *this;
+}
+
 Flag& Flag::hide() {
   option_.group("");
   return *this;

@@ -19,6 +19,8 @@ class Flag {
   // Lets the flag be given without a value, in which case its value is "auto". An explicit value
   // must then be written as -name=value, not as a separate argument.
   Flag& make_value_optional();
+  // Sets the heading under which the help lists the flag.
+  Flag& set_group(const std::string& title);
   // Leaves the flag out of the help, the man page and completion.
   Flag& hide();
   // Keeps the environment from setting the flag.
@@ -27,9 +29,13 @@ class Flag {
   // Returns the name without dashes, such as "election-timeout".
   const std::string& name() const;
   const std::string& help() const;
+
+  const std::string& group() const { return group_; }
+
   // Returns the name of the environment variable, or an empty string.
   std::string env_var() const;
-  // Returns the placeholder: "FILE", "N", "text|json" or "...". It is empty for a boolean flag.
+  // Returns the placeholder: "FILE", "N" or "text|json". It is empty for a boolean flag, and "..."
+  // if placeholder() was forgotten, which test/e2e/help_test.py reports.
   std::string value_name() const;
   // Returns false for a boolean flag.
   bool takes_value() const;
@@ -47,6 +53,7 @@ class Flag {
 
  private:
   CLI::Option& option_;
+  std::string group_ = "Flags";
 };
 
 }  // namespace graftd::cli

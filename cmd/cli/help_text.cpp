@@ -10,6 +10,7 @@ namespace graftd::cli {
 namespace {
 
 constexpr std::size_t line_width = 100;
+constexpr std::size_t program_column = 14;
 constexpr std::size_t command_column = 34;
 constexpr std::size_t flag_column = 26;
 
@@ -24,30 +25,79 @@ std::string format_entry(const std::string& left, std::size_t column, const std:
   return fmt::format("{}{}\n", text, wrap_text(right, column, line_width - column));
 }
 
-std::string format_entry(const Flag* flag) {
-  // A list of choices is abbreviated to "...", because the description explains them.
-  const std::string name = flag->value_name();
-  const std::string value = name.find('|') == std::string::npos ? name : "...";
-  const std::string suffix = value.empty()                ? ""
-                             : flag->has_optional_value() ? fmt::format("[={}]", value)
-                                                          : " " + value;
-  return format_entry(fmt::format("-{}{}", flag->name(), suffix), flag_column, flag->help());
-}
-
-std::string format_entry(const Command* command) {
-  const std::string& operands = command->spec().operands;
-  return format_entry(command->name() + (operands.empty() ? "" : " " + operands),
-                      command_column,
-                      command->spec().summary);
-}
-
-template <class Entries>
-std::string format_section(const std::string& title, const Entries& entries) {
-  std::string text;
-  for (const auto& item : entries) {
-    text += format_entry(item);
+std::string format_flag(const Flag& flag, const std::string& help) {
+  std::string usage = "-" + flag.name();
+  if (flag.has_optional_value()) {
+    usage += fmt::format("[={}]", flag.value_name());
+  } else if (flag.takes_value()) {
+    usage += " " + flag.value_name();
   }
-  return text.empty() ? "" : fmt::format("\n{}:\n{}", title, text);
+  return format_entry(usage, flag_column, help);
+}
+
+// A top-level command is listed without its operands, so that each takes one line.
+std::string format_command(const Command& command) {
+  const CommandSpec& spec = command.spec();
+  if (&command == &command.program()) {
+    return format_entry(spec.name, program_column, spec.summary);
+  }
+  return format_entry(
+      spec.name + (spec.operands.empty() ? "" : " " + spec.operands), command_column, spec.summary);
+}
+
+std::string format_section(const std::string& title, const std::string& entries) {
+  return entries.empty() ? "" : fmt::format("\n{}:\n{}", title, entries);
+}
+
+std::string format_commands(const Command& parent) {
+  std::vector<const Command*> others = parent.commands();
+  std::string main_entries;
+  for (const std::string& name : parent.spec().main_commands) {
+    if (const Command* command = parent.find_command(name)) {
+      main_entries += format_command(*command);
+      std::erase(others, command);
+    }
+  }
+  std::string other_entries;
+  for (const Command* command : others) {
+    other_entries += format_command(*command);
+  }
+  return format_section("Commands", main_entries) +
+         format_section(main_entries.empty() ? "Commands" : "Other commands", other_entries);
+}
+
+// The groups are in the order of their first flags.
+std::string format_all_flags(const Command& command) {
+  std::vector<HelpSection> groups;
+  for (const Flag* flag : command.listed_flags()) {
+    auto group = std::ranges::find(groups, flag->group(), &HelpSection::title);
+    if (group == groups.end()) {
+      group = groups.insert(group, {flag->group(), ""});
+    }
+    group->text += format_flag(*flag, flag->help());
+  }
+  std::string text;
+  for (const HelpSection& group : groups) {
+    text += format_section(group.title, group.text);
+  }
+  return text;
+}
+
+// Lists the program's main flags, followed by those that a subcommand adds.
+std::string format_main_flags(const Command& command) {
+  const Command& program = command.program();
+  std::string entries;
+  for (const MainFlag& flag : program.spec().main_flags) {
+    entries += format_flag(*program.find_flag(flag.name), flag.summary);
+  }
+  if (&command != &program) {
+    for (const Flag* flag : command.own_flags()) {
+      entries += format_flag(*flag, flag->help());
+    }
+  }
+  return format_section("Flags", entries) + fmt::format("`{} --help-all` describes all {} flags.\n",
+                                                        command.full_name(),
+                                                        command.listed_flags().size());
 }
 
 std::string indent_lines(const std::string& lines) {
@@ -81,7 +131,7 @@ std::string usage_line(const Command& command) {
   return text + (operands.empty() ? "" : " " + operands);
 }
 
-std::string help_text(const Command& command) {
+std::string help_text(const Command& command, HelpForm form) {
   const CommandSpec& spec = command.spec();
   std::string text =
       wrap_text(fmt::format("{}: {}", command.full_name(), command.spec().summary), 0, line_width) +
@@ -93,9 +143,12 @@ std::string help_text(const Command& command) {
   if (!spec.aliases.empty()) {
     text += fmt::format("Aliases: {}\n", fmt::join(spec.aliases, ", "));
   }
-  text += format_section("Commands", command.commands()) +
-          format_section("Flags", command.listed_flags());
-  text += format_extra_sections(command);
+  text += format_commands(command);
+  if (form == HelpForm::brief && !command.program().spec().main_flags.empty()) {
+    text += format_main_flags(command);
+  } else {
+    text += format_all_flags(command) + format_extra_sections(command);
+  }
   if (!spec.examples.empty()) {
     text += "\nExample:\n" + indent_lines(spec.examples) + "\n";
   }

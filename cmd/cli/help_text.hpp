@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -7,8 +8,11 @@ namespace graftd::cli {
 
 class Command;
 
-// Returns what --help prints for the command.
-std::string help_text(const Command& command);
+// The forms that --help and --help-all select. They differ only with CommandSpec::main_flags.
+enum class HelpForm : std::uint8_t { brief, all };
+
+// Returns the help of the command.
+std::string help_text(const Command& command, HelpForm form = HelpForm::brief);
 
 // Returns the synopsis of `command` for its help and man page: "graftd client put [flags] KEY
 // VALUE".

@@ -149,6 +149,9 @@ class Completer {
       candidates_.push_back({.word = dashes + flag->name(), .description = flag->help()});
     }
     candidates_.push_back({.word = dashes + "help", .description = "show help for this command"});
+    if (!command_->program().spec().main_flags.empty()) {
+      candidates_.push_back({.word = dashes + "help-all", .description = "describe all flags"});
+    }
   }
 
   void add_command_candidates() {

@@ -104,11 +104,15 @@ int run_restore(const Flags& flags, const std::string& path) {
 
 void declare_restore_flags(cli::Command& command, Flags& flags) {
   RestoreOptions& options = flags.restore;
-  command.option("data-dir", options.data_directory, "the directory to write (default NAME.etcd)");
-  command.option("name", options.id, "the name of this member (default: default)");
-  command.option("initial-cluster",
-                 options.initial_cluster,
-                 "NAME=PEER-URL of each member (default: with --name, those of the snapshot)");
+  command.option("data-dir", options.data_directory, "the directory to write (default NAME.etcd)")
+      .placeholder("DIR");
+  command.option("name", options.id, "the name of this member (default: default)")
+      .placeholder("NAME");
+  command
+      .option("initial-cluster",
+              options.initial_cluster,
+              "NAME=PEER-URL of each member (default: with --name, those of the snapshot)")
+      .placeholder("NAME=URL,...");
   command.flag("skip-hash-check",
                flags.skip_hash_check,
                "accept a file without a checksum, such as the db of an etcd member");
@@ -118,11 +122,11 @@ void declare_restore_flags(cli::Command& command, Flags& flags) {
                  0,
                  static_cast<std::int64_t>(json_safe_limit >> 1));
   command.flag("mark-compacted", flags.mark_compacted, "required with --bump-revision");
-  for (const char* name : {"initial-advertise-peer-urls",
-                           "initial-cluster-token",
-                           "wal-dir",
-                           "initial-memory-map-size"}) {
-    command.option(name, flags.unused, "accepted, but not needed");
+  for (const auto& [name, value] : {std::pair("initial-advertise-peer-urls", "URL,..."),
+                                    std::pair("initial-cluster-token", "TOKEN"),
+                                    std::pair("wal-dir", "DIR"),
+                                    std::pair("initial-memory-map-size", "SIZE")}) {
+    command.option(name, flags.unused, "accepted, but not needed").placeholder(value);
   }
 }
 

@@ -106,10 +106,12 @@ void declare_cluster_flags(cli::Command& command, ServeFlags& flags) {
 }
 
 void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
-  command.option("addr",
-                 flags.address,
-                 "listen address (default 127.0.0.1:8090; with -certs or -insecure, port 8090 on "
-                 "all interfaces)");
+  command
+      .option("addr",
+              flags.address,
+              "listen address (default 127.0.0.1:8090; with -certs or -insecure, port 8090 on "
+              "all interfaces)")
+      .placeholder("HOST:PORT");
   command.flag("insecure",
                flags.insecure,
                "accept remote connections without TLS; for trusted networks only");
@@ -119,31 +121,43 @@ void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
               "require a token from this file, created with `graftd vizor token` (default with "
               "-certs: vizor-tokens in that directory)")
       .placeholder("FILE");
-  command.option("assets", flags.assets, "serve the web UI from this directory (for development)");
-  command.option("host",
-                 flags.hosts,
-                 "allow browsers to reach vizor under this domain name; IP addresses and names "
-                 "without a dot are always allowed (repeatable)");
+  command.option("assets", flags.assets, "serve the web UI from this directory (for development)")
+      .placeholder("DIR");
+  command
+      .option("host",
+              flags.hosts,
+              "allow browsers to reach vizor under this domain name; IP addresses and names "
+              "without a dot are always allowed (repeatable)")
+      .placeholder("NAME");
   command
       .option("docker",
               flags.docker,
               "collect the logs of labeled containers from the engine at this socket; without a "
               "value, use DOCKER_HOST or the usual socket paths")
-      .make_value_optional();
+      .make_value_optional()
+      .placeholder("SOCKET");
   command.flag(
       "docker-all", flags.docker_all, "collect the logs of all containers, labeled or not");
-  command.option("docker-prefix",
-                 flags.docker_prefix,
-                 "prefix of the container label PREFIX.logs.NAME=stdout (default aliyun)");
-  command.option("tail",
-                 flags.tails,
-                 "[NODE=]FILE: follow this file from its beginning, even if it is rotated, "
-                 "truncated or created later; lines without a node name are attributed to NODE "
-                 "(default: the file name); - is standard input (repeatable)");
-  command.option(
-      "store", flags.store, "persist events in this directory and reload them after a restart");
-  command.option("store-mb", flags.store_mb, "size limit of -store, in MiB (default 2048)");
-  command.option("store-age", flags.store_age, "retention period of -store (default 24h)");
+  command
+      .option("docker-prefix",
+              flags.docker_prefix,
+              "prefix of the container label PREFIX.logs.NAME=stdout (default aliyun)")
+      .placeholder("PREFIX");
+  command
+      .option("tail",
+              flags.tails,
+              "follow this file from its beginning, even if it is rotated, "
+              "truncated or created later; lines without a node name are attributed to NODE "
+              "(default: the file name); - is standard input (repeatable)")
+      .placeholder("[NODE=]FILE");
+  command
+      .option(
+          "store", flags.store, "persist events in this directory and reload them after a restart")
+      .placeholder("DIR");
+  command.option("store-mb", flags.store_mb, "size limit of -store, in MiB (default 2048)")
+      .placeholder("N");
+  command.option("store-age", flags.store_age, "retention period of -store (default 24h)")
+      .placeholder("TIME");
   declare_cluster_flags(command, flags);
   command
       .option("log-format",

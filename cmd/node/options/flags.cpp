@@ -88,7 +88,7 @@ Field limit(std::uint64_t& target, std::uint64_t max) {
 
 // Like limit(), for a size whose default is a multiple of 1 KiB.
 Field byte_limit(std::uint64_t& target, std::uint64_t max) {
-  return {"N",
+  return {"SIZE",
           size(target, 1, max).store,
           target % (1U << 20) == 0 ? fmt::format("{}, {} MiB", target, target >> 20)
                                    : fmt::format("{}, {} KiB", target, target >> 10)};
@@ -205,6 +205,7 @@ struct Row {
   std::optional<Setting> id{};          // Present if other code refers to the setting.
   std::string node_name = "-" + flag;
   std::string variable = cli::env_var_for_flag(flag);
+  std::string group{};  // The heading in --help-all.
 };
 
 std::vector<Row> general_rows(Flags& flags, Options& options) {
@@ -220,12 +221,6 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
        "name of this node, unique in its cluster and stored in the data directory",
        "--name",
        Setting::id},
-      {"haddr",
-       text(flags.addresses.haddr, "HOST:PORT"),
-       "client address, for HTTP and gRPC (default 127.0.0.1:11000; with -certs or -insecure, port "
-       "11000 on all interfaces)",
-       "--advertise-client-urls",
-       Setting::haddr},
       {"http-threads",
        count(options.http_threads, 0, 64),
        "threads that serve clients in addition to the main thread, 0 to 64; unless it is 0, one "
@@ -245,6 +240,11 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
        "memory, less on a small disk)",
        "--quota-backend-bytes",
        Setting::quota_bytes},
+      {"strict-quota",
+       boolean(options.policy.strict_quota),
+       "use etcd's quota rules in the whole cluster: never compact to make room, and keep the "
+       "NOSPACE alarm until it is disarmed",
+       node_only},
       {"auto-compaction",
        {"TIME|Nrev|off", [&](const Value& value) { set_auto_compaction(value, replica); }},
        "compact history that is older than TIME, or more than N revisions old (10000rev), or only "
@@ -265,8 +265,14 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
   };
 }
 
-std::vector<Row> address_rows(Flags& flags, Options& /*options*/) {
+std::vector<Row> address_rows(Flags& flags, Options& options) {
   return {
+      {"haddr",
+       text(flags.addresses.haddr, "HOST:PORT"),
+       "client address, for HTTP and gRPC (default 127.0.0.1:11000; with -certs or -insecure, port "
+       "11000 on all interfaces)",
+       "--advertise-client-urls",
+       Setting::haddr},
       {"raddr",
        text(flags.addresses.raddr, "HOST:PORT"),
        "peer address to advertise for Raft traffic (default 127.0.0.1:12000; with -certs or "
@@ -301,6 +307,15 @@ std::vector<Row> address_rows(Flags& flags, Options& /*options*/) {
        "majority of them forms the cluster",
        "--initial-cluster",
        Setting::peers},
+      {"join-timeout",
+       timeout(options.join_timeout),
+       "how long to keep trying to join a cluster (default 20s)",
+       by_variable,
+       Setting::join_timeout},
+      {"learner",
+       boolean(options.learner),
+       "with -join: join as a learner and remain one until promoted manually",
+       node_only},
   };
 }
 
@@ -366,7 +381,7 @@ std::vector<Row> certificate_rows(Flags& flags, Options& options) {
   };
 }
 
-std::vector<Row> access_rows(Flags& flags, Options& options) {
+std::vector<Row> tls_rows(Flags& flags, Options& /*options*/) {
   return {
       {"client-cert-allowed-hostname",
        text(flags.tls.client_cert_allowed_hostname, "HOST,..."),
@@ -383,6 +398,23 @@ std::vector<Row> access_rows(Flags& flags, Options& options) {
        "reject the peer certificates in this revocation list",
        "--peer-crl-file",
        Setting::peer_crl_file},
+      {"auto-tls",
+       boolean(flags.tls.auto_tls),
+       "without -cert-file: encrypt client traffic with a generated certificate, which clients "
+       "cannot verify",
+       "--auto-tls",
+       Setting::auto_tls},
+      {"peer-auto-tls",
+       boolean(flags.tls.peer_auto_tls),
+       "without -peer-cert-file: encrypt peer traffic with a generated certificate, and do not "
+       "authenticate peers",
+       "--peer-auto-tls",
+       Setting::peer_auto_tls},
+      {"peer-skip-client-san-verification",
+       boolean(flags.tls.peer_skip_client_san_verification),
+       "with -peer-cert-file: accept peers from addresses that their certificates do not name, as "
+       "behind NAT",
+       "--peer-skip-client-san-verification"},
       {"self-signed-cert-validity",
        count(flags.tls.self_signed_cert_validity, 1, validity_years_max, "YEARS"),
        "the lifetime of the certificates of -auto-tls and -peer-auto-tls (default 1)",
@@ -403,53 +435,12 @@ std::vector<Row> access_rows(Flags& flags, Options& options) {
        "the IANA names of the cipher suites for TLS 1.2 (default: ECDHE with AES-GCM or ChaCha20)",
        "--cipher-suites",
        Setting::cipher_suites},
-      {"login-ttl",
-       parsed(options.login_ttl, "TIME", parse_login_ttl),
-       "expire a login token that is not used for TIME (default 12h)",
-       "--auth-token-ttl"},
-      {"bcrypt-cost",
-       count(options.bcrypt_cost, bcrypt_cost_min, bcrypt_cost_max),
-       "the cost of the hashes of new passwords, from 4 to 14 (default 10)",
-       "--bcrypt-cost"},
-      {"access-rules",
-       parsed(options.policy.access, "graftd|etcd", parse_access_rules),
-       "graftd, or etcd: every client that can connect has full access until `etcdctl auth "
-       "enable`, which works without TLS (default graftd)",
-       node_only},
-      {"host",
-       repeatable(options.allowed_hosts, "NAME"),
-       "allow browsers to reach this node by this DNS name; IP addresses and names without a dot "
-       "are always allowed (repeatable)",
-       by_variable,
-       Setting::host},
   };
 }
 
-std::vector<Row> operation_rows(Flags& flags, Options& options) {
+std::vector<Row> timing_rows(Flags& /*flags*/, Options& options) {
   replica::Options& replica = options.replica;
   return {
-      {"join-timeout",
-       timeout(options.join_timeout),
-       "how long to keep trying to join a cluster (default 20s)",
-       by_variable,
-       Setting::join_timeout},
-      {"vizor",
-       parsed(options.vizor_url, "URL", parse_vizor_url),
-       "send events to vizor (the web UI) at http://host:8090 or https://NAME:TOKEN@host:8090",
-       by_variable,
-       Setting::vizor},
-      {"events",
-       text(options.events_file, "FILE"),
-       "write events to FILE, or to standard output if FILE is -; SIGHUP reopens the file "
-       "(default: no events are written)",
-       by_variable,
-       Setting::events},
-      {"trace",
-       parsed(flags.trace, "off|core|full", parse_trace),
-       "which events go to -events and -vizor: off, core, or full, which includes every Raft "
-       "message (default core)",
-       by_variable,
-       Setting::trace},
       {"preset",
        {"normal|slow-motion", [&](const Value& value) { set_preset(value, replica); }},
        "normal, or slow-motion for teaching: elections after 5 to 10 s, and -trace full"},
@@ -480,7 +471,7 @@ std::vector<Row> operation_rows(Flags& flags, Options& options) {
   };
 }
 
-std::vector<Row> logging_rows(Flags&, Options& options) {
+std::vector<Row> logging_rows(Flags& flags, Options& options) {
   return {
       {"log-level",
        parsed(options.log_level, "trace|debug|info|warn|error", parse_log_level),
@@ -503,56 +494,66 @@ std::vector<Row> logging_rows(Flags&, Options& options) {
        boolean(options.access_log),
        "log every request, without its values",
        by_variable},
-  };
-}
-
-std::vector<Row> switch_rows(Flags& flags, Options& options) {
-  return {
-      {"chaos",
-       boolean(options.chaos),
-       "accept fault injection over HTTP from `graftd chaos -on node:...`",
-       by_variable,
-       Setting::chaos},
       {"grpc-histograms",
        boolean(options.grpc_histograms),
        "add the latency of each gRPC method to /metrics",
        "--metrics"},
+      {"vizor",
+       parsed(options.vizor_url, "URL", parse_vizor_url),
+       "send events to vizor (the web UI) at http://host:8090 or https://NAME:TOKEN@host:8090",
+       by_variable,
+       Setting::vizor},
+      {"events",
+       text(options.events_file, "FILE"),
+       "write events to FILE, or to standard output if FILE is -; SIGHUP reopens the file "
+       "(default: no events are written)",
+       by_variable,
+       Setting::events},
+      {"trace",
+       parsed(flags.trace, "off|core|full", parse_trace),
+       "which events go to -events and -vizor: off, core, or full, which includes every Raft "
+       "message (default core)",
+       by_variable,
+       Setting::trace},
+      {"chaos",
+       boolean(options.chaos),
+       "accept fault injection over HTTP from `graftd chaos`",
+       by_variable,
+       Setting::chaos},
+  };
+}
+
+std::vector<Row> access_rows(Flags& /*flags*/, Options& options) {
+  return {
       {"insecure",
        boolean(options.insecure),
        "accept remote connections without TLS; for trusted networks only",
        node_only},
+      {"login-ttl",
+       parsed(options.login_ttl, "TIME", parse_login_ttl),
+       "expire a login token that is not used for TIME (default 12h)",
+       "--auth-token-ttl"},
+      {"bcrypt-cost",
+       count(options.bcrypt_cost, bcrypt_cost_min, bcrypt_cost_max),
+       "the cost of the hashes of new passwords, from 4 to 14 (default 10)",
+       "--bcrypt-cost"},
+      {"access-rules",
+       parsed(options.policy.access, "graftd|etcd", parse_access_rules),
+       "graftd, or etcd: every client that can connect has full access until `etcdctl auth "
+       "enable`, which works without TLS (default graftd)",
+       node_only},
+      {"host",
+       repeatable(options.allowed_hosts, "NAME"),
+       "allow browsers to reach this node by this DNS name; IP addresses and names without a dot "
+       "are always allowed (repeatable)",
+       by_variable,
+       Setting::host},
       {"client-cert-auth",
        boolean(options.client_cert_auth),
        "reject TLS handshakes without a client certificate, including those of health probes and "
        "clients that use a token, and take the user from its common name",
        "--client-cert-auth",
        Setting::client_cert_auth},
-      {"auto-tls",
-       boolean(flags.tls.auto_tls),
-       "without -cert-file: encrypt client traffic with a generated certificate, which clients "
-       "cannot verify",
-       "--auto-tls",
-       Setting::auto_tls},
-      {"peer-auto-tls",
-       boolean(flags.tls.peer_auto_tls),
-       "without -peer-cert-file: encrypt peer traffic with a generated certificate, and do not "
-       "authenticate peers",
-       "--peer-auto-tls",
-       Setting::peer_auto_tls},
-      {"peer-skip-client-san-verification",
-       boolean(flags.tls.peer_skip_client_san_verification),
-       "with -peer-cert-file: accept peers from addresses that their certificates do not name, as "
-       "behind NAT",
-       "--peer-skip-client-san-verification"},
-      {"strict-quota",
-       boolean(options.policy.strict_quota),
-       "use etcd's quota rules in the whole cluster: never compact to make room, and keep the "
-       "NOSPACE alarm until it is disarmed",
-       node_only},
-      {"learner",
-       boolean(options.learner),
-       "with -join: join as a learner and remain one until promoted manually",
-       node_only},
   };
 }
 
@@ -660,17 +661,21 @@ std::vector<Row> limit_rows(Flags& /*flags*/, Options& options) {
 // so -preset precedes the settings that override it.
 std::vector<Row> make_table(Flags& flags, Options& options) {
   std::vector<Row> table;
-  for (const auto make_rows : {general_rows,
-                               address_rows,
-                               certificate_rows,
-                               access_rows,
-                               operation_rows,
-                               logging_rows,
-                               switch_rows,
-                               recovery_rows,
-                               limit_rows}) {
-    std::ranges::move(make_rows(flags, options), std::back_inserter(table));
-  }
+  const auto add_group = [&](const char* title, std::vector<Row> rows) {
+    for (Row& row : rows) {
+      row.group = title;
+      table.push_back(std::move(row));
+    }
+  };
+  add_group("Node and store", general_rows(flags, options));
+  add_group("Addresses and membership", address_rows(flags, options));
+  add_group("Access control", access_rows(flags, options));
+  add_group("TLS certificates", certificate_rows(flags, options));
+  add_group("Other TLS settings", tls_rows(flags, options));
+  add_group("Timing", timing_rows(flags, options));
+  add_group("Logs, events and testing", logging_rows(flags, options));
+  add_group("Disaster recovery", recovery_rows(flags, options));
+  add_group("Limits", limit_rows(flags, options));
   return table;
 }
 
@@ -788,7 +793,7 @@ void declare_flags(cli::Command& command) {
         : field.is_repeatable
             ? command.option(row.flag, command.make_state<std::vector<std::string>>(), help)
             : command.option(row.flag, command.make_state<std::string>(), help);
-    flag.placeholder(field.placeholder);
+    flag.placeholder(field.placeholder).set_group(row.group);
     if (row.help == flag_table::unstable) {
       flag.hide();
     }

@@ -27,6 +27,23 @@ constexpr const char* node_examples =
     "graftd node -id node2 -haddr 127.0.0.1:11002 -raddr 127.0.0.1:12002 \\\n"
     "    -join 127.0.0.1:11000 /tmp/node2";
 
+std::vector<cli::MainFlag> main_flags() {
+  return {
+      {"id", "name of this node, unique in its cluster"},
+      {"join", "join the cluster at these client addresses (default: start a new one)"},
+      {"peers", "instead of -join: the client addresses of all initial members"},
+      {"haddr", "address for clients (default 127.0.0.1:11000)"},
+      {"raddr", "address for Raft traffic (default 127.0.0.1:12000)"},
+      {"certs", "accept remote connections with TLS; `graftd cert new` creates DIR"},
+      {"insecure", "accept remote connections without TLS; for trusted networks only"},
+      {"vizor", "send events to the web UI, such as http://127.0.0.1:8090"},
+      {"trace", "which events to send; full adds Raft messages, keys and values"},
+      {"chaos", "accept fault injection from `graftd chaos`"},
+      {"quota-bytes", "limit the size of keys, values and history"},
+      {"config", "read flags from FILE, one name = value per line"},
+  };
+}
+
 void validate_id(const Options& options) {
   if (options.id.text.empty() && !options.force_new_cluster) {
     throw cli::UsageError("-id is missing: every node needs a unique name, such as -id node0");
@@ -207,6 +224,7 @@ void declare_command(cli::Command& graftd,
              "then the environment. Sizes are in bytes, or have the suffix KiB, MiB or GiB. Tuning "
              "flags that are not listed here are unstable."}},
        .examples = node_examples,
+       .main_flags = main_flags(),
        .has_own_operands = true});
   node.config_option(
       "read flags from FILE, one name = value per line, without dashes; the command line and the "
