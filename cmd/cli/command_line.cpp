@@ -10,8 +10,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <ostream>
+#include <tuple>
 #include <utility>
 
 namespace graftd::cli {
@@ -42,6 +44,38 @@ std::string checked_value(const Flag& flag, const std::string& source, const std
     return value;
   }
   return parse_boolean_flag(source, value) ? "true" : "false";
+}
+
+// A command declares one of these flags for its output format, and accepts all of them.
+bool is_format_flag(const std::string& name) {
+  return name == "o" || name == "json" || name == "write-out";
+}
+
+// Returns true if `word` names an output format of graftd or etcdctl.
+bool is_format_name(std::string_view word) {
+  constexpr std::array<std::string_view, 7> names = {
+      "text", "json", "raw", "simple", "table", "fields", "protobuf"};
+  return std::ranges::count(names, word) > 0;
+}
+
+// Returns the flag and value with which `command` selects `format`, which was given with the flag
+// `typed`. Returns both unchanged if the command has only one format.
+std::pair<std::string, std::string> translate_format(const Command& command,
+                                                     const std::string& typed,
+                                                     const std::string& format) {
+  if (command.find_flag("write-out") != nullptr) {
+    return {"write-out", format == "text" ? "simple" : format};
+  }
+  const std::string own_format = format == "simple" || format == "table" ? "text" : format;
+  if (command.find_flag("o") != nullptr) {
+    return {"o", own_format};
+  }
+  if (command.find_flag("json") != nullptr) {
+    return {
+        "json",
+        parse_choice<std::string>("-" + typed, own_format, {{"text", "false"}, {"json", "true"}})};
+  }
+  return {typed, format};
 }
 
 // Rewrites Go-style arguments into the form `COMMAND... --flag=value... -- OPERAND...`. CLI11 knows
@@ -76,7 +110,10 @@ class ArgumentTranslator {
     result.erase(result.begin());
     const std::string name =
         fmt::to_string(fmt::join(result.begin() + (result.size() > 1), result.end(), " "));
-    for (const auto& [flag, value] : flags_) {
+    for (auto [flag, value] : flags_) {
+      if (is_format_flag(flag)) {
+        std::tie(flag, value) = translate_format(*command_, flag, value);
+      }
       if (command_->find_flag(flag) == nullptr) {
         throw UsageError(fmt::format("-{} does not apply to {}", flag, name));
       }
@@ -120,8 +157,7 @@ class ArgumentTranslator {
       help_ = HelpForm::brief;
     } else if (flag->name == "help-all") {
       help_ = HelpForm::all;
-    } else if (flag->name == "o" && command_->find_flag("o") == nullptr &&
-               find_flag("json") != nullptr) {
+    } else if (command_->parent() != nullptr && selects_format(*flag)) {
       parse_output_format(*flag);
     } else if (const Flag* option = find_flag(flag->name)) {
       parse_flag(*option, *flag);
@@ -150,6 +186,7 @@ class ArgumentTranslator {
     } else if (!option.takes_value()) {
       value = "true";
     } else if (option.has_optional_value()) {
+      reject_detached_duration(flag.name);
       value = option.option().get_default_str();
     } else {
       value = pop_value(flag.name);
@@ -182,14 +219,33 @@ class ArgumentTranslator {
     return pop();
   }
 
-  // Commands with -json also accept the client's `-o json` and `-o text`.
-  void parse_output_format(const FlagArgument& flag) {
-    const std::string format = flag.value ? *flag.value : remaining_.empty() ? "" : pop();
-    if (format == "json") {
-      flags_.emplace_back("json", "true");
-    } else if (format != "text") {
-      throw UsageError(fmt::format("-o: \"{}\" is not one of text, json", format));
+  // Returns the next argument without consuming it, or an empty string.
+  std::string peek() const { return remaining_.empty() ? "" : remaining_.front(); }
+
+  // In `get a -w 5s`, the interval would become a second key.
+  void reject_detached_duration(const std::string& name) const {
+    if (std::holds_alternative<std::chrono::nanoseconds>(parse_duration(peek()))) {
+      throw UsageError(fmt::format(
+          "-{0} {1} is ambiguous; write -{0}={1}, or put -- before {1} if it is an operand",
+          name,
+          peek()));
     }
+  }
+
+  // -w is etcdctl's short form of --write-out, but without a format it is the client's own flag.
+  bool selects_format(const FlagArgument& flag) const {
+    return is_format_flag(flag.name) ||
+           (flag.name == "w" && is_format_name(flag.value.value_or(peek())));
+  }
+
+  void parse_output_format(const FlagArgument& flag) {
+    if (flag.name == "json") {
+      const bool is_json = parse_boolean_flag("-json", flag.value.value_or("true"));
+      flags_.emplace_back("json", is_json ? "json" : "text");
+      return;
+    }
+    const std::string format = flag.value ? *flag.value : pop_value(flag.name);
+    flags_.emplace_back(flag.name == "w" ? "write-out" : flag.name, format);
   }
 
   const Command*& command_;

@@ -102,7 +102,8 @@ void declare_common_flags(cli::Command& client, Flags& flags) {
   client
       .option("o",
               options.output,
-              "output format: text (default), json, or raw (the value without a newline)",
+              "output format: text (default), json (same as -json), or raw (the value without a "
+              "newline)",
               parse_output)
       .placeholder("text|json|raw");
   cli::declare_credential_flags(client, options.credentials);

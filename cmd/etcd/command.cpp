@@ -11,6 +11,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <exception>
 #include <iostream>
 
@@ -82,7 +83,20 @@ int run_member(const Settings& command_line) {
   }
 }
 
-int run_check(const Settings& command_line) {
+// Removes -json or `-o json`, which etcd's flags do not include. Returns true if it was there.
+bool take_json_flag(std::vector<std::string>& arguments) {
+  const std::vector<std::vector<std::string>> spellings = {
+      {"-json"}, {"--json"}, {"-o", "json"}, {"-o=json"}};
+  for (const std::vector<std::string>& spelling : spellings) {
+    if (const auto found = std::ranges::search(arguments, spelling)) {
+      arguments.erase(found.begin(), found.end());
+      return true;
+    }
+  }
+  return false;
+}
+
+int run_check(const Settings& command_line, bool json) {
   logging::initialize("etcd", logging::Level::warn, logging::Format::text);
   node::Findings findings;
   try {
@@ -91,10 +105,12 @@ int run_check(const Settings& command_line) {
     for (const std::string& name : settings.unknown) {
       findings.push_back({node::Severity::warning, name + " is ignored: etcd has no such setting"});
     }
-    return node::run_preflight_checks(translate(settings, cli::process_environment), findings);
+    node::Options options = translate(settings, cli::process_environment);
+    options.json = json;
+    return node::run_preflight_checks(options, findings);
   } catch (const std::exception& error) {
     findings.push_back({node::Severity::error, cli::redact_url_credentials(error.what())});
-    node::print_findings("flags", findings, false);
+    node::print_findings("flags", findings, json);
     return 1;
   }
 }
@@ -104,7 +120,7 @@ int run_check(const Settings& command_line) {
 cli::Command& add_etcd_command(cli::Command& graftd) {
   return graftd.add_command(
       {.name = "etcd",
-       .operands = "[check] [flags of etcd]",
+       .operands = "[check [-json]] [flags of etcd]",
        .summary = "run a member from etcd's flags, variables or YAML file",
        .description =
            "A binary or link named etcd runs this command. Each flag of etcd is honored, refused "
@@ -122,9 +138,14 @@ cli::Command& add_etcd_command(cli::Command& graftd) {
 
 int run_etcd_command(const cli::Command& command, const std::vector<std::string>& arguments) {
   const bool only_checks = !arguments.empty() && arguments.front() == "check";
+  std::vector<std::string> flags(arguments.begin() + (only_checks ? 1 : 0), arguments.end());
+  bool json = false;
+  if (only_checks) {
+    json = take_json_flag(flags);
+  }
   Settings settings;
   try {
-    settings = parse_command_line({arguments.begin() + (only_checks ? 1 : 0), arguments.end()});
+    settings = parse_command_line(flags);
   } catch (const cli::UsageError& error) {
     std::cerr << "graftd etcd: " << cli::redact_url_credentials(error.what())
               << "\nTry: graftd etcd --help\n";
@@ -140,7 +161,7 @@ int run_etcd_command(const cli::Command& command, const std::vector<std::string>
         "etcd Version: {}\nImplemented by graftd {}\n", net::etcd_server_version, GRAFTD_VERSION);
     return 0;
   }
-  return only_checks ? run_check(settings) : run_member(settings);
+  return only_checks ? run_check(settings, json) : run_member(settings);
 }
 
 }  // namespace graftd::etcdmain
