@@ -54,6 +54,9 @@ class DurationParser {
     }
     const std::string_view name =
         consume_while([](char c) { return !is_digit(c) && c != '.' && c != '-' && c != ' '; });
+    if (name == "d") {
+      return add(integer, fraction, std::chrono::nanoseconds(std::chrono::days(1)).count());
+    }
     const auto unit = std::ranges::find(time_units, name, &TimeUnit::name);
     return unit == time_units.end() ? DurationError::unknown_unit
                                     : add(integer, fraction, unit->ns);

@@ -20,8 +20,8 @@ enum class DurationError : std::uint8_t {
 };
 
 // Parses a duration such as "150ms", "1.5s" or "1m30s": one or more decimal numbers, each followed
-// by a unit (ns, us, µs, ms, s, m or h). Returns the sum, or the reason why the text is invalid. A
-// number without a unit is ambiguous and is rejected, even "0".
+// by a unit (ns, us, µs, ms, s, m, h, or d for 24h). Returns the sum, or the reason why the text is
+// invalid. A number without a unit is ambiguous and is rejected, even "0".
 std::variant<std::chrono::nanoseconds, DurationError> parse_duration(std::string_view text);
 
 // A unit suffix of a duration, such as "ms", and the length of that unit in nanoseconds.
@@ -30,7 +30,8 @@ struct TimeUnit {
   std::int64_t ns;
 };
 
-// The units that parse_duration() accepts, from longest to shortest. Microseconds have two names.
+// The units of Go's durations, from longest to shortest. Microseconds have two names. Days are
+// accepted but never printed, because etcd and earlier releases do not know them.
 constexpr std::array<TimeUnit, 7> time_units = {{{"h", 3'600'000'000'000},
                                                  {"m", 60'000'000'000},
                                                  {"s", 1'000'000'000},

@@ -21,7 +21,7 @@ std::string describe_duration_error(DurationError error) {
     case DurationError::no_unit:
       return "has no unit";
     case DurationError::unknown_unit:
-      return "has an unknown unit (known: us, ms, s, m, h)";
+      return "has an unknown unit (known: us, ms, s, m, h, d)";
     case DurationError::too_precise:
       return "is finer than a microsecond";
     case DurationError::overflow:
