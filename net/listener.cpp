@@ -17,8 +17,12 @@ namespace graftd::net {
 namespace {
 
 [[noreturn]] void throw_cannot_listen(const ListenAddress& listen, std::string_view reason) {
-  throw std::runtime_error(
-      fmt::format("cannot listen on {}: {}", format_listen_address(listen), reason));
+  std::string message =
+      fmt::format("cannot listen on {}: {}", format_listen_address(listen), reason);
+  if (!listen.flag.empty()) {
+    message += fmt::format(" ({} sets this address)", listen.flag);
+  }
+  throw std::runtime_error(message);
 }
 
 std::string describe_listen_error(const ListenAddress& listen, int error) {

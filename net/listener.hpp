@@ -19,6 +19,7 @@ struct ListenAddress {
   bool plaintext = false;   // Connections use no TLS, even if the server has certificates.
   bool http1_only = false;  // Connections cannot use HTTP/2, and therefore no gRPC.
   bool grpc_only = false;   // Requests in HTTP/1.1 are rejected.
+  std::string flag{};       // The flag that sets this address, for error messages; may be empty.
   bool operator==(const ListenAddress&) const = default;
 };
 

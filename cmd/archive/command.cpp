@@ -111,6 +111,11 @@ int run(RunFlags flags, const cli::Invocation& invocation) {
   }
   settings.retention.step_max = 2 * settings.interval + std::chrono::seconds(1);
   logging::initialize("archive", logging::Level::info, flags.log_format);
+  if (flags.endpoints.empty()) {
+    logging::log_info("using the default endpoint",
+                      {{"endpoint", to_string(settings.source.endpoints.front())},
+                       {"hint", "for a default `graftd node`, set -endpoints 127.0.0.1:11000"}});
+  }
 
   Measurements measurements;
   const metrics::ProcessMetrics process;
@@ -123,7 +128,7 @@ int run(RunFlags flags, const cli::Invocation& invocation) {
   if (!flags.metrics_address.empty()) {
     const HostPort address =
         cli::parse_address_flag("-metrics-addr", flags.metrics_address, metrics_port);
-    server.listen(address.host, address.port);
+    server.listen({.address = address, .flag = "-metrics-addr"});
   }
   boost::asio::signal_set signals(loop, SIGINT, SIGTERM);
   signals.async_wait([&](const boost::system::error_code&, int) { is_stopping = true; });

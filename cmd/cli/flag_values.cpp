@@ -160,7 +160,9 @@ net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_
   if (const auto* error = std::get_if<AddressError>(&parsed)) {
     throw UsageError(fmt::format("{}: {}", flag, error->message));
   }
-  return std::get<net::ListenAddress>(parsed);
+  net::ListenAddress listen = std::get<net::ListenAddress>(parsed);
+  listen.flag = flag;
+  return listen;
 }
 
 bool parse_boolean_flag(std::string_view flag, std::string_view text) {

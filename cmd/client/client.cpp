@@ -31,7 +31,7 @@ int run_subcommand(const Subcommand& subcommand, Context& context) {
       !context.cluster.has_node_responded()) {
     context.streams.err << fmt::format(
         "No endpoint was specified, so the default {} was used; set -endpoints HOST:PORT or "
-        "GRAFTD_ENDPOINTS\n",
+        "GRAFTD_ENDPOINTS (`graftd etcd` listens on port 2379 by default)\n",
         to_string(context.cluster.endpoints().front()));
   }
   return exit_code;

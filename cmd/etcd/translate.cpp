@@ -82,6 +82,7 @@ void add_listeners(const Settings& settings, UrlsField field, Listeners& listene
   const std::string name = flag_of(field).name();
   for (const std::string& url : settings.*field) {
     net::ListenAddress listen = parse_url(name, url);
+    listen.flag = "--" + name;
     listen.http1_only = field == &Settings::listen_client_http_urls;
     listen.grpc_only =
         field == &Settings::listen_client_urls && !settings.listen_client_http_urls.empty();

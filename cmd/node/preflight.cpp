@@ -769,17 +769,13 @@ Findings check_ports(const Options& options) {
     return {{Severity::ok, "not checked, because etcd is running"}};
   }
   Findings findings;
-  const auto check_all = [&](const std::string& flag,
-                             const std::vector<net::ListenAddress>& addresses) {
+  for (const auto& addresses : {options.http_listen, options.raft_listen, options.metrics_listen}) {
     for (const net::ListenAddress& listen : addresses) {
       if (listen.path.empty()) {
-        findings.push_back(check_port(flag, listen.address));
+        findings.push_back(check_port(listen.flag, listen.address));
       }
     }
-  };
-  check_all(options.name_of(Setting::haddr), options.http_listen);
-  check_all(options.name_of(Setting::raddr), options.raft_listen);
-  check_all(options.name_of(Setting::listen_metrics), options.metrics_listen);
+  }
   return findings;
 }
 

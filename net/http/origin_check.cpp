@@ -72,8 +72,9 @@ Response cross_origin_error(const std::string* origin, std::string_view flag) {
   const std::string site(origin == nullptr ? "" : strip_port(origin_host(*origin)));
   return json_error(403,
                     "forbidden",
-                    fmt::format("cross-origin requests from {} are not allowed; to allow them, "
-                                "start this server with {}={}",
+                    fmt::format("cross-origin requests from {} are not allowed, and this server "
+                                "sends no CORS headers; serve the page and this API from one "
+                                "origin through a reverse proxy, and start this server with {}={}",
                                 site.empty() ? "other sites" : "the site " + site,
                                 flag,
                                 site.empty() ? "HOST" : site));

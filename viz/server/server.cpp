@@ -436,7 +436,8 @@ Server::Server(boost::asio::io_context& loop, Options options)
 Server::~Server() { impl_->shut_down(); }
 
 void Server::listen() {
-  impl_->http_server->listen(impl_->options.host, impl_->options.port);
+  impl_->http_server->listen(
+      {.address = {impl_->options.host, impl_->options.port}, .flag = "-addr"});
   if (impl_->authenticator) {
     impl_->authenticator->set_port(port());
   }

@@ -145,12 +145,12 @@ void set_addresses(const AddressFlags& flags, Options& options) {
     require_loopback_addresses(options);
   }
   if (options.http_listen.empty()) {
-    options.http_listen.push_back({.address = client});
+    options.http_listen.push_back({.address = client, .flag = "-haddr"});
   }
   if (options.raft_listen.empty()) {
     const bool is_local = cli::is_local_address(peer.host);
     options.raft_listen.push_back(
-        {.address = {is_local ? peer.host : default_listen_host, peer.port}});
+        {.address = {is_local ? peer.host : default_listen_host, peer.port}, .flag = "-raddr"});
   }
   options.http_advertised = {is_unspecified(client.host) ? peer.host : client.host, client.port};
   if (client.port == peer.port) {

@@ -293,8 +293,7 @@ std::vector<Row> address_rows(Flags& flags, Options& options) {
        text(flags.addresses.listen_metrics, "ADDRESS,..."),
        "also serve /metrics, /health, /livez and /readyz on these addresses, over plain HTTP and "
        "without authentication",
-       "--listen-metrics-urls",
-       Setting::listen_metrics},
+       "--listen-metrics-urls"},
       {"join",
        text(flags.join, "HOST:PORT,..."),
        "join the cluster of the members at these client addresses (default: bootstrap a new "

@@ -36,7 +36,6 @@ enum class Setting : std::uint8_t {
   client_memory,
   quota_bytes,
   raddr,
-  listen_metrics,
   join,
   peers,
   certs,
