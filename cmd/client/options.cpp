@@ -129,11 +129,9 @@ void declare_key_flags(cli::Command& command, Options& options) {
     command.flag("keys-only", options.keys_only, "print keys without their values");
     command.flag("decode", options.decodes, "print Kubernetes objects, JSON and bytes legibly");
   }
-  if (is_one_of(command, {"watch"})) {
-    command
-        .option(
-            "since", options.start_revision, "start at this revision (inclusive)", parse_revision)
-        .placeholder("N");
+  if (is_one_of(command, {"del"})) {
+    command.flag(
+        "yes", options.is_confirmed, "with an empty prefix, delete all keys without asking");
   }
   if (is_one_of(command, {"put", "lock", "elect", "token"})) {
     command
@@ -208,8 +206,10 @@ void declare_inspection_flags(cli::Command& command, Flags& flags) {
     command.option("revision", flags.revision, "the same as -at N", parse_revision)
         .placeholder("N");
   }
-  if (is_one_of(command, {"history"})) {
+  if (is_one_of(command, {"history", "watch"})) {
     declare_when("since", options.since, "begin here");
+  }
+  if (is_one_of(command, {"history"})) {
     declare_when("until", options.at, "end here");
     command.flag("diff", options.shows_diffs, "show how each change has altered the value");
   }
@@ -278,6 +278,11 @@ void reject_conflicts(const Flags& flags) {
   }
   if (options.if_absent && !options.if_revision.empty()) {
     throw cli::UsageError("-if-absent and -if-revision cannot be combined");
+  }
+  if (options.prefix && !options.if_revision.empty()) {
+    throw cli::UsageError(
+        "-prefix and -if-revision cannot be combined, because a condition applies to one key; use "
+        "txn");
   }
   cli::require_tls_for("-endpoints", flags.endpoints, options.credentials);
   cli::require_certs_for("-vizor", options.vizor_url, options.credentials.certs);

@@ -33,13 +33,12 @@ struct Options {
   bool keys_only = false;       // get -prefix: omit the values.
   bool decodes = false;         // get -decode: print values as legible::describe() does.
   store::archive::When at;      // The moment to read, to revert to, or at which the history ends.
-  store::archive::When since;   // history: where it begins; "latest" for no limit.
+  store::archive::When since;   // history, watch: where it begins; "latest" if not given.
   std::string from;             // Read the past from this archive or backup instead of the cluster.
   bool shows_diffs = false;     // history -diff
   std::uint64_t limit = 0;      // history, du, top: the most rows; 0 for the command's default.
-  bool is_confirmed = false;    // revert -yes: do not ask.
+  bool is_confirmed = false;    // revert, del -yes: do not ask.
   revert::Scope scope;          // The flags of revert, without the operands.
-  std::string start_revision;   // watch: the first revision to report; empty for the next one.
   std::optional<Duration> ttl;  // -ttl of a key, lock or token; nullopt if not given.
   std::string lease;            // put: the ID of the lease to attach the key to, or empty.
   std::string if_revision;      // put, del: the mod revision that the key must have, or empty.

@@ -1,6 +1,7 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/ascii.hpp"
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "net/base64.hpp"
@@ -95,6 +96,23 @@ void print_value(Context& context, const std::string& key, const std::string& va
   }
 }
 
+bool confirm(const Context& context, std::string_view question) {
+  if (context.options.is_confirmed) {
+    return true;
+  }
+  context.streams.out.flush();
+  context.streams.err << question << " [y/N] " << std::flush;
+  std::string answer;
+  context.streams.in >> answer;
+  answer = to_lower(answer);
+  if (answer == "y" || answer == "yes") {
+    return true;
+  }
+  context.streams.err << (answer.empty() ? "\n" : "")
+                      << "Nothing was written; -yes skips the question.\n";
+  return false;
+}
+
 int report_failure(Context& context, const cli::CallResult& result) {
   const std::optional<http::Response> response = response_or_report(context, result);
   return response ? report_error(context, *response) : exit_unavailable;
@@ -183,6 +201,9 @@ int get_prefix(Context& context, const std::string& prefix) {
 }
 
 int delete_prefix(Context& context, const std::string& prefix) {
+  if (prefix.empty() && !confirm(context, "The prefix is empty. Delete all keys?")) {
+    return exit_failure;
+  }
   const std::string query = fmt::format("prefix={}", http::percent_encode(prefix));
   const std::optional<http::Response> response = response_or_report(
       context,

@@ -4,7 +4,6 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/login.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "core/ascii.hpp"
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "net/archive/reader.hpp"
@@ -50,7 +49,7 @@ class Revert {
       if (plan_.steps.size() > revert::batch_keys_max && context_.archive == nullptr) {
         messages() << backup_advice;
       }
-      if (!plan_.steps.empty() && is_confirmed()) {
+      if (!plan_.steps.empty() && confirm(context_, "Make these changes?")) {
         write();
       }
       return written_ == plan_.steps.size() && !plan_.is_incomplete ? 0 : exit_failure;
@@ -186,22 +185,6 @@ class Revert {
     for (const std::string& note : plan_.notes) {
       messages() << note << "\n";
     }
-  }
-
-  bool is_confirmed() const {
-    if (options_.is_confirmed) {
-      return true;
-    }
-    context_.streams.out.flush();
-    context_.streams.err << "Make these changes? [y/N] " << std::flush;
-    std::string answer;
-    context_.streams.in >> answer;
-    answer = to_lower(answer);
-    if (answer != "y" && answer != "yes") {
-      context_.streams.err << (answer.empty() ? "\n" : "")
-                           << "Nothing was written; -yes skips the question.\n";
-    }
-    return answer == "y" || answer == "yes";
   }
 
   void write() {

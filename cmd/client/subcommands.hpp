@@ -100,6 +100,10 @@ std::string read_parameters(const store::archive::When& at, bool local = false);
 // Prints a key's value: as it is, or with -decode as legible lines without the last line end.
 void print_value(Context& context, const std::string& key, const std::string& value);
 
+// Asks `question` unless -yes was given, and returns true if the command may write. The end of the
+// input counts as no.
+bool confirm(const Context& context, std::string_view question);
+
 // Prints why the request with `result` has failed, and returns the exit code.
 int report_failure(Context& context, const cli::CallResult& result);
 

@@ -38,10 +38,12 @@ class Watcher {
       : context_(context),
         range_query_((context.options.prefix ? "prefix=" : "key=") +
                      http::percent_encode(context.operands.front())),
-        command_(context.operands.begin() + 1, context.operands.end()),
-        next_revision_(context.options.start_revision) {}
+        command_(context.operands.begin() + 1, context.operands.end()) {}
 
   int watch() {
+    if (const std::optional<cli::CallResult> failure = find_start()) {
+      return report_failure(context_, *failure);
+    }
     Clock::time_point last_contact = Clock::now();
     for (;;) {
       std::string errors;
@@ -68,6 +70,28 @@ class Watcher {
 
  private:
   static constexpr unsigned status_too_many_requests = 429;
+
+  // Sets the first revision from -since. Returns the failed request if a time cannot be converted.
+  std::optional<cli::CallResult> find_start() {
+    const store::archive::When& since = context_.options.since;
+    if (since.revision) {
+      next_revision_ = std::to_string(since.revision->value);
+    } else if (since.time) {
+      // A listing reports the revision at which it was read.
+      const std::string query = fmt::format("prefix={}&limit=1&keys{}",
+                                            http::percent_encode(context_.operands.front()),
+                                            read_parameters(since));
+      cli::CallResult result =
+          context_.cluster.call("GET", "/v1/kv", query, "", cli::RequestKind::read);
+      const auto* response = std::get_if<http::Response>(&result);
+      if (response == nullptr || !is_success(*response)) {
+        return result;
+      }
+      next_revision_ =
+          std::to_string(numeric_header(*response, "x-graftd-revision").value_or(0) + 1);
+    }
+    return std::nullopt;
+  }
 
   cli::HttpResult stream_from(const HostPort& endpoint) {
     http::Request request;
