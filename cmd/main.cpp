@@ -94,7 +94,7 @@ int run(const std::string& executable, const Arguments& arguments) {
        .main_commands = {"demo", "node", "client", "vizor", "chaos"}});
   graftd.require_subcommand();
   demo::add_demo_command(graftd);
-  node::add_node_command(graftd);
+  node::add_node_command(graftd, executable == "raftnode");
   const cli::Command& etcd = etcdmain::add_etcd_command(graftd);
   if (executable == "etcd") {
     return etcdmain::run_etcd_command(etcd, arguments);

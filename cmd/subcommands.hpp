@@ -17,7 +17,8 @@ void add_demo_command(cli::Command& graftd);
 
 namespace graftd::node {
 // Adds `graftd node`, which runs a cluster member, and `graftd node check` to the root command.
-void add_node_command(cli::Command& graftd);
+// `is_raftnode` selects the defaults for the original demo's name of that command.
+void add_node_command(cli::Command& graftd, bool is_raftnode);
 }  // namespace graftd::node
 
 namespace graftd::etcdmain {

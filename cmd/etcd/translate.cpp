@@ -470,6 +470,7 @@ node::Options translate(const Settings& settings, const cli::Environment& enviro
   read_graftd_variables(environment, options);
   set_sizes(settings, options);
   reject_bitnami_variables(settings, environment, options);
+  node::resolve_automatic_trace(options);
   return options;
 }
 

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "core/kv/command.hpp"
+#include "core/replica/auto_trace.hpp"
 #include "net/clock.hpp"
 
 #include <fmt/core.h>
@@ -12,11 +13,6 @@
 
 namespace graftd::node {
 namespace {
-
-bool changes_auth_state(const Entry& entry) {
-  return kv::without_prefix(entry.payload)
-      .starts_with(static_cast<char>(kv::CommandKind::set_auth));
-}
 
 std::string peer_port_hint(const Options& options) {
   return fmt::format(
@@ -61,7 +57,7 @@ kv::AuthRecord last_logged_auth(const replica::RecoveredState& recovered) {
   kv::AuthRecord last = recovered.snapshot.state_machine.auth();
   for (const Entry& entry : recovered.entries) {
     const auto command =
-        changes_auth_state(entry) ? kv::decode_command(entry.payload) : std::nullopt;
+        replica::changes_auth_state(entry) ? kv::decode_command(entry.payload) : std::nullopt;
     if (command && std::get<kv::SetAuth>(*command).record.revision == last.revision.next()) {
       last = std::get<kv::SetAuth>(*command).record;
     }

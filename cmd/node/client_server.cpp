@@ -84,6 +84,14 @@ rest::NodeInfo make_node_info(const Options& options) {
           .raft_address = to_string(options.raft_advertised)};
 }
 
+void report_lowered_trace(rest::NodeInfo& node) {
+  for (auto& [name, value] : node.settings) {
+    if (name == "trace") {
+      value = name_of(event::TraceLevel::core);
+    }
+  }
+}
+
 WallInstant wall_now() {
   return WallInstant(
       std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()));
@@ -263,6 +271,7 @@ HttpRouter::HttpRouter(const Options& options,
       serves_json_apis_(options.serves_json_apis),
       size_advice_(limits_.settings.request_bytes_max.advice(limits_.request_bytes_max)),
       chaos_setting_(options.name_of(Setting::chaos)),
+      is_trace_automatic_(options.replica.is_trace_automatic),
       node_info_(make_node_info(options)),
       started_at_(callbacks_.now()),
       prober_(
@@ -445,6 +454,9 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
           node_info_.watches = account->budget().stats().used.watches;
           node_info_.health = callbacks_.health(false);
           node_info_.full_health = callbacks_.health(true);
+          if (is_trace_automatic_ && authorizer_.current_state().revision != Revision{}) {
+            report_lowered_trace(node_info_);
+          }
         }
         respond(render_for_connection(*account, *meter, route, result, node_info_));
       };

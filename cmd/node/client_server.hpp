@@ -188,6 +188,7 @@ class HttpRouter {
   bool serves_json_apis_;
   std::string size_advice_;
   std::string_view chaos_setting_;  // The name of Setting::chaos.
+  bool is_trace_automatic_;
   rest::NodeInfo node_info_;
   Instant started_at_;
   rest::Prober prober_;

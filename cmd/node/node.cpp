@@ -130,13 +130,13 @@ int run_node(const Options& initial_options) {
   }
 }
 
-void add_node_command(cli::Command& graftd) {
+void add_node_command(cli::Command& graftd, bool is_raftnode) {
   const auto run = [](const Options& options, const cli::Invocation&) { return run_node(options); };
   const auto check = [](const Options& options, const cli::Invocation&) {
     cli::install_sighup_handler();
     return run_preflight_checks(options);
   };
-  declare_command(graftd, run, check);
+  declare_command(graftd, run, check, {.defaults_to_auto_trace = is_raftnode});
 }
 
 event::NodeStart make_start_event(const Options& options, bool has_converted) {

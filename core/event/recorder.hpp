@@ -57,6 +57,11 @@ class Recorder {
                        std::string_view file = __builtin_FILE(),
                        int line = __builtin_LINE());
 
+  TraceLevel trace() const { return trace_; }
+
+  // Changes the level for subsequent events.
+  void set_trace(TraceLevel trace) { trace_ = trace; }
+
   // Sets the Raft term that subsequent events carry.
   void set_term(Term term) { term_ = term; }
 

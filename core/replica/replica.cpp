@@ -7,6 +7,7 @@
 #include "core/replica/admission_control.hpp"
 #include "core/replica/applied_state.hpp"
 #include "core/replica/auto_compactor.hpp"
+#include "core/replica/auto_trace.hpp"
 #include "core/replica/errors.hpp"
 #include "core/replica/forwarder.hpp"
 #include "core/replica/leader_tracker.hpp"
@@ -28,6 +29,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -121,6 +123,8 @@ class Replica::Impl {
   void on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change);
   void recheck_delayed_writes(StepContext& ctx);
   void on_external_event(StepContext& ctx, event::Body body);
+  bool has_users(Index first) const;
+  void limit_automatic_trace(StepContext& ctx, std::size_t earlier_events);
   void warn_clock_skew(StepContext& ctx, const raft::Message& message);
 
   // Damage.
@@ -246,7 +250,11 @@ Replica::Impl::Impl(raft::Identity identity,
                  recorder_),
       snapshots_(identity_.node, options_, raft_, state_, integrity_, recorder_, now),
       leader_(options_, raft_, now.mono),
-      unreported_damage_(std::move(recovered.damage)) {}
+      unreported_damage_(std::move(recovered.damage)) {
+  if (options_.is_trace_automatic && has_users(state_.index().next())) {
+    recorder_.set_trace(event::TraceLevel::core);
+  }
+}
 
 void Replica::Impl::step(StepContext& ctx, Input& input) {
   // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the base of StepContext sets `events`.
@@ -278,9 +286,48 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
       input);
   advance(ctx, std::holds_alternative<Tick>(input));
   check_invariants(ctx.now.mono);
+  if (options_.is_trace_automatic && recorder_.is_full_trace()) {
+    limit_automatic_trace(ctx, earlier_events);
+  }
   // The key is set last, because a joining server receives it together with its first entries.
   for (std::size_t i = earlier_events; i < ctx.events.size(); ++i) {
     ctx.events[i].hash_key = hash_key();
+  }
+}
+
+// Returns true if the applied state has ever had users, or an entry from `first` on changes them.
+bool Replica::Impl::has_users(Index first) const {
+  for (Index index = first; raft_.log().contains(index); index = index.next()) {
+    if (changes_auth_state(raft_.log().at(index))) {
+      return true;
+    }
+  }
+  return state_.store().auth().revision != Revision{};
+}
+
+// See auto_trace.hpp. The events of this step follow the first `earlier_events`.
+void Replica::Impl::limit_automatic_trace(StepContext& ctx, std::size_t earlier_events) {
+  const std::span<event::Event> events = std::span(ctx.events).subspan(earlier_events);
+  Index first_appended = raft_.log().last_index().next();
+  for (const event::Event& event : events) {
+    if (const auto* append = std::get_if<event::LogAppend>(&event.body)) {
+      first_appended = std::min(first_appended, append->first);
+    }
+  }
+  const bool must_lower = has_users(first_appended);
+  if (must_lower || !has_recovered_) {
+    for (event::Event& event : events) {
+      erase_keys_and_values(event.body);
+    }
+  }
+  if (must_lower) {
+    recorder_.set_trace(event::TraceLevel::core);
+    recorder_.record(
+        ctx,
+        event::LogLine{.level = "info",
+                       .module = "trace",
+                       .message = "stopped the full trace because the cluster has users",
+                       .fields = {}});
   }
 }
 
@@ -537,7 +584,7 @@ void Replica::Impl::recheck_delayed_writes(StepContext& ctx) {
 // Records an external event. The replica's own state is first filled into a NodeStart or NodeStat.
 void Replica::Impl::on_external_event(StepContext& ctx, event::Body body) {
   if (auto* start = std::get_if<event::NodeStart>(&body)) {
-    start->trace = options_.trace;
+    start->trace = recorder_.trace();
     start->storage_id = identity_.storage_id;
     start->configuration = raft_.configuration();
     start->configuration_index = raft_.configuration_index();

@@ -154,6 +154,8 @@ void Model::apply(const Event& event) {
   node.truncated_config.reset();
   if (event.implies_full_trace) {
     node.full_trace = true;
+  } else if (event.type == "log" && event.module == "trace") {
+    node.full_trace = false;  // The node has lowered `-trace auto`.
   }
   std::visit([&](const auto& body) { update(node, event, body); }, event.body);
 }

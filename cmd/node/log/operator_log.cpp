@@ -150,7 +150,8 @@ void OperatorLog::handle(const event::ConfigurationChange& change, const event::
 
 void OperatorLog::handle(const event::LogLine& line, const event::Event& event) {
   if (line.module != "quota" && line.module != "snap" && line.module != "apply" &&
-      line.module != "integrity" && (line.module != "raft" || line.level != "error")) {
+      line.module != "integrity" && line.module != "trace" &&
+      (line.module != "raft" || line.level != "error")) {
     return;
   }
   logging::Message message{line.message};

@@ -133,10 +133,12 @@ std::string parse_vizor_url(const std::string& name, const std::string& text) {
   return text;
 }
 
-event::TraceLevel parse_trace(const std::string& name, const std::string& text) {
+constexpr TraceChoice auto_trace{.level = event::TraceLevel::full, .is_automatic = true};
+
+TraceChoice parse_trace(const std::string& name, const std::string& text) {
   using enum event::TraceLevel;
-  return cli::parse_choice<event::TraceLevel>(
-      name, text, {{"off", summary}, {"core", core}, {"full", full}});
+  return cli::parse_choice<TraceChoice>(
+      name, text, {{"off", {summary}}, {"core", {core}}, {"full", {full}}, {"auto", auto_trace}});
 }
 
 logging::Level parse_log_level(const std::string& name, const std::string& text) {
@@ -509,9 +511,10 @@ std::vector<Row> logging_rows(Flags& flags, Options& options) {
        by_variable,
        Setting::events},
       {"trace",
-       parsed(flags.trace, "off|core|full", parse_trace),
-       "which events go to -events and -vizor: off, core, or full, which includes every Raft "
-       "message (default core)",
+       parsed(flags.trace, "off|core|full|auto", parse_trace),
+       "which events go to -events and -vizor: full adds every Raft message, keys and values to "
+       "core; auto is full unless the node has certificates or users (default core; auto for "
+       "raftnode)",
        by_variable,
        Setting::trace},
       {"chaos",
@@ -725,13 +728,23 @@ std::vector<Value> legacy_values(const Row& row, const cli::Environment& environ
   return {{legacy->name, is_number ? text + legacy->unit : text, environment}};
 }
 
+TraceChoice default_trace(const Options& options) {
+  const bool is_set_by_preset = options.replica.trace == event::TraceLevel::full;
+  if (options.policy.defaults_to_auto_trace && !is_set_by_preset) {
+    return auto_trace;
+  }
+  return {options.replica.trace};
+}
+
 void set_trace(const Flags& flags, Options& options) {
   if (!options.vizor_url.empty() || !options.events_file.empty()) {
-    options.replica.trace = flags.trace.value_or(options.replica.trace);
+    const TraceChoice trace = flags.trace.value_or(default_trace(options));
+    options.replica.trace = trace.level;
+    options.replica.is_trace_automatic = trace.is_automatic;
     return;
   }
   options.replica.trace = event::TraceLevel::summary;
-  if (flags.trace > event::TraceLevel::summary) {
+  if (flags.trace && flags.trace->level > event::TraceLevel::summary) {
     options.warnings.push_back(
         fmt::format("{} has no effect without a destination for events: set {} to a URL such as "
                     "http://host:8090, or {} to a file or -",
@@ -810,6 +823,13 @@ Flags read_flags(const cli::Invocation& invocation, Options& options) {
     return values.empty() ? flag_table::legacy_values(row, invocation.environment) : values;
   };
   return flag_table::read_settings(source, options);
+}
+
+void resolve_automatic_trace(Options& options) {
+  if (options.replica.is_trace_automatic &&
+      (options.client_uses_tls() || options.peers_use_tls())) {
+    options.replica.trace = event::TraceLevel::core;
+  }
 }
 
 void read_variables(const cli::Environment& environment, Options& options) {

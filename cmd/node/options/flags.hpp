@@ -15,6 +15,12 @@
 
 namespace graftd::node {
 
+// A value of -trace.
+struct TraceChoice {
+  event::TraceLevel level;
+  bool is_automatic = false;  // Certificates or users lower the level to `core`.
+};
+
 // The values of the flags that have no field in Options, because their meaning depends on other
 // flags. An empty value or 0 means that the flag was not given.
 struct Flags {
@@ -25,7 +31,7 @@ struct Flags {
   std::string peers;
   std::uint64_t quota_bytes = 0;
   std::uint64_t etcd_txn_ops_max = 0;
-  std::optional<event::TraceLevel> trace;
+  std::optional<TraceChoice> trace;
 };
 
 // Adds a flag for each setting to `command`.
@@ -35,6 +41,9 @@ void declare_flags(cli::Command& command);
 // declare_flags() added in `options` and in the result. A flag that was not given falls back to its
 // variable of the original demo. Throws cli::UsageError if a value is invalid.
 Flags read_flags(const cli::Invocation& invocation, Options& options);
+
+// Lowers `-trace auto` to `core` if the node has certificates. Call it once TLS is configured.
+void resolve_automatic_trace(Options& options);
 
 // Like read_flags(), but reads only the GRAFTD_* variables of the settings that etcd lacks.
 void read_variables(const cli::Environment& environment, Options& options);

@@ -160,8 +160,9 @@ void set_tls(const Flags& flags, Options& options) {
   }
 }
 
-Options parse_options(const cli::Invocation& invocation) {
+Options parse_options(const cli::Invocation& invocation, const Policy& policy) {
   Options options;
+  options.policy = policy;
   const Flags flags = read_flags(invocation, options);
   validate_id(options);
   options.data_directory = parse_data_directory(flags, invocation);
@@ -171,6 +172,7 @@ Options parse_options(const cli::Invocation& invocation) {
   reconcile_timeouts(options.replica);
   set_sizes(flags, options);
   set_tls(flags, options);
+  resolve_automatic_trace(options);
   check_listener_schemes(flags.addresses, options);
   return options;
 }
@@ -212,7 +214,8 @@ std::string Options::member_directory() const { return store::member_directory(d
 
 void declare_command(cli::Command& graftd,
                      cli::OptionsHandler<Options> run,
-                     cli::OptionsHandler<Options> check) {
+                     cli::OptionsHandler<Options> check,
+                     const Policy& policy) {
   cli::Command& node = graftd.add_command(
       {.name = "node",
        .operands = "-id ID [flags] DATA-DIR",
@@ -231,9 +234,9 @@ void declare_command(cli::Command& graftd,
       "environment take precedence");
   declare_flags(node);
   bool& json = node.make_state<bool>();
-  const auto action_for = [&json](cli::OptionsHandler<Options> handler) {
-    return [&json, handler = std::move(handler)](const cli::Invocation& invocation) {
-      Options options = parse_options(invocation);
+  const auto action_for = [&json, policy](cli::OptionsHandler<Options> handler) {
+    return [&json, policy, handler = std::move(handler)](const cli::Invocation& invocation) {
+      Options options = parse_options(invocation, policy);
       options.json = json;
       return handler(options, invocation);
     };

@@ -242,6 +242,7 @@ void validate_etcd_name(const std::string& flag, const std::string& name);
 // flags; `node` then calls `run` with the resulting Options, and `node check` calls `check`.
 void declare_command(cli::Command& graftd,
                      cli::OptionsHandler<Options> run,
-                     cli::OptionsHandler<Options> check);
+                     cli::OptionsHandler<Options> check,
+                     const Policy& policy = {});
 
 }  // namespace graftd::node

@@ -24,6 +24,8 @@ struct Policy {
   // Operators set etcd's flags and GRAFTD_* variables, not the flags of `graftd node`. Only
   // Options::name_of() and Options::can_set() read this.
   bool uses_etcd_flags = false;
+  // The default of -trace is `auto`. Only `raftnode`, the command of the original demo, sets this.
+  bool defaults_to_auto_trace = false;
 };
 
 // The decisions of `graftd etcd`.
