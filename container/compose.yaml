@@ -7,11 +7,18 @@
 # published on localhost only.
 name: graftd
 
+x-logging: &logging
+  driver: json-file
+  options: {max-size: 20m, max-file: '3'}
+
 x-node: &node
   image: raft-demo
   networks: [mynet]
+  logging: *logging
   environment:
     GRAFTD_INSECURE: 'true'
+    # The full trace, which logs keys and values, unless the node has certificates or users.
+    GRAFTD_TRACE: auto
   cap_add: [NET_ADMIN]
   labels:
     aliyun.logs.catalina: stdout
@@ -44,6 +51,7 @@ services:
     container_name: vizor
     hostname: vizor
     networks: [mynet]
+    logging: *logging
     command: [-insecure, -docker]
     ports: ['127.0.0.1:8090:8090']
     volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']
@@ -54,6 +62,7 @@ services:
     container_name: raft-cli
     hostname: raft-cli
     networks: [mynet]
+    logging: *logging
     environment:
       GRAFTD_ENDPOINTS: node0:11000,node1:11000,node2:11000
     command: [bash, -c, 'trap exit TERM; while :; do sleep 1; done']
@@ -64,6 +73,7 @@ services:
     image: registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebeat
     profiles: [logstash]
     networks: [mynet]
+    logging: *logging
     environment:
       LOGGING_OUTPUT: logstash
       LOGSTASH_HOST: logstash
@@ -72,12 +82,16 @@ services:
       DOCKER_API_VERSION: '1.44'
     cap_add: [SYS_ADMIN]
     volumes: ['/var/run/docker.sock:/var/run/docker.sock', '/:/host:ro', '/etc/localtime:/etc/localtime:ro']
+    # Logstash is healthy once it listens on 5044. After a failed connection, batches arrive out of order.
+    depends_on:
+      logstash: {condition: service_healthy}
   logstash:
     image: logstash-http
     profiles: [logstash]
     container_name: logstash
     hostname: logstash
     networks: [mynet]
+    logging: *logging
     mem_limit: 768m
 
 networks:

@@ -2,7 +2,7 @@
 # Creates the Docker network mynet and starts vizor, which reads the logs of the labeled containers.
 # Containers that are already running are left unchanged. scripts/stop.sh removes everything.
 # Usage: scripts/run.sh [--nodes] [--logstash] [--port N]
-#   --nodes      also start three nodes: node0, node1 and node2
+#   --nodes      also start three nodes: node0, node1 and node2, whose logs contain keys and values
 #   --logstash   collect the logs through log-pilot and Logstash, as the original demo did, instead of
 #                reading them from Docker
 #   --port N     the host port of the web UI (default 8090)
@@ -35,13 +35,28 @@ run_docker network inspect "$network" >/dev/null 2>&1 ||
   run_docker network create --driver bridge --subnet 192.168.0.0/16 --gateway 192.168.0.1 "$network" \
     >/dev/null
 
-# start NAME ARGUMENT...: starts the container NAME unless it is already running.
+# start NAME ARGUMENT...: starts the container NAME unless it is already running. Its log is
+# limited to 60 MB, in the only format that log-pilot reads.
 start() {
   local name=$1
   shift
   container_is_running "$name" && return 0
   ! container_exists "$name" || run_docker rm -f "$name" >/dev/null
-  run_docker run -d --net "$network" --name "$name" -h "$name" "$@" >/dev/null
+  run_docker run -d --net "$network" --name "$name" -h "$name" \
+    --log-driver json-file --log-opt max-size=20m --log-opt max-file=3 "$@" >/dev/null
+}
+
+# After a failed connection, log-pilot sends its batches out of order.
+wait_for_logstash() {
+  local deadline=$((SECONDS + 300))
+  echo "Waiting for Logstash to listen on port 5044..."
+  until run_docker exec logstash bash -c ': </dev/tcp/127.0.0.1/5044' 2>/dev/null; do
+    if ! container_is_running logstash || [ "$SECONDS" -ge "$deadline" ]; then
+      echo "run: Logstash does not listen on port 5044; for the reason, run: docker logs logstash" >&2
+      exit 1
+    fi
+    sleep 1
+  done
 }
 
 log_source=(-docker)
@@ -56,6 +71,7 @@ if $logstash; then
     image_exists "$image" || { echo "run: image $image not found; run scripts/build.sh" >&2 && exit 1; }
   done
   start logstash --memory 768m logstash-http
+  wait_for_logstash
   # log-pilot defaults to version 1.23 of the Docker API, which Docker 25 and later reject.
   version=$(run_docker version -f '{{.Server.APIVersion}}')
   start log-pilot --cap-add SYS_ADMIN -v /var/run/docker.sock:/var/run/docker.sock -v /:/host:ro \
@@ -69,7 +85,7 @@ if $nodes; then
     join=()
     [ "$n" = 0 ] || join=(-join node0:11000)
     start "node$n" --cap-add=NET_ADMIN -p 127.0.0.1::11000 --label aliyun.logs.catalina=stdout \
-      raft-demo -insecure -id "node$n" "${join[@]}" "/data/node$n" &
+      raft-demo -insecure -trace auto -id "node$n" "${join[@]}" "/data/node$n" &
     pids+=($!)
   done
   # The nodes start concurrently; node1 and node2 retry joining until node0 is up.

@@ -8,4 +8,5 @@ COPY --chown=logstash:root logstash.yml /usr/share/logstash/config/logstash.yml
 COPY --chown=logstash:root logstash.conf /usr/share/logstash/pipeline/logstash.conf
 ENV LS_JAVA_OPTS="-Xms256m -Xmx256m"
 EXPOSE 5044
-HEALTHCHECK --interval=10s --start-period=90s CMD curl -fsS http://127.0.0.1:9600/ >/dev/null || exit 1
+# The monitoring API on port 9600 answers before the pipeline accepts connections.
+HEALTHCHECK --interval=5s --start-period=300s CMD ["bash", "-c", ": </dev/tcp/127.0.0.1/5044"]

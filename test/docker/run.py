@@ -22,6 +22,7 @@ from daemon import REPOSITORY, DockerDaemon, Failed, Unsupported, skip_reason  #
 BASE_IMAGE = "graftd-base"
 IMAGES = ("raft-demo", "raft-client", "vizor", "chaos", "graftd-etcd")
 NODE_FLAGS = ("--net", "mynet", "--cap-add=NET_ADMIN", "--label", "aliyun.logs.catalina=stdout")
+LOG_PILOT_IMAGE = "registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebeat"
 LINES = 100_000
 
 
@@ -86,6 +87,10 @@ class Steps:
             return 0
         return sum(member["role"] == "voter" for member in members["members"])
 
+    def trace_level(self, node):
+        status = self.daemon.docker("exec", node, "curl", "-fsS", "http://localhost:11000/v1/status")
+        return json.loads(status)["settings"]["trace"]
+
     # ---- Steps ----
 
     def prepare(self):
@@ -128,6 +133,10 @@ class Steps:
                    lambda: self.state().get("leader"), 120)
         check_duration("from run.sh --nodes to a leader in vizor", time.monotonic() - begin, 10)
         self.daemon.script("run.sh", "--nodes")  # a second run changes nothing
+        assert self.trace_level("node0") == "full"
+        for name in ("vizor", "node0", "node1", "node2"):
+            log = self.daemon.inspect("container", name)["HostConfig"]["LogConfig"]
+            assert log["Config"]["max-size"] == "20m", (name, log)
         self.daemon.script("stop.sh")
         assert not self.daemon.docker("ps", "-aq").strip()
 
@@ -147,6 +156,9 @@ class Steps:
         response = self.daemon.docker("run", "--rm", "--net", "mynet", "raft-client", "curl", "-fsS",
                                       "http://node2:11000/key/user")
         assert response == '{"user":"kj"}', response
+        assert [self.trace_level(node) for node in ("node1", "node2")] == ["core", "full"]
+        wait_until("the write in the trace of /raftnode", lambda: any(
+            '"log.append"' in line and '"kj"' in line for line in self.daemon.docker("logs", "node2").splitlines()))
         assert self.client("put", "color", "blue") is not None
         assert self.client("get", "color") == "blue"
 
@@ -310,6 +322,18 @@ class Steps:
             assert re.fullmatch(expected, found[1]), (docker_flags, flags, found[1])
             self.daemon.docker("rm", "-f", "box")
         self.daemon.script("stop.sh")
+
+    def step_14_log_pilot_starts_once_logstash_listens(self):
+        """The images are stand-ins: a Logstash that listens after 3 s, and a log-pilot that connects once."""
+        for image, program in (("logstash-http", "sleep 3; exec graftd vizor serve -insecure -addr 0.0.0.0:5044"),
+                               (LOG_PILOT_IMAGE, ": </dev/tcp/logstash/5044")):
+            self.daemon.docker("create", "--name=stand-in", "--entrypoint=bash", "chaos", "-c", program)
+            self.daemon.docker("commit", "stand-in", image)
+            self.daemon.docker("rm", "stand-in")
+        self.daemon.script("run.sh", "--logstash")
+        assert self.daemon.docker("wait", "log-pilot").strip() == "0"
+        self.daemon.script("stop.sh")
+        self.daemon.docker("rmi", "logstash-http", LOG_PILOT_IMAGE)
 
     def event_count(self):
         """Returns the number of events that vizor has recorded."""
