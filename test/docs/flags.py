@@ -24,6 +24,7 @@ LIMITS = "docs/reference/limits.md"
 UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
 # The subcommand that the entry point of each Docker image runs.
 IMAGES = {"raft-demo": ["node"], "raft-client": ["client"]}
+BUILT_IN_FLAGS = {"help", "help-all", "version"}
 FLAG = re.compile(r"--?([a-zA-Z][\w-]*)")
 SHELL_OPERATOR = re.compile(r"[|&;()<>]+$")
 
@@ -42,15 +43,17 @@ class Command:
         self.flags.pop("help", None)
 
 
-def help_of(program, path):
-    """Returns the output of `graftd PATH... --help`, or "" if that command fails."""
+def help_of(program, path, flag="--help"):
+    """Returns the output of `graftd PATH... --help` in its longest form, or "" if that command fails."""
     # `client put KEY --help` is a write. It must fail quickly and reach no cluster of the developer.
     environment = {**os.environ, "GRAFTD_ENDPOINTS": "127.0.0.1:1", "GRAFTD_TIMEOUT": "10ms"}
     try:
-        result = subprocess.run([program, *path, "--help"], capture_output=True, text=True, env=environment,
+        result = subprocess.run([program, *path, flag], capture_output=True, text=True, env=environment,
                                 stdin=subprocess.DEVNULL, timeout=20, check=False)
     except subprocess.TimeoutExpired:  # the last word was no subcommand but an argument
         return ""
+    if flag == "--help" and "--help-all" in result.stdout:
+        return help_of(program, path, "--help-all")
     return result.stdout if result.returncode == 0 else ""
 
 
@@ -147,13 +150,13 @@ def check_flags_exist(page, commands, program):
         for words in command_lines(text):
             path = subcommand_path(words, commands)
             accepted = {flag for length in range(len(path) + 1)
-                        for flag in commands[path[:length]].flags} | {"help", "version"}
+                        for flag in commands[path[:length]].flags} | BUILT_IN_FLAGS
             for flag in flags_of(words):
                 if flag not in accepted:
                     yield Finding(f"{where}: graftd {' '.join(path)} has no flag -{flag}; "
                                   f"see graftd {' '.join((*path, '--help'))}")
     for line, text in page.code_spans:
-        if (match := FLAG.match(text)) and match[1] not in known | {"help", "version"} and \
+        if (match := FLAG.match(text)) and match[1] not in known | BUILT_IN_FLAGS and \
                 not is_hidden_flag(page, match[1], commands, program):
             yield Finding(f"{page.path}:{line}: graftd has no flag {match[0]}; if it belongs to "
                           "another program, write it together with that program's name")

@@ -74,7 +74,7 @@ class ManualPages(unittest.TestCase):
     def test_manual_pages_list_every_flag_in_the_help(self):
         for page in PAGES[1:]:
             text = run_graftd("man", page).stdout.decode().replace("\\-", "-")
-            help_text = run_graftd(page.removeprefix("graftd-"), "--help").stdout.decode()
+            help_text = run_graftd(page.removeprefix("graftd-"), "--help-all").stdout.decode()
             flags = [line.split()[0] for line in help_text.splitlines() if line.startswith("  -")]
             self.assertEqual([flag for flag in flags if f"\\fB{flag.split('[')[0]}\\fR" not in text],
                              [], page)

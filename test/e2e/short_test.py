@@ -132,7 +132,8 @@ def select(tests):
 
 def subcommands(*path):
     """Yields each command below `path` that the help lists, such as "client lease grant"."""
-    listing = run_graftd(*path, "--help").stdout.decode().partition("\nCommands:\n")[2].partition("\n\n")[0]
+    text = run_graftd(*path, "--help").stdout.decode()
+    listing = "".join(re.findall(r"(?m)^(?:Commands|Other commands):\n((?:.+\n)+)", text))
     for name in re.findall(r"(?m)^  ([a-z-]+)", listing):
         yield " ".join((*path, name))
         if name != "help":

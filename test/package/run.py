@@ -91,7 +91,7 @@ def step_02_the_package_depends_on_the_shared_libraries(_):
 
 
 def step_03_the_examples_use_existing_flags(options):
-    help_text = run(options.graftd, "node", "--help")
+    help_text = run(options.graftd, "node", "--help-all")
     files = glob.glob(os.path.join(REPOSITORY, "container/debian/examples/**/*.conf"),
                       recursive=True)
     assert files

@@ -271,13 +271,13 @@ TEST_CASE("a tuning flag is accepted, but the help omits it") {
   CHECK(parse_args(base_args_with({}), {{"GRAFTD_APPEND_BYTES_MAX", "1KiB"}})
             .replica.append_bytes_max == 1024);
   const std::string help = command_output(
-      [](cli::Command& graftd) { declare_command(graftd, {}, {}); }, {"node", "-help"});
+      [](cli::Command& graftd) { declare_command(graftd, {}, {}); }, {"node", "-help-all"});
   CHECK(help.find("-read-slice-work") == std::string::npos);
 }
 
 TEST_CASE("help names every flag and shows an example") {
   const std::string help = command_output(
-      [](cli::Command& graftd) { declare_command(graftd, {}, {}); }, {"node", "-help"});
+      [](cli::Command& graftd) { declare_command(graftd, {}, {}); }, {"node", "-help-all"});
   for (const char* text : {"-id",
                            "-haddr",
                            "-raddr",

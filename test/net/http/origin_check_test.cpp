@@ -177,12 +177,14 @@ TEST_CASE("on web UI paths the Host header is checked for every client") {
 TEST_CASE("a rejection names the flag that would allow the request") {
   CHECK(rejection_body({{"host", "a"}, {"origin", "http://b.example:3000"}}) ==
         R"({"error":{"code":"forbidden","message":"cross-origin requests from the site b.example )"
-        R"(are not allowed; to allow them, start this server with -host=b.example",)"
+        R"(are not allowed, and this server sends no CORS headers; serve the page and this API )"
+        R"(from one origin through a reverse proxy, and start this server with -host=b.example",)"
         R"("retryable":false}})"
         "\n");
   CHECK(rejection_body({{"host", "a"}, {"origin", "null"}}) ==
         R"({"error":{"code":"forbidden","message":"cross-origin requests from other sites )"
-        R"(are not allowed; to allow them, start this server with -host=HOST",)"
+        R"(are not allowed, and this server sends no CORS headers; serve the page and this API )"
+        R"(from one origin through a reverse proxy, and start this server with -host=HOST",)"
         R"("retryable":false}})"
         "\n");
   CHECK(rejection_body({{"host", "b.example:80"}, {"origin", "http://b.example:80"}}) ==
