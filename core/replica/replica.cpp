@@ -7,7 +7,6 @@
 #include "core/replica/admission_control.hpp"
 #include "core/replica/applied_state.hpp"
 #include "core/replica/auto_compactor.hpp"
-#include "core/replica/auto_trace.hpp"
 #include "core/replica/errors.hpp"
 #include "core/replica/forwarder.hpp"
 #include "core/replica/leader_tracker.hpp"
@@ -24,6 +23,7 @@
 #include "core/replica/responder.hpp"
 #include "core/replica/snapshot_manager.hpp"
 #include "core/replica/snapshot_sender.hpp"
+#include "core/replica/trace/auto_trace.hpp"
 #include "core/replica/txn_result_reader.hpp"
 #include "core/replica/watch_hub.hpp"
 

@@ -31,7 +31,7 @@ EXIT_SKIPPED = 77
 def all_tests():
     names = sorted(name[:-3] for name in os.listdir(HERE)
                    if name.endswith("_test.py"))
-    for directory in ("archive", "dropin", "migration", "model", "secure"):
+    for directory in ("archive", "cli", "dropin", "migration", "model", "secure"):
         names += sorted(f"{directory}.{name[:-3]}" for name in os.listdir(os.path.join(HERE, directory))
                         if name.endswith("_test.py"))
     suite = unittest.TestSuite()

@@ -1,4 +1,4 @@
-#include "core/replica/auto_trace.hpp"
+#include "core/replica/trace/auto_trace.hpp"
 
 #include "core/kv/command.hpp"
 
