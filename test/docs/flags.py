@@ -25,7 +25,7 @@ UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
 # The subcommand that the entry point of each Docker image runs.
 IMAGES = {"raft-demo": ["node"], "raft-client": ["client"]}
 BUILT_IN_FLAGS = {"help", "help-all", "version"}
-FLAG = re.compile(r"--?([a-zA-Z][\w-]*)")
+FLAG = re.compile(r"(?<!\w)--?([a-zA-Z][\w-]*)")
 SHELL_OPERATOR = re.compile(r"[|&;()<>]+$")
 
 
