@@ -5,7 +5,6 @@
 #include "net/clock.hpp"
 #include "net/diagnosis/finding.hpp"
 #include "net/diagnosis/member_report.hpp"
-#include "net/diagnosis/text.hpp"
 #include "net/diagnosis/verdict.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/json_text.hpp"
@@ -171,12 +170,6 @@ std::string_view format_problem(const EndpointStatus& node, const diagnosis::Ver
              : describe(standing);
 }
 
-std::string format_period(std::optional<std::int64_t> us) {
-  std::string text = !us ? "-" : *us < 0 ? "expired" : diagnosis::duration_text(*us);
-  std::erase(text, ' ');  // Scripts split the table at spaces.
-  return text;
-}
-
 // Returns the usage and the quota, such as "12.5/4096MiB", or "-" if the node reports no quota.
 std::string format_quota(const EndpointStatus& node) {
   const auto mebibytes = [&](const char* name) {
@@ -197,27 +190,12 @@ std::string format_quota(const EndpointStatus& node) {
 std::string format_status_table(const cli::Streams& streams,
                                 const std::vector<EndpointStatus>& nodes,
                                 const diagnosis::Verdict& verdict) {
-  std::vector<cli::Row> rows = {{"ENDPOINT",
-                                 "ID",
-                                 "ROLE",
-                                 "TERM",
-                                 "LEADER",
-                                 "COMMIT",
-                                 "APPLIED",
-                                 "LAST",
-                                 "KEYS",
-                                 "USED/QUOTA",
-                                 "VERSION",
-                                 "UPTIME",
-                                 "CERT",
-                                 "AGREED",
-                                 "SCRUBBED",
-                                 "PROBLEM"}};
+  std::vector<cli::Row> rows = {
+      {"ENDPOINT", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "USED/QUOTA", "VERSION", "PROBLEM"}};
   std::vector<std::optional<cli::Color>> colors = {cli::Color::gray};
   for (const EndpointStatus& node : nodes) {
     cli::Row row = {node.endpoint};
-    for (const char* name :
-         {"id", "role", "term", "leader", "commit_index", "applied_index", "last_index", "keys"}) {
+    for (const char* name : {"id", "role", "term", "leader", "commit_index"}) {
       row.push_back(cli::field_text(node.status, name));
     }
     if (!node.id.empty()) {
@@ -225,10 +203,6 @@ std::string format_status_table(const cli::Streams& streams,
     }
     row.push_back(format_quota(node));
     row.push_back(node.report ? node.report->version : "-");
-    row.push_back(format_period(node.report ? node.report->uptime_us : std::nullopt));
-    row.push_back(format_period(node.report ? node.report->certificate_left_us() : std::nullopt));
-    row.push_back(format_period(node.report ? node.report->agreed_age_us : std::nullopt));
-    row.push_back(format_period(node.report ? node.report->scrubbed_age_us : std::nullopt));
     row.emplace_back(format_problem(node, verdict));
     colors.push_back(!node.error.empty()   ? std::optional(cli::Color::red)
                      : !row.back().empty() ? std::optional(cli::Color::yellow)

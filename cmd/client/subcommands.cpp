@@ -287,7 +287,8 @@ std::vector<Subcommand> make_subcommands() {
         .aliases = {"health"},
         .summary = "show the status and problems of each endpoint",
         .description =
-            "-cluster also shows the members that are not in -endpoints. The exit code is 0 "
+            "-cluster also shows the members that are not in -endpoints, and -o json shows every "
+            "field. The exit code is 0 "
             "if all members serve, 1 if there is a problem or the state is unknown, and 3 if no "
             "endpoint responds.",
         .examples = "graftd client status -cluster\n"
